@@ -92,3 +92,30 @@ enum error visible_list(const struct visible_tree *tree, struct view *view, cons
     buffer_deinit(&listing.next);
     return error;
 }
+
+// ---- The past ------------------------------------------------------------------------------------
+
+static bool has_all_grants(const struct principal *principal, const struct user *user)
+{
+    const struct buffer *grants = &principal->grants;
+
+    return user->grants.length == grants->length &&
+           (grants->length == 0 || memcmp(user->grants.data, grants->data, grants->length) == 0);
+}
+
+uint64_t visible_grants_since(const struct principal *principal, struct view *view)
+{
+    struct user user;
+
+    if (principal->who.kind != WHO_USER)
+        return 0;
+    if (view_user(view, principal->name, strlen(principal->name), &user) != ERROR_OK)
+        return view_position(view)->zxid;
+    bool narrowed_later = principal->who.token > user.mzxid && !has_all_grants(principal, &user);
+    return narrowed_later ? principal->who.token : user.mzxid;
+}
+
+uint64_t visible_past_start(const struct principal *principal, struct view *view)
+{
+    return principal_operates(principal) ? 0 : visible_grants_since(principal, view);
+}

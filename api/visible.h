@@ -24,3 +24,10 @@ struct visible_tree {
 };
 enum error visible_list(const struct visible_tree *tree, struct view *view, const char *after,
                         size_t after_length, bool *more);
+
+// The zxid since which the client has the grants that it has now. Grants of earlier times are not
+// stored. For a token with fewer grants than its user, it is not before the token was made.
+uint64_t visible_grants_since(const struct principal *principal, struct view *view);
+// The oldest zxid at which the client may see the tree: before that it may have been shut out.
+// 0 for a client that may take a backup, because a backup has the past, too.
+uint64_t visible_past_start(const struct principal *principal, struct view *view);

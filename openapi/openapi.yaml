@@ -1654,7 +1654,7 @@ paths:
       description: |
         Who changed what, and when, newest first; also of a znode that is gone. Where the history is kept (PUT) each change
         tells the value that it replaced. Elsewhere it reaches back as far as that of the watches, 100,000 zxids or 32 MiB of
-        values. Behind `from` nothing is missing.
+        values. Behind `from` nothing is missing. Without `admin` on `/`, `from` is not before the last change of your user.
       parameters: *history_parameters
       responses: *history_responses
     put:

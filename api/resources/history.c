@@ -235,18 +235,20 @@ static enum error find_first(struct history_page *page, struct view *view,
 {
     const struct query *query = &page->request->query;
     uint64_t start = kept->id != 0 ? kept->from : view_history_start(view);
+    uint64_t allowed = visible_past_start(&page->request->asker.principal, view);
     uint64_t ago_ms = (uint64_t)query->value[QUERY_SINCE], position = 0;
 
+    if (start < allowed)
+        start = allowed;
     page->first = query->since.zxid > start ? query->since.zxid : start;
     page->complete = query->since.zxid >= start;
     if (ago_ms == 0)
         return ERROR_OK;
     page->since_ms = clock_wall_ms() - ago_ms;
     enum error error = view_history_since(view, page->since_ms, &position, &page->complete);
-    if (kept->id == 0)
+    if (kept->id == 0 && position > start)
         page->first = position;
-    else
-        page->complete = page->complete && position >= kept->from;
+    page->complete = page->complete && position >= start;
     return error;
 }
 

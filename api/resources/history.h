@@ -41,5 +41,8 @@ void history_open_item(struct json_writer *json, const struct history_item *item
 // Appends the changes of a kept history, newest first, with what they replaced. Errors: CORRUPT.
 enum error history_list_kept(struct history_page *page, struct view *view,
                              const struct kept_history *history);
+// Whether the client may see the tree as it was at the zxid of `at`. Errors: HISTORY_GONE.
+enum error history_check_at(const struct request *request, struct view *view,
+                            struct problem *problem);
 // Says why it is not known what was then.
 void history_explain_gone(const struct request *request, struct problem *problem);

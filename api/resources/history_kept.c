@@ -100,6 +100,18 @@ enum error history_list_kept(struct history_page *page, struct view *view,
     return error;
 }
 
+enum error history_check_at(const struct request *request, struct view *view,
+                            struct problem *problem)
+{
+    uint64_t start = visible_past_start(&request->asker.principal, view);
+
+    if ((uint64_t)request->query.value[QUERY_AT] >= start)
+        return ERROR_OK;
+    return problem_set(problem, ERROR_HISTORY_GONE,
+                       "your grants were set at zxid %" PRIu64 "; older values need admin on /",
+                       start);
+}
+
 void history_explain_gone(const struct request *request, struct problem *problem)
 {
     problem_set(

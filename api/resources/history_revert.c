@@ -241,6 +241,8 @@ static enum error make_plan(struct plan *plan, struct buffer *ops, struct proble
         return ERROR_HISTORY_GONE;
     }
     if (error == ERROR_OK)
+        error = history_check_at(request, plan->view, problem);
+    if (error == ERROR_OK)
         error = view_past_changes(plan->view, plan->history.id, at, note, plan);
     if (error != ERROR_OK)
         return error;

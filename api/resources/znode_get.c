@@ -104,14 +104,20 @@ static void write_json(struct request *request, const struct znode *node, bool w
 
 // As it is, or as it was.
 static enum error read_node(const struct request *request, struct view *view, bool with_data,
-                            struct znode *node)
+                            struct znode *node, struct problem *problem)
 {
     const char *path = request_path(request);
     size_t length = request->path_length;
 
-    return query_has(&request->query, QUERY_AT)
-               ? view_get_at(view, path, length, (uint64_t)request->query.value[QUERY_AT], node)
-               : view_get(view, path, length, with_data, node);
+    if (!query_has(&request->query, QUERY_AT))
+        return view_get(view, path, length, with_data, node);
+    enum error error = history_check_at(request, view, problem);
+    if (error != ERROR_OK)
+        return error;
+    error = view_get_at(view, path, length, (uint64_t)request->query.value[QUERY_AT], node);
+    if (error == ERROR_HISTORY_GONE)
+        history_explain_gone(request, problem);
+    return error;
 }
 
 static void get_node(struct request *request, struct view *view, bool raw, bool with_data)
@@ -119,9 +125,7 @@ static void get_node(struct request *request, struct view *view, bool raw, bool 
     struct problem problem = {0};
     struct znode node;
 
-    problem.error = read_node(request, view, with_data, &node);
-    if (problem.error == ERROR_HISTORY_GONE)
-        history_explain_gone(request, &problem);
+    problem.error = read_node(request, view, with_data, &node, &problem);
     if (problem.error == ERROR_NO_NODE && query_has(&request->query, QUERY_AT))
         problem_set(&problem, ERROR_NO_NODE, "%.400s did not exist then", request_path(request));
     else if (problem.error == ERROR_NO_NODE)

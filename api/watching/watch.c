@@ -12,6 +12,7 @@
 #include "api/resources/handlers.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/visible.h"
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/memory.h"
@@ -104,28 +105,6 @@ static bool is_foreign(const struct watch *watch)
            (watch->since.has_tag && watch->since.tag != watch->service->cluster_tag);
 }
 
-static bool is_all(const struct user *user, const struct principal *principal)
-{
-    const struct buffer *grants = &principal->grants;
-
-    return user->grants.length == grants->length &&
-           (grants->length == 0 || memcmp(user->grants.data, grants->data, grants->length) == 0);
-}
-
-// Whether it was said behind that position what he may see: then he was told less, or more, up to it. So he was if his
-// token is newer and can do less than he.
-static bool sees_other_things(const struct watch *watch, struct view *view)
-{
-    const struct principal *principal = &watch->request->asker.principal;
-    struct user user;
-
-    if (principal->who.kind != WHO_USER ||
-        view_user(view, principal->name, strlen(principal->name), &user) != ERROR_OK)
-        return false; // whoever is gone is told so when he is looked up again
-    return user.mzxid > watch->since.zxid ||
-           (principal->who.token > watch->since.zxid && !is_all(&user, principal));
-}
-
 static enum stream_step begin_resumed(struct watch *watch, struct view *view)
 {
     uint64_t zxid = view_position(view)->zxid;
@@ -136,7 +115,7 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
         return watch_reset(watch, "future", zxid);
     if (view_history_start(view) > watch->since.zxid)
         return watch_reset(watch, "history", zxid);
-    if (sees_other_things(watch, view))
+    if (visible_grants_since(&watch->request->asker.principal, view) > watch->since.zxid)
         return watch_reset(watch, "access", zxid);
     watch->position = watch->since.zxid;
     watch->phase = WATCH_FOLLOW;
@@ -147,11 +126,16 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
 // What is no longer known of that time is said, and needs no snapshot: nobody follows a state by the clock.
 static enum stream_step begin_at_time(struct watch *watch, struct view *view)
 {
+    uint64_t start = visible_past_start(&watch->request->asker.principal, view);
     bool complete;
 
     enum error error = view_history_since(view, watch->since_ms, &watch->position, &complete);
     if (error != ERROR_OK)
         return watch_fail(watch, error, NULL);
+    if (watch->position < start) {
+        watch->position = start;
+        complete = false;
+    }
     watch->phase = WATCH_FOLLOW;
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
     event_boolean(&watch->writer, "complete", complete);

@@ -459,8 +459,8 @@ def test_what_would_change_is_told_by_the_grants_of_now(closed):
     root = closed.root
     expect(root.put('/back', ''), 201)
     expect(root.request('PUT', '/v1/history/back'), 201)
-    before = expect(root.put('/back/hidden', 'x'), 201).zxid - 1
     user = closed.user('back', {'/back': 'write'})
+    before = expect(root.put('/back/hidden', 'x'), 201).zxid - 1
     dry = lambda: user.request('POST', f'/v1/history/back?at={before}&dry')  # noqa: E731
     assert expect(dry(), 200).json['paths'] == ['/back/hidden']
     closed.user('back', {'/back': 'write', '/back/hidden': 'none'})
