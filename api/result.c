@@ -96,6 +96,15 @@ static void explain_precondition(struct problem *problem, const struct op *op,
     }
 }
 
+static void explain_mzxid(struct problem *problem, const struct op *op)
+{
+    struct subject path = subject_of(op);
+
+    problem_set(problem, ERROR_PRECONDITION_FAILED,
+                "%.*s has been changed or deleted since mzxid %" PRIu64, path.length, path.text,
+                op->match[0]);
+}
+
 static void explain_version(struct problem *problem, const struct op *op,
                             const struct op_result *outcome)
 {
@@ -203,7 +212,10 @@ void result_explain(struct problem *problem, enum error error, const struct op *
     else if (error == ERROR_BAD_VERSION)
         explain_version(problem, op, outcome);
     else if (error == ERROR_PRECONDITION_FAILED)
-        explain_precondition(problem, op, outcome);
+        if (multi && op->match_count > 0)
+            explain_mzxid(problem, op);
+        else
+            explain_precondition(problem, op, outcome);
     else if (error == ERROR_BAD_PATH)
         explain_path(problem, op);
     else if (error == ERROR_WRONG_VALUE)

@@ -4003,7 +4003,7 @@ components:
       description: |
         A znode with all that makes it again: `view=tree&detail=data` lists them, parents first. With
         `Accept: application/x-ndjson` the reply is the whole subtree, one of these objects a line, without
-        pages; a reply that is not complete breaks off. Without `stat` and with an `op` it is an operation of
+        pages; a reply that is not complete breaks off. With an `op` it is an operation of
         a multi. `/zookeeper` is left out, because every cluster has it, unless it is asked for by its path.
 
         Pages, and each 64 KiB of lines, are read one after the other: every znode is as it was at some moment
@@ -4067,6 +4067,7 @@ components:
         op: {const: check}
         path: {$ref: '#/components/schemas/Path'}
         version: {$ref: '#/components/schemas/OpVersion'}
+        mzxid: {$ref: '#/components/schemas/OpMzxid'}
     CreateOp:
       type: object
       description: Fails if the znode exists.
@@ -4084,6 +4085,7 @@ components:
         container: {type: boolean, default: false}
         ttl_ms: {type: integer, minimum: 1, maximum: 1099511627775}
         acl: {$ref: '#/components/schemas/Acl'}
+        stat: {description: 'Ignored, so that a line of an export is an operation as it is.'}
     SetOp:
       type: object
       description: Fails unless the znode exists and has this version.
@@ -4095,6 +4097,7 @@ components:
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding', default: utf8}
         version: {$ref: '#/components/schemas/OpVersion'}
+        mzxid: {$ref: '#/components/schemas/OpMzxid'}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
     DeleteOp:
       type: object
@@ -4105,6 +4108,7 @@ components:
         op: {const: delete}
         path: {$ref: '#/components/schemas/Path'}
         version: {$ref: '#/components/schemas/OpVersion'}
+        mzxid: {$ref: '#/components/schemas/OpMzxid'}
     GetOp:
       type: object
       required: [op, path]
@@ -4132,6 +4136,12 @@ components:
       minimum: -2147483648
       maximum: 2147483647
       default: -1
+    OpMzxid:
+      type: integer
+      description: |
+        The expected `mzxid` of the znode; otherwise the multi is `412 precondition-failed`. Unlike `version`, it also
+        detects a znode that was deleted and created again.
+      minimum: 0
     MultiReply:
       type: object
       required: [zxid, results]

@@ -14,7 +14,8 @@
 enum {
     WHERE_MAX = 32,
     KINDS = 6,
-    MEMBERS_MAX = 11,
+    MEMBERS_MAX = 12,
+    STAT_MEMBERS = 11,
     LISTED_MAX = 4, // entries of an access list that each operation may have if all have one
 };
 
@@ -26,17 +27,18 @@ struct kind {
 };
 
 static const struct kind kinds[KINDS] = {
-    [MULTI_CHECK] = {"check", OP_CHECK, false, {"op", "path", "version"}},
+    [MULTI_CHECK] = {"check", OP_CHECK, false, {"op", "path", "version", "mzxid"}},
     [MULTI_CREATE] = {"create",
                       OP_CREATE,
                       false,
                       {"op", "path", "data", "encoding", "parents", "sequential", "next_sequence",
-                       "ephemeral", "container", "ttl_ms", "acl"}},
+                       "ephemeral", "container", "ttl_ms", "acl",
+                       "stat"}}, // ignored: lines of an export have it
     [MULTI_SET] = {"set",
                    OP_SET,
                    false,
-                   {"op", "path", "data", "encoding", "version", "next_sequence"}},
-    [MULTI_DELETE] = {"delete", OP_DELETE, false, {"op", "path", "version"}},
+                   {"op", "path", "data", "encoding", "version", "mzxid", "next_sequence"}},
+    [MULTI_DELETE] = {"delete", OP_DELETE, false, {"op", "path", "version", "mzxid"}},
     [MULTI_GET] = {"get", 0, true, {"op", "path"}},
     [MULTI_CHILDREN] = {"children", 0, true, {"op", "path"}},
 };
@@ -186,6 +188,23 @@ static enum error parse_next_sequence(struct json_object *object, const char *wh
     return ERROR_OK;
 }
 
+// The same condition as If-Match. Unlike a version, it never fits a znode that was made again.
+static enum error parse_mzxid(struct json_object *object, const char *where, struct op *op,
+                              struct problem *problem)
+{
+    enum json_presence presence;
+    int64_t mzxid = 0;
+
+    enum error error = json_get_int64(object, "mzxid", where, &mzxid, &presence, problem);
+    if (error != ERROR_OK || presence == JSON_ABSENT)
+        return error;
+    if (mzxid < 0)
+        return problem_set(problem, ERROR_BAD_JSON, "\"mzxid\" of %s is negative", where);
+    op->match_count = 1;
+    op->match[0] = (uint64_t)mzxid;
+    return ERROR_OK;
+}
+
 static enum error parse_lifetime(struct json_object *object, const char *where,
                                  const struct multi_limits *limits, struct op *op,
                                  struct problem *problem)
@@ -209,8 +228,9 @@ static enum error parse_op(struct json_object *object, const char *where,
                            struct buffer *decoded, struct buffer *list, struct problem *problem)
 {
     static const char *const any[] = {
-        "op",        "path",      "data",   "encoding", "parents", "sequential", "next_sequence",
-        "ephemeral", "container", "ttl_ms", "version",  "acl",     NULL};
+        "op",         "path",          "data",      "encoding",  "parents",
+        "sequential", "next_sequence", "ephemeral", "container", "ttl_ms",
+        "version",    "acl",           "mzxid",     "stat",      NULL};
     enum json_presence presence;
 
     into->op = (struct op){.version = -1};
@@ -226,6 +246,8 @@ static enum error parse_op(struct json_object *object, const char *where,
         error = parse_path(object, where, &into->op, problem);
     if (error == ERROR_OK)
         error = json_get_int32(object, "version", where, &into->op.version, problem);
+    if (error == ERROR_OK)
+        error = parse_mzxid(object, where, &into->op, problem);
     if (error == ERROR_OK)
         error = parse_flag(object, "sequential", OP_SEQUENTIAL, where, &into->op, problem);
     if (error == ERROR_OK)
@@ -276,8 +298,8 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
     // Twice as many operations as there may be, so that the usual mistake is told by its numbers.
     const struct json_limits bounds = {.depth = limits->json_depth,
                                        .containers = 4 * limits->ops + 2,
-                                       .scalars =
-                                           2 * (MEMBERS_MAX + LISTED_MAX) * (limits->ops + 1),
+                                       .scalars = 2 * (MEMBERS_MAX + STAT_MEMBERS + LISTED_MAX) *
+                                                  (limits->ops + 1),
                                        .too_many =
                                            "there is more than all operations that a multi "
                                            "may have (--max-multi-ops) need"};

@@ -204,3 +204,13 @@ def test_only_so_many_exports_at_once(start):
     for connection, _ in held:
         connection.close()
     api.close()
+
+
+def test_as_many_lines_as_a_multi_takes_are_operations_as_they_are(api, top):
+    expect(api.multi(*({'op': 'create', 'path': f'{top}/{number}', 'ttl_ms': 3600000, 'next_sequence': 1, 'acl': ['world:anyone:rd']}
+                       for number in range(1000))), 200)
+    exported = lines(api, top)[1:]
+    expect(api.delete(top, recursive=True), 204)
+    expect(api.put(top), 201)
+    expect(api.multi(*({'op': 'create', **node} for node in exported)), 200)
+    assert list(map(operation, lines(api, top)[1:])) == list(map(operation, exported))

@@ -290,3 +290,22 @@ def test_a_multi_has_a_limit_for_all_that_it_changes(start):
     assert api.children('/') == ['zookeeper']
     expect(api.multi(*made[:3]), 200)
     api.close()
+
+
+@pytest.mark.parametrize('op', [check, put, delete])
+def test_an_mzxid_tells_a_znode_from_one_that_was_made_again(api, top, op):
+    path = top + '/a'
+    seen = api.put(path, 'first').json['stat']
+    api.delete(path)
+    expect(api.multi({**op(path), 'mzxid': seen['mzxid']}), 412, 'precondition-failed')
+    now = api.put(path, 'second').json['stat']
+    assert now['version'] == seen['version']
+    refused = expect(api.multi(create(top + '/b'), {**op(path), 'mzxid': seen['mzxid']}), 412, 'precondition-failed').json
+    assert refused['failed_op'] == 1 and f'mzxid {seen["mzxid"]}' in refused['detail']
+    assert api.children(top) == ['a'] and api.data(path) == b'second'
+    expect(api.multi({**op(path), 'mzxid': now['mzxid']}), 200)
+
+
+@pytest.mark.parametrize('op', [delete('/a', mzxid=-1), delete('/a', mzxid='4'), create('/a', mzxid=4), put('/a', stat={})])
+def test_an_mzxid_is_a_number_and_stands_where_it_has_a_meaning(api, op):
+    expect(api.multi(op), 400, 'bad-json')
