@@ -111,8 +111,8 @@ static void write_exported_data(struct json_writer *json, const struct znode *no
 
 void reply_write_origin(struct json_writer *json, const struct znode *node)
 {
-    if (node->kind == ZNODE_EPHEMERAL || node->kind == ZNODE_CONTAINER) {
-        json_key(json, node->kind == ZNODE_EPHEMERAL ? "ephemeral" : "container");
+    if (node->kind == ZNODE_EPHEMERAL || node->place || node->kind == ZNODE_CONTAINER) {
+        json_key(json, node->kind == ZNODE_CONTAINER ? "container" : "ephemeral");
         json_boolean(json, true);
     }
     if (node->kind == ZNODE_TTL)

@@ -4014,7 +4014,7 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
-        ephemeral: {const: true, description: It ends with its session; an import leaves it out.}
+        ephemeral: {const: true, description: 'It ends with its session, or it is a lock with a `ttl`. An import leaves it out.'}
         container: {const: true}
         ttl_ms: {type: integer, minimum: 1}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}

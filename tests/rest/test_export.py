@@ -214,3 +214,8 @@ def test_as_many_lines_as_a_multi_takes_are_operations_as_they_are(api, top):
     expect(api.put(top), 201)
     expect(api.multi(*({'op': 'create', **node} for node in exported)), 200)
     assert list(map(operation, lines(api, top)[1:])) == list(map(operation, exported))
+
+
+def test_a_lock_with_a_time_to_live_is_marked_as_ephemeral(api, top):
+    expect(api.request('POST', f'/v1/locks{top}/job?ttl=1h', b'me'), 200)
+    assert [node.get('ephemeral') for node in lines(api, top + '/job')] == [None, True]
