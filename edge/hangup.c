@@ -71,7 +71,7 @@ static bool take_burst(struct hangups *hangups)
     for (int i = 0; i < count; i++) {
         struct hangup *hangup = events[i].data.ptr;
         hangup->seen = true;
-        hangup->left = was_left(hangup->fd);
+        hangup->left = !atomic_load(&hangup->cut) && was_left(hangup->fd);
         fire(hangup);
     }
     return count == BURST;

@@ -5,6 +5,7 @@
 // (TCP_USER_TIMEOUT) ends a connection as well, but proves nothing about the client.
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 
 #include "edge/turns.h"
@@ -17,6 +18,8 @@ struct hangup {
     bool known; // to the kernel
     bool seen;  // the connection has ended
     bool left;  // and the client has ended it
+    atomic_bool
+        cut; // set before the node itself shuts the socket down, which looks like a client's FIN
     // What to do then, while armed; left: the client closed or reset the connection, or its process did
     // by dying. Thread: the module's own, or that of hangups_arm or hangups_settle. It may take locks of its owner, but
     // call nothing of this module.

@@ -118,6 +118,7 @@ bool connection_is_lost(const struct connection *connection)
 
 void connection_break_off(struct connection *connection)
 {
+    atomic_store(&connection->hangup.cut, true);
     shutdown(connection->fd, SHUT_RDWR);
 }
 

@@ -251,6 +251,23 @@ def test_who_may_no_longer_take_a_lock_does_not_come_back_to_it(closed):
         expect(locker.request('POST', '/v1/locks/t/back', b'me', key), 403, 'no-auth')
 
 
+def test_a_lock_whose_connection_the_node_cuts_stays_held(closed):
+    """Its job has not noticed the cut. The same user goes on with the next token."""
+    holder, url = closed.user('cut', {'/t': 'write'}), '/v1/locks/t/cut'
+    old = expect(holder.request('GET', '/v1/tokens'), 200).json['tokens'][0]['id']
+    rotated = closed.asker(closed.token(closed.root, user='cut')['token'])
+
+    def take(asker, **headers):
+        return Place(closed.server.port, url, query='timeout=10m', headers={'Authorization': asker.authorization, **headers})
+    with take(holder) as place, take(closed.root) as waiting:
+        token = place.token()
+        expect(rotated.request('DELETE', f'/v1/tokens/{old}'), 204)
+        assert place.end() == 'cut' and waiting.waits(0.5)
+        assert [held['token'] for held in closed.root.request('GET', url).json['held']] == [token]
+        expect(rotated.request('DELETE', f'{url}?token={token}'), 204)
+        assert waiting.token() > token
+
+
 def test_a_new_token_costs_nobody_his_session(closed):
     holder = closed.user('holder', {'/t': 'write'})
     opened = expect(holder.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json
