@@ -1708,8 +1708,9 @@ paths:
       summary: Go back to what was
       description: |
         Everything at and below the znode becomes what it was at `at`, in one transaction: what has gone comes back, what has
-        come goes. The way back is kept, too, so it can be gone back on. An ephemeral znode stays; where it stands in the way
-        it is `409`, and nothing happens. What comes back has the access list that it had; what is there keeps its own. More
+        come goes. The way back is kept, too, so it can be gone back on. Ephemeral znodes and locks stay, and so do the znodes
+        above them; one at the path of an old znode is `409`, and nothing happens. A leaf that now ends in another way is deleted
+        and created again. What comes back has the access list that it had; what is there keeps its own. More
         than one transaction can change is `422 too-many-nodes`: go back in parts.
       parameters:
         - name: at

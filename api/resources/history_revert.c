@@ -20,8 +20,9 @@ struct step {
     size_t path_length;
     uint64_t zxid;
     uint32_t index;
+    uint32_t deleted_children; // by this plan
     bool existed;
-    uint8_t type; // enum op_type; 0: nothing is to be done
+    bool changes; // the plan has an operation for it
 };
 
 struct plan {
@@ -29,8 +30,8 @@ struct plan {
     struct view *view;
     struct kept_history history;
     struct buffer paths;
-    struct buffer steps; // struct step each
-    uint32_t counts[OP_PUT];
+    struct buffer steps;     // struct step each
+    uint32_t counts[OP_PUT]; // of operations, by enum op_type; at 0: of all
 };
 
 static struct step *steps_of(const struct plan *plan)
@@ -131,23 +132,74 @@ static void bind_to(struct op *op, const struct znode *now)
     op->match[0] = now->stat.mzxid;
 }
 
-// An ephemeral that has come since stays.
-static enum error encode_delete(struct plan *plan, struct step *step, struct buffer *into)
+static void add_op(struct plan *plan, struct step *step, const struct op *op, struct buffer *into)
+{
+    command_encode_op(into, op);
+    step->changes = true;
+    plan->counts[op->type]++;
+    plan->counts[0]++;
+}
+
+static void add_delete(struct plan *plan, struct step *step, const struct znode *now,
+                       struct buffer *into)
 {
     struct op op = op_of(plan, step, OP_DELETE);
+
+    bind_to(&op, now);
+    add_op(plan, step, &op, into);
+}
+
+// NULL if the parent has not changed.
+static struct step *parent_of(const struct plan *plan, const struct step *step)
+{
+    const char *path = path_of(plan, step);
+    size_t length = path_parent_length(path, step->path_length), low = 0, high = count_of(plan);
+
+    while (low < high) {
+        size_t at = (low + high) / 2;
+        struct step *middle = &steps_of(plan)[at];
+        int order = path_order(path_of(plan, middle), middle->path_length, path, length);
+        if (order == 0)
+            return middle;
+        if (order < 0)
+            low = at + 1;
+        else
+            high = at;
+    }
+    return NULL;
+}
+
+static bool is_held(const struct znode *node)
+{
+    return node->kind == ZNODE_EPHEMERAL || node->place;
+}
+
+static bool keeps_children(const struct step *step, const struct znode *now)
+{
+    return now->stat.num_children > step->deleted_children;
+}
+
+static bool ends_alike(const struct znode *now, const struct znode *then)
+{
+    return now->kind == then->kind && (now->kind != ZNODE_TTL || now->ttl_ms == then->ttl_ms);
+}
+
+// Ephemeral znodes and locks stay, and so do the znodes above them.
+static enum error encode_delete(struct plan *plan, struct step *step, struct buffer *into)
+{
     struct znode now;
 
-    if (step->existed)
-        return ERROR_OK;
-    enum error error = view_get(plan->view, op.path, op.path_length, false, &now);
-    if (error != ERROR_OK || now.kind == ZNODE_EPHEMERAL)
+    enum error error = view_get(plan->view, path_of(plan, step), step->path_length, false, &now);
+    if (error != ERROR_OK || is_held(&now) || keeps_children(step, &now))
         return error == ERROR_NO_NODE ? ERROR_OK : error;
-    bind_to(&op, &now);
-    command_encode_op(into, &op);
-    step->type = OP_DELETE;
+    add_delete(plan, step, &now, into);
+    struct step *parent = parent_of(plan, step);
+    if (parent != NULL)
+        parent->deleted_children++;
     return ERROR_OK;
 }
 
+// No operation changes how a znode ends, so a leaf that ends in another way is created again.
 static enum error encode_return(struct plan *plan, struct step *step, struct buffer *into,
                                 struct problem *problem)
 {
@@ -155,8 +207,6 @@ static enum error encode_return(struct plan *plan, struct step *step, struct buf
     struct past_change change;
     struct znode now;
 
-    if (!step->existed)
-        return ERROR_OK;
     enum error error =
         view_past_change(plan->view, plan->history.id, step->zxid, step->index, &change);
     if (error == ERROR_OK)
@@ -165,23 +215,25 @@ static enum error encode_return(struct plan *plan, struct step *step, struct buf
         return error;
     if (change.hidden)
         return ERROR_NO_AUTH;
-    take_value(&op, &change.before);
-    if (error == ERROR_NO_NODE) {
-        op.acl = change.before.acl;
-        op.kind = change.before.kind;
-        op.ttl_ms = change.before.ttl_ms;
-    } else if (now.kind == ZNODE_EPHEMERAL) {
+    bool exists = error == ERROR_OK;
+    if (exists && is_held(&now))
         return problem_set(problem, ERROR_NODE_EXISTS,
-                           "%.*s ends with a session now, and so it stands in the way",
+                           "%.*s is an ephemeral znode or a lock now, so it cannot be set",
                            (int)(op.path_length < 300 ? op.path_length : 300), op.path);
-    } else if (is_same(&now, &change.before)) {
-        return ERROR_OK;
-    } else {
+    take_value(&op, &change.before);
+    if (exists && (ends_alike(&now, &change.before) || keeps_children(step, &now))) {
         op.type = OP_SET;
         bind_to(&op, &now);
+        if (!is_same(&now, &change.before))
+            add_op(plan, step, &op, into);
+        return ERROR_OK;
     }
-    command_encode_op(into, &op);
-    step->type = op.type;
+    if (exists)
+        add_delete(plan, step, &now, into);
+    op.acl = exists && now.acl.length > 0 ? now.acl : change.before.acl;
+    op.kind = change.before.kind;
+    op.ttl_ms = change.before.ttl_ms;
+    add_op(plan, step, &op, into);
     return ERROR_OK;
 }
 
@@ -200,14 +252,6 @@ static enum error check_size(const struct plan *plan, const struct buffer *ops,
         "subtree, one after the other");
 }
 
-static void count(struct plan *plan, const struct step *step)
-{
-    if (step->type != 0) {
-        plan->counts[step->type]++;
-        plan->counts[0]++;
-    }
-}
-
 // Leaves go first, and parents come first.
 static enum error encode(struct plan *plan, struct buffer *ops, struct problem *problem)
 {
@@ -215,14 +259,13 @@ static enum error encode(struct plan *plan, struct buffer *ops, struct problem *
     enum error error = ERROR_OK;
 
     for (size_t i = count_of(plan); i > 0 && error == ERROR_OK; i--) {
-        error = encode_delete(plan, &steps[i - 1], ops);
-        count(plan, &steps[i - 1]);
+        if (!steps[i - 1].existed)
+            error = encode_delete(plan, &steps[i - 1], ops);
     }
     for (size_t i = 0; i < count_of(plan) && error == ERROR_OK; i++) {
         if (!steps[i].existed)
             continue;
         error = encode_return(plan, &steps[i], ops, problem);
-        count(plan, &steps[i]);
         if (error == ERROR_OK)
             error = check_size(plan, ops, problem);
     }
@@ -276,7 +319,7 @@ static void reply_plan(const struct plan *plan)
     json_key(&json, "paths");
     json_open(&json, '[');
     for (size_t i = 0; i < count_of(plan); i++) {
-        if (steps[i].type != 0)
+        if (steps[i].changes)
             json_text(&json, path_of(plan, &steps[i]), steps[i].path_length);
     }
     json_close(&json, ']');
@@ -323,7 +366,8 @@ static void finish(struct request *request)
         return;
     if (result.error == ERROR_OK)
         reply_done(request, &result);
-    else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS)
+    else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS &&
+             result.error != ERROR_NOT_EMPTY)
         refuse(request, &result);
     else if (revision_again(request))
         history_post(request);

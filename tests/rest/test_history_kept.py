@@ -7,6 +7,7 @@ import threading
 import pytest
 
 from client import Client, expect
+from places import Place
 from sessions import Session
 
 
@@ -124,11 +125,40 @@ def test_ephemerals_stay_or_are_in_the_way(api, kept):
     assert sorted(api.children(kept)) == ['e', 'x']
     api.put(kept + '/new')
     expect(session.ephemeral(kept + '/new/e'), 201)
-    expect(go_back(api, kept, zxid), 409, 'not-empty')
+    assert expect(go_back(api, kept, zxid), 200).json['deleted'] == 0 and api.children(kept + '/new') == ['e']
     api.delete(kept + '/x')
     expect(session.ephemeral(kept + '/x'), 201)
     expect(go_back(api, kept + '/x', zxid), 409, 'node-exists')
     session.close()
+
+
+def test_locks_and_members_do_not_stop_the_way_back(api, kept):
+    zxid = api.put(kept + '/colour', 'blue').zxid
+    api.put(kept + '/colour', 'bad')
+    api.put(kept + '/jobs/old/log', parents=True)
+    expect(api.request('POST', f'/v1/locks{kept}/jobs/night?ttl=1h', b'me'), 200)
+    with Place(api.port, f'/v1/groups{kept}/web') as member:
+        member.token()
+        held = {path for path in tree(api, kept) if '/jobs/old' not in path}
+        plan = expect(go_back(api, kept, zxid, dry=True), 200).json
+        assert plan['paths'] == [kept + path for path in ('/colour', '/jobs/old', '/jobs/old/log')]
+        done = expect(go_back(api, kept, zxid), 200).json
+        assert [(told['changed'], told['deleted']) for told in (plan, done)] == [(1, 2)] * 2
+        assert set(tree(api, kept)) == held and api.data(kept + '/colour') == b'blue'
+
+
+@pytest.mark.parametrize('before, now', [({}, {'ttl': '1h'}), ({'ttl': '2h'}, {'ttl': '1h'}), ({'container': True}, {})])
+def test_a_leaf_ends_as_it_did_before(api, kept, before, now):
+    def exported():
+        return [{**node, 'stat': None} for node in api.get(kept + '/x', view='tree', detail='data').json['nodes']]
+    zxid = api.post(kept + '/x', 'same', **before).zxid
+    wanted = exported()
+    api.delete(kept + '/x')
+    api.post(kept + '/x', 'same', **now)
+    api.put(kept + '/x/child')
+    assert expect(go_back(api, kept, zxid, dry=True), 200).json['paths'] == [kept + '/x', kept + '/x/child']
+    expect(go_back(api, kept, zxid), 200)
+    assert exported() == wanted
 
 
 def test_a_repeated_way_back_is_gone_once(api, kept):

@@ -5,6 +5,8 @@ import pytest
 
 # As in 'rest/test_multi.py::test_errors[exists]': 'the reason'
 ACCEPTED = {
+    'rest/test_history_kept.py::test_ephemerals_stay_or_are_in_the_way':
+        'the parent of an ephemeral znode stays, and the way back succeeds',
     'rest/test_users.py::test_what_would_change_is_told_by_the_grants_of_now':
         'a user cannot go back to a time before its grants, because it could read the old values then',
 }
