@@ -38,4 +38,8 @@ struct backend {
                    uint32_t grace_ms);
     // Lends a checkpoint, for a backup. Takes the wait until it is completed.
     void (*lend)(void *context, struct loan_wait *wait);
+    // Opens a file without a name in the data directory; the caller closes it. -1: it failed.
+    int (*open_scratch)(void *context);
+    // Whether such files may grow by so many bytes, and writes still have their room.
+    bool (*has_room)(void *context, uint64_t bytes);
 };

@@ -2848,6 +2848,7 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
     head:
       operationId: root_znode_head
       x-needs: read
@@ -4007,9 +4008,10 @@ components:
         pages; a reply that is not complete breaks off. With an `op` it is an operation of
         a multi. `/zookeeper` is left out, because every cluster has it, unless it is asked for by its path.
 
-        Pages, and each 64 KiB of lines, are read one after the other: every znode is as it was at some moment
-        since the request began. Whoever wants all of one moment while others write reads
-        `/v1/watch?recursive&initial&data` up to the first `bookmark`.
+        The lines are the subtree at one moment, that of `X-Zxid`. They are whole if each znode has as many lines of
+        children as its `stat.numChildren` says; that of `/` counts `/zookeeper`, too. Lines of more than 1 MiB go through
+        a file on the node: `507` if it has no room, `503` if it serves eight such exports already.
+        Pages are read one after the other, each at its own moment.
       required: [path, data, encoding, stat]
       properties:
         path: {$ref: '#/components/schemas/Path'}

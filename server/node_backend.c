@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the api asks of its node: commands, barriers and waits, renewals, and how the node fares.
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/memory.h"
@@ -173,6 +177,26 @@ static void lend(void *context, struct loan_wait *wait)
     keeper_lend(node->keeper, wait);
 }
 
+// Not O_TMPFILE, which some file systems lack.
+static int open_scratch(void *context)
+{
+    struct node *node = context;
+    char name[PATH_MAX];
+
+    snprintf(name, sizeof name, "%s/scratch-XXXXXX", node->options->data_dir);
+    int file = mkostemp(name, O_CLOEXEC);
+    if (file >= 0)
+        unlink(name);
+    return file;
+}
+
+static bool has_room(void *context, uint64_t bytes)
+{
+    struct node *node = context;
+
+    return keeper_has_room(node->keeper, bytes);
+}
+
 struct backend node_backend(struct node *node)
 {
     return (struct backend){.context = node,
@@ -187,5 +211,7 @@ struct backend node_backend(struct node *node)
                             .name_stream = name_stream,
                             .depart = depart,
                             .lend = lend,
+                            .open_scratch = open_scratch,
+                            .has_room = has_room,
                             .in_contact = in_contact};
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each piece comes from a view of its own, so that a slow reader holds no version of the tree; the place is
-// the path that was visited last. A parent always stands before its children: whoever is behind the place
-// had his parent written when the place passed it.
+// All lines of an export come from one view. The first piece is written in the handler, and is
+// the whole reply if the subtree is small. Otherwise a thread writes the rest into a file without
+// a name, and the stream follows that file. So a slow client holds a file, never a view.
 #include "api/resources/znode_export.h"
 
+#include <pthread.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "api/access.h"
 #include "api/http/accept.h"
@@ -14,17 +16,36 @@
 #include "base/memory.h"
 #include "storage/state/path.h"
 
-enum { EXPORTS_MAX = 8 }; // at once: each may hold a large value until its reader has taken it
+#define LINES "application/x-ndjson"
 
-struct export
-{
-    struct service *service;
-    struct request *request; // that the stream answers, and that outlives it
+enum {
+    PIECE_BYTES = 1 << 20,
+    EXPORTS_MAX = 8, // with a file, at the same time
+};
+
+// Turns one view into lines, piece by piece.
+struct lines {
+    struct live_view view;
+    struct principal reader; // with the grants of that view
     struct buffer top;       // path of the subtree
     struct buffer last;      // path that was visited last; empty before the first
     uint32_t depth;
     enum encoding_kind encoding;
-    struct json_writer json; // into the piece
+    struct buffer piece;
+    bool more; // after the piece
+};
+
+struct spool {
+    struct service *service;
+    struct request *request; // that the stream answers, and that outlives it
+    struct stream *stream;
+    struct lines lines; // the thread's
+    pthread_t thread;
+    int file;
+    atomic_uint_fast64_t written; // bytes in the file
+    atomic_int end;               // STREAM_IDLE while the thread writes, then END or BROKEN
+    atomic_bool closed;           // the stream
+    uint64_t sent;
 };
 
 bool znode_export_wanted(const struct request *request)
@@ -45,115 +66,215 @@ bool znode_is_exported(const struct request *request, const struct znode *node)
     return is_exported(request_path(request), request->path_length, node);
 }
 
-// ---- The stream --------------------------------------------------------------------------------
+// ---- Lines -------------------------------------------------------------------------------------
 
 static bool write_line(void *context, const struct znode *node, bool denied)
 {
-    struct export *export = context;
+    struct lines *lines = context;
+    struct json_writer json = {.into = &lines->piece};
 
-    if (export->json.into->length >= STREAM_PIECE_BYTES)
+    if (lines->piece.length >= PIECE_BYTES)
         return false;
-    if (is_exported((const char *)export->top.data, export->top.length, node)) {
-        export->json.comma = false;
+    if (is_exported((const char *)lines->top.data, lines->top.length, node)) {
         if (denied)
-            reply_write_denied(&export->json, node->name, node->name_length);
+            reply_write_denied(&json, node->name, node->name_length);
         else
-            reply_write_export(&export->json, node, export->encoding);
-        json_end(&export->json);
+            reply_write_export(&json, node, lines->encoding);
+        json_end(&json);
     }
-    buffer_clear(&export->last);
-    buffer_append(&export->last, node->name, node->name_length);
+    buffer_clear(&lines->last);
+    buffer_append(&lines->last, node->name, node->name_length);
     return true;
 }
 
-static enum error write_piece(struct export *export, struct view *view, bool *more)
+static enum error next_piece(struct lines *lines)
 {
-    const struct visible_tree tree = {.principal = &export->request->asker.principal,
-                                      .top = (const char *)export->top.data,
-                                      .top_length = export->top.length,
-                                      .depth = export->depth,
+    const struct visible_tree tree = {.principal = &lines->reader,
+                                      .top = (const char *)lines->top.data,
+                                      .top_length = lines->top.length,
+                                      .depth = lines->depth,
                                       .with_data = true,
                                       .visit = write_line,
-                                      .context = export};
-    struct buffer after = {0};
+                                      .context = lines};
+    struct buffer after = lines->last;
 
-    buffer_append(&after, export->last.data, export->last.length);
-    enum error error = visible_list(&tree, view, after.length > 0 ? (const char *)after.data : NULL,
-                                    after.length, more);
+    lines->last = (struct buffer){0};
+    buffer_clear(&lines->piece);
+    view_read_for(lines->view.view, &lines->reader);
+    enum error error =
+        visible_list(&tree, lines->view.view, (const char *)after.data, after.length, &lines->more);
     buffer_deinit(&after);
     return error;
 }
 
+static enum error first_piece(struct lines *lines, const struct request *request)
+{
+    const struct query *query = &request->query;
+    struct view *view = lines->view.view;
+    struct znode top;
+
+    buffer_append(&lines->top, request_path(request), request->path_length);
+    lines->depth = query_has(query, QUERY_DEPTH) ? (uint32_t)query->value[QUERY_DEPTH] : UINT32_MAX;
+    lines->encoding = (enum encoding_kind)query->value[QUERY_ENCODING];
+    enum error error = view_get(view, request_path(request), request->path_length, false, &top);
+    if (error == ERROR_OK)
+        error = view_principal(view, &request->asker.principal.who, &lines->reader);
+    return error == ERROR_OK ? next_piece(lines) : error;
+}
+
+static void lines_deinit(struct lines *lines, struct live *live)
+{
+    live_release(live, &lines->view);
+    principal_deinit(&lines->reader);
+    buffer_deinit(&lines->top);
+    buffer_deinit(&lines->last);
+    buffer_deinit(&lines->piece);
+}
+
+// ---- The thread --------------------------------------------------------------------------------
+
+static bool store_piece(struct spool *spool)
+{
+    const struct backend *backend = &spool->service->backend;
+    const struct buffer *piece = &spool->lines.piece;
+
+    if (!backend->has_room(backend->context, piece->length) ||
+        write(spool->file, piece->data, piece->length) != (ssize_t)piece->length) {
+        log_event(LOG_WARNING, "an export was cut off: the disk has no room for it");
+        return false;
+    }
+    atomic_fetch_add(&spool->written, piece->length);
+    stream_wake(spool->stream);
+    return true;
+}
+
+static void *write_file(void *context)
+{
+    struct spool *spool = context;
+    struct service *service = spool->service;
+
+    pthread_setname_np(pthread_self(), "export");
+    bool whole = store_piece(spool);
+    while (whole && spool->lines.more)
+        whole = !atomic_load(&spool->closed) && !atomic_load(&service->lobby->draining) &&
+                next_piece(&spool->lines) == ERROR_OK && store_piece(spool);
+    lines_deinit(&spool->lines, service->live);
+    atomic_store(&spool->end, whole ? STREAM_END : STREAM_BROKEN);
+    stream_wake(spool->stream);
+    return NULL;
+}
+
+// ---- The stream --------------------------------------------------------------------------------
+
+static bool may_go_on(struct spool *spool)
+{
+    struct service *service = spool->service;
+    struct problem problem = {0}; // the client sees only the broken stream
+    struct live_view now;
+
+    if (atomic_load(&service->lobby->draining) || live_acquire(service->live, &now) != ERROR_OK)
+        return false;
+    enum error error = access_renew(spool->request, now.view, &problem);
+    live_release(service->live, &now);
+    return error == ERROR_OK;
+}
+
 static enum stream_step fill(void *context, struct buffer *into)
 {
-    struct export *export = context;
-    struct service *service = export->service;
-    struct problem problem = {0}; // told by the broken stream alone
-    struct live_view live;
-    bool more = false;
+    struct spool *spool = context;
+    enum stream_step end = (enum stream_step)atomic_load(&spool->end); // before `written`
+    uint64_t left = atomic_load(&spool->written) - spool->sent;
+    size_t length = left < STREAM_PIECE_BYTES ? (size_t)left : STREAM_PIECE_BYTES;
 
-    if (atomic_load(&service->lobby->draining) || live_acquire(service->live, &live) != ERROR_OK)
+    if (end == STREAM_BROKEN || !may_go_on(spool))
         return STREAM_BROKEN;
-    export->json = (struct json_writer){.into = into};
-    enum error error = access_renew(export->request, live.view, &problem);
-    if (error == ERROR_OK)
-        error = write_piece(export, live.view, &more);
-    live_release(service->live, &live);
-    if (error != ERROR_OK)
+    if (length == 0)
+        return end;
+    if (pread(spool->file, buffer_reserve(into, length), length, (off_t)spool->sent) !=
+        (ssize_t)length)
         return STREAM_BROKEN;
-    return more ? STREAM_MORE : STREAM_END;
+    into->length += length;
+    spool->sent += length;
+    return STREAM_MORE;
 }
 
-static void close_export(void *context)
+// The thread ends after the piece that it is writing.
+static void close_spool(void *context)
 {
-    struct export *export = context;
+    struct spool *spool = context;
 
-    atomic_fetch_sub(&export->service->exports, 1);
-    buffer_deinit(&export->top);
-    buffer_deinit(&export->last);
-    free(export);
+    atomic_store(&spool->closed, true);
+    if (spool->file >= 0) {
+        pthread_join(spool->thread, NULL);
+        close(spool->file);
+    }
+    atomic_fetch_sub(&spool->service->exports, 1);
+    free(spool);
 }
 
-static const struct stream_source lines = {
-    .content_type = "application/x-ndjson", .fill = fill, .close = close_export};
+static const struct stream_source source = {
+    .content_type = LINES, .fill = fill, .close = close_spool};
 
 // ---- The request -------------------------------------------------------------------------------
 
-static void begin(struct request *request)
+static enum error start_thread(struct spool *spool, struct problem *problem)
 {
-    const struct query *query = &request->query;
-    struct export *export = memory_zalloc(sizeof *export);
+    const struct backend *backend = &spool->service->backend;
 
-    export->service = request->service;
-    export->request = request;
-    buffer_append(&export->top, request_path(request), request->path_length);
-    export->depth =
-        query_has(query, QUERY_DEPTH) ? (uint32_t)query->value[QUERY_DEPTH] : UINT32_MAX;
-    export->encoding = (enum encoding_kind)query->value[QUERY_ENCODING];
-    request->reply.status = 200;
-    request->reply.content_type = lines.content_type;
-    request->reply.stream = stream_new(&lines, export);
+    if (atomic_fetch_add(&spool->service->exports, 1) >= EXPORTS_MAX)
+        return problem_set(problem, ERROR_OVERLOADED, "%d large exports are under way already",
+                           EXPORTS_MAX);
+    if (!backend->has_room(backend->context, 2 * spool->lines.piece.length))
+        return problem_set(problem, ERROR_DISK_FULL,
+                           "this node has no room for an export of more than 1 MiB; ask another "
+                           "node, or export smaller subtrees");
+    int file = spool->file = backend->open_scratch(backend->context);
+    if (file >= 0 && pthread_create(&spool->thread, NULL, write_file, spool) == 0)
+        return ERROR_OK;
+    if (file >= 0)
+        close(file);
+    spool->file = -1;
+    return problem_set(problem, ERROR_OVERLOADED, "this node has no file or thread for an export");
+}
+
+// On success the thread owns the lines.
+static enum error begin_stream(struct request *request, const struct lines *lines,
+                               struct problem *problem)
+{
+    struct spool *spool = memory_alloc(sizeof *spool);
+
+    *spool = (struct spool){.service = request->service,
+                            .request = request,
+                            .stream = stream_new(&source, spool),
+                            .lines = *lines,
+                            .file = -1,
+                            .end = STREAM_IDLE};
+    enum error error = start_thread(spool, problem);
+    if (error == ERROR_OK)
+        request->reply.stream = spool->stream;
+    else
+        stream_unref(spool->stream);
+    return error;
 }
 
 void znode_export(struct request *request)
 {
-    atomic_int *exports = &request->service->exports;
     struct problem problem = {0};
-    struct live_view view;
-    struct znode top;
+    struct lines lines = {0};
 
-    if (!read_begin(request, &view))
+    if (!read_begin(request, &lines.view))
         return;
-    problem.error = view_get(view.view, request_path(request), request->path_length, false, &top);
-    read_end(request, &view);
+    request->reply.status = 200;
+    request->reply.content_type = LINES;
+    problem.error = first_piece(&lines, request);
     if (problem.error == ERROR_NO_NODE)
         problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
-    if (problem.error == ERROR_OK && atomic_fetch_add(exports, 1) >= EXPORTS_MAX) {
-        atomic_fetch_sub(exports, 1);
-        problem_set(&problem, ERROR_OVERLOADED, "%d exports are under way already", EXPORTS_MAX);
-    }
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (problem.error == ERROR_OK && lines.more &&
+        begin_stream(request, &lines, &problem) == ERROR_OK)
+        return;
+    if (problem.error == ERROR_OK)
+        buffer_append(&request->reply.body, lines.piece.data, lines.piece.length);
     else
-        begin(request);
+        reply_problem(request, &problem);
+    lines_deinit(&lines, request->service->live);
 }

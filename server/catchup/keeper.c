@@ -41,24 +41,25 @@ struct keeper {
     pthread_mutex_t files;            // held while checkpoints are removed, which takes its time
     pthread_mutex_t kept;             // for a moment; taken behind `files`
     struct retention retention; // under that lock, but for the own ones, which are the thread's
-    atomic_uint_fast64_t newest_slot; // for other threads
-    bool full;                        // the disk
-    bool journal_full;                // that of the journal, which may be one of its own
-    bool cramped;                     // the live tree
-    bool near;                        // not full yet, but close to it
-    uint64_t available;               // free bytes of the disk at the last check
-    uint64_t journal_available;       // likewise
-    uint64_t checked_ns;              // time of the last check
-    uint64_t no_room_ns;              // until then no checkpoint is tried
-    atomic_uint_fast64_t renewed;     // as keeper_renew says; 0: nothing
-    atomic_bool damaged;              // something was
-    uint64_t disk_spare;              // free bytes of the disk above its reserve
-    uint64_t live_reserve;            // that of the live tree
-    struct checkpoint_pace pace;      // of the checkpoint that is being written
-    struct growth growth;             // of the live tree meanwhile
-    bool is_reading;                  // its view is open
-    bool given_up;                    // the last one, because the tree grew too much
-    struct loan *lent;                // NULL: none
+    atomic_uint_fast64_t newest_slot;  // for other threads
+    bool full;                         // the disk
+    bool journal_full;                 // that of the journal, which may be one of its own
+    bool cramped;                      // the live tree
+    bool near;                         // not full yet, but close to it
+    uint64_t available;                // free bytes of the disk at the last check
+    uint64_t journal_available;        // likewise
+    uint64_t checked_ns;               // time of the last check
+    uint64_t no_room_ns;               // until then no checkpoint is tried
+    atomic_uint_fast64_t renewed;      // as keeper_renew says; 0: nothing
+    atomic_bool damaged;               // something was
+    atomic_uint_fast64_t disk_reserve; // at the last check
+    uint64_t disk_spare;               // free bytes of the disk above its reserve
+    uint64_t live_reserve;             // that of the live tree
+    struct checkpoint_pace pace;       // of the checkpoint that is being written
+    struct growth growth;              // of the live tree meanwhile
+    bool is_reading;                   // its view is open
+    bool given_up;                     // the last one, because the tree grew too much
+    struct loan *lent;                 // NULL: none
     uint64_t lent_until_ns;
     struct fifo borrowers; // struct loan_wait; under the lock
     struct fifo patient;   // those who wait until another loan is over
@@ -207,6 +208,7 @@ static void check_disk(struct keeper *keeper, uint64_t written)
 
     if (disk->operations->free_bytes(disk, "", &keeper->available) != ERROR_OK)
         fatal_exit("the free space could not be read", ERROR_IO);
+    atomic_store(&keeper->disk_reserve, reserve);
     keeper->disk_spare = keeper->available > reserve ? keeper->available - reserve : 0;
     bool full = keeper->available < (keeper->full ? reserve + reserve / 16 : reserve);
     if (full != keeper->full)
@@ -440,6 +442,16 @@ static void renew(struct keeper *keeper)
     if ((slot > keeper_newest(keeper) || (slot > 0 && look_at_newest(keeper) == ERROR_CORRUPT)) &&
         !write_checkpoint(keeper))
         atomic_compare_exchange_strong(&keeper->renewed, &none, slot); // and once more later
+}
+
+// The margin is for others that ask at the same time.
+bool keeper_has_room(const struct keeper *keeper, uint64_t bytes)
+{
+    struct disk *disk = keeper->ports.disk;
+    uint64_t reserve = atomic_load(&keeper->disk_reserve), available;
+
+    return disk->operations->free_bytes(disk, "", &available) == ERROR_OK &&
+           available >= reserve + reserve / 4 + bytes;
 }
 
 bool keeper_has_seen_damage(const struct keeper *keeper)

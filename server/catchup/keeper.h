@@ -51,6 +51,8 @@ paxos_slot keeper_newest(struct keeper *keeper);
 void keeper_renew(struct keeper *keeper, paxos_slot slot);
 // Whether a file of this disk has turned out to be damaged. Thread: any.
 bool keeper_has_seen_damage(const struct keeper *keeper);
+// Whether so many bytes can be written to the data directory now, well above its reserve. Thread: any.
+bool keeper_has_room(const struct keeper *keeper, uint64_t bytes);
 // Lends a checkpoint that is as new as the wait says, and writes one if there is none. One file at most is lent
 // at a time. It is called back when the disk is full and there is a newer one, or after an hour. Takes the wait
 // until it is completed. Thread: any.

@@ -2,6 +2,7 @@
 """A full disk: writes are refused before anything breaks, reads and deletes go on, and room is noticed
 without a restart."""
 import contextlib
+import http.client
 import os
 import subprocess
 import time
@@ -266,3 +267,22 @@ def test_a_burst_does_not_fill_a_live_directory_to_its_end(make, disk, tmp_path)
     node.start()  # full still, or with room where a checkpoint was taken before the end
     assert free_bytes(disk) > 0
     node.stop()
+
+
+def test_exports_leave_the_room_of_writes_alone(node, disk):
+    api = Client(node.port)
+    for number in range(12):
+        expect(api.put(f'/large/{number}', os.urandom(900000), parents=True), 201)
+
+    def export(path):
+        return api.request('GET', f'/v1/znodes{path}?view=tree&detail=data', headers={'Accept': 'application/x-ndjson'}, check=False)
+    assert len(export('/large').body.splitlines()) == 13
+    with pytest.raises(http.client.IncompleteRead):  # the first time that only a part fits
+        for leave in range(free_bytes(disk) - 4 * MIB, 0, -4 * MIB):
+            fill(disk, leave)
+            expect(export('/large'), 200)
+    api.close()
+    assert is_writable(api) and 'nearly full' not in node.log() and node.wait_line('an export was cut off')
+    fill(disk, 4 * MIB)
+    expect(export('/large'), 507, 'disk-full')
+    expect(export('/large/0'), 200)

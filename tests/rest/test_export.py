@@ -4,6 +4,7 @@ import base64
 import http.client
 import json
 import os
+import pathlib
 import socket
 import threading
 
@@ -11,6 +12,7 @@ import pytest
 
 import contract
 from client import Client, expect, target, wait_until
+from closed import Closed
 from pace import patience
 from sessions import Session
 from test_children_tree_paging import pages
@@ -145,13 +147,13 @@ def test_a_parent_stands_before_its_children_while_others_write(api, top):
         writer.join()
 
 
-def begin(port, path=''):
+def begin(port, path='', **headers):
     """An export that is not read further than its head."""
     connection = http.client.HTTPConnection('127.0.0.1', port, timeout=patience(20))
     connection.sock = socket.socket()
     connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
     connection.sock.connect(('127.0.0.1', port))
-    connection.request('GET', f'/v1/znodes{path}?view=tree&detail=data', headers=LINES)
+    connection.request('GET', f'/v1/znodes{path}?view=tree&detail=data', headers={**LINES, **headers})
     return connection, connection.getresponse()
 
 
@@ -177,20 +179,72 @@ def test_an_export_that_is_cut_short_is_seen_to_be(start):
     connection.close()
 
 
-def test_an_export_whose_subtree_goes_breaks_off(start):
+def test_a_slow_reader_gets_the_subtree_of_the_moment_at_which_it_asked(start):
     server = start()
     api = Client(server.port)
     expect(api.put('/top'), 201)
-    for number in range(20):
-        expect(api.put(f'/top/{number:02d}', os.urandom(700000)), 201)
+    values = [os.urandom(700000) for _ in range(20)]
+    zxids = [expect(api.put(f'/top/{number:02d}', data), 201).zxid for number, data in enumerate(values)]
     connection, reply = begin(server.port, '/top')
-    assert reply.status == 200
+    assert reply.status == 200 and int(reply.headers['X-Zxid']) == zxids[-1]
+    expect(api.put('/top/19', 'later'), 200)
     expect(api.delete('/top', recursive=True), 204)
-    connection.sock.settimeout(patience(10))
+    assert [value(json.loads(line)) for line in reply.read().splitlines()] == [b'', *values]
+    assert not list(server.directory.glob('scratch*'))
+    connection.close()
+    api.close()
+
+
+@pytest.mark.parametrize('count', [2000, 6000], ids=['in memory', 'through a file'])
+def test_an_export_has_no_halves_of_transactions(api, top, count):
+    plant(api, top, [f'{number:04d}' for number in range(count)])
+    ends, stop = [f'{top}/0000', f'{top}/{count - 1}'], threading.Event()
+
+    def write():
+        other, number = Client(api.port, check=False), 0
+        while not stop.is_set():
+            number += 1
+            expect(other.multi(*({'op': 'set', 'path': path, 'data': str(number)} for path in ends)), 200)
+        other.close()
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        for _ in range(15):
+            found = api.request('GET', f'/v1/znodes{top}?view=tree&detail=data', headers=LINES, check=False).body.splitlines()
+            assert len(found) == count + 1 and json.loads(found[1])['data'] == json.loads(found[-1])['data']
+    finally:
+        stop.set()
+        writer.join()
+
+
+def test_the_end_of_its_token_cuts_an_export(start):
+    closed = Closed(start('--access', 'closed'))
+    for number in range(20):
+        expect(closed.root.put(f'/n{number:02d}', os.urandom(700000)), 201)
+    connection, reply = begin(closed.server.port, Authorization=closed.user('reader', {'/': 'read'}).authorization)
+    assert reply.status == 200
+    expect(closed.root.request('DELETE', '/v1/users/reader'), 204)
     with pytest.raises((http.client.IncompleteRead, ConnectionResetError)):
         reply.read()
     connection.close()
-    api.close()
+
+
+def test_readers_that_leave_free_their_files(start):
+    server = start()
+    api = Client(server.port)
+    for number in range(20):
+        expect(api.put(f'/n{number:02d}', os.urandom(700000)), 201)
+
+    def files():
+        return [file for file in pathlib.Path(f'/proc/{server.process.pid}/fd').iterdir() if '/scratch-' in str(file.resolve())]
+    held = [begin(server.port) for _ in range(8)]
+    assert len(files()) == 8 and len(lines(api, '/n00')) == 1  # a small export needs none
+    for connection, reply in held:
+        reply.close()
+        connection.close()
+    wait_until(lambda: not files(), what='the files are closed')
+    assert len(lines(api, '/')) == 21
 
 
 def test_only_so_many_exports_at_once(start):
