@@ -2,6 +2,8 @@
 // Heap memory that cannot fail: see the header for why.
 #include "base/memory.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -43,4 +45,16 @@ void *memory_copy(const void *block, size_t size)
 char *memory_string(const char *text)
 {
     return memory_copy(text, strlen(text) + 1);
+}
+
+char *memory_format(const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+
+    va_start(arguments, format);
+    int length = vasprintf(&text, format, arguments);
+    va_end(arguments);
+    ASSERT(length >= 0);
+    return text;
 }

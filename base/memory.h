@@ -11,3 +11,4 @@ void *memory_zalloc(size_t size);
 void *memory_realloc(void *block, size_t size);
 void *memory_copy(const void *block, size_t size);
 char *memory_string(const char *text);
+char *memory_format(const char *format, ...) __attribute__((format(printf, 1, 2)));

@@ -1,62 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
-// A copy of a subtree in memory: what is exported, imported and compared. Paths begin below its top, which is "".
+// A copy of a subtree in memory: what is exported, imported and compared. Paths are relative to
+// its top, whose own path is "".
 #pragma once
 
 #include "cli/call.h"
 #include "cli/json.h"
 
+enum { COPY_SHOWN_MAX = 20 }; // znodes or files that a message names one by one
+
 struct item {
-    char *path; // "" or "/a/b"
+    char *path;           // "" or "/a/b"
+    char *file;           // that it was read from; NULL: none
+    const char *left_out; // why the copy does not have its value; NULL: it is not left out
     struct buffer value;
-    int64_t version; // of the znode; -1: not from a cluster
-    int64_t
-        sequence; // how many children it has had, by which the next one may be numbered; -1: not known, nor is `null`
-    int64_t ttl_ms; // 0: it lives for good
-    int64_t
-        aversion; // how often its access list was set; -1: not known, nor is a list that is not there
     struct json_object *acl; // see acl.h. Owned
+    int64_t stamp;           // the condition of a change: the mzxid, or the version in ZooKeeper
+    int64_t aversion;        // the same for its access list
+    int64_t sequence;        // how many children it has had; 0: none, or not known
+    int64_t ttl_ms;          // 0: none
+    int64_t announced;       // children that its line says it has
+    int64_t children;        // that the copy has; counted only for lines
+    int64_t created;         // children that a plan creates
     bool container;
-    bool null;   // it has no value, which is not an empty one
-    bool valued; // false: a directory, which says nothing of the value
+    bool live;    // ephemeral, a lock or a member; always left out
+    bool implied; // a parent that the source does not mention
+    bool valued;  // false: the source says nothing about the value
+    bool null;    // it has no value, which is not an empty one
+    bool exact;   // the source can tell null from empty
+    bool typed;   // the source tells how it ends: ttl_ms and container
 };
 
-// In such an order that all below an item follows it at once. A zeroed copy is empty.
+// Sorted so that all items below an item follow it directly. A zeroed copy is empty.
 struct copy {
     struct item *items; // owned
     size_t count;
     size_t capacity;
+    bool has_lists;   // the source has access lists
+    bool all_lists;   // and an item without one is open to everybody; otherwise its list is unknown
+    char *lack;       // why the copy is not whole; NULL: nothing is known to be missing. Owned
+    const char *last; // path after which it may have been cut off unnoticed; NULL: none
 };
 
 void copy_deinit(struct copy *copy);
-// Frees what the items hold, and not the room for them.
-void copy_clear(struct copy *copy);
-// Adds an item or empties the one that is there. Valid until the next call.
+// Finds an item, or adds it. Pointers to items are valid until the next one is added.
 struct item *copy_put(struct copy *copy, const char *path);
-void copy_remove(struct copy *copy, const char *path);
-// Adds an item behind all others, wherever it belongs: copy_sort has to follow. Requires that it is not there.
+// Adds an item at the end; copy_sort has to follow. Requires that it is not there.
 struct item *copy_append(struct copy *copy, const char *path);
 void copy_sort(struct copy *copy);
-// As if nobody had told of access lists.
+void copy_add_parents(struct copy *copy);
+void copy_keep_only(struct copy *copy, bool (*keeps)(const struct item *item));
 void copy_drop_lists(struct copy *copy);
-// NULL when there is none.
+// Both return NULL if there is none.
 struct item *copy_find(const struct copy *copy, const char *path);
-bool copy_has_children(const struct copy *copy, size_t at);
+struct item *copy_parent(const struct copy *copy, const char *path);
+// Whether the source has the item itself: it is neither left out nor implied. False for NULL.
+bool copy_is_named(const struct item *item);
+size_t copy_count_named(const struct copy *copy, size_t from);
+// Names on standard error what is left out, except live items.
+void copy_tell_left_out(const struct copy *copy, const char *top);
+
 int copy_compare(const char *a, const char *b);
-// Whether a znode can have that path, which becomes the name of a file and is shown at terminals: what a server says is not believed.
-bool copy_can_have(const char *path);
-// Whether `path` is below `top`, or that itself.
+// Whether `path` is `top` or below it.
 bool copy_is_below(const char *path, const char *top);
-
-// Takes what is at and below a path, all at one moment. Leaves out /zookeeper, and ephemerals unless `all`. Without the znode the
-// copy is empty.
-enum status copy_load(struct call *call, const char *path, bool all, struct copy *copy);
-
-// JSON lines, as in a stream's snapshots; those that are read begin with the top. False: a sentence has said why not.
-void copy_print(const struct copy *copy, const char *top);
-bool copy_read_lines(const struct buffer *lines, struct copy *copy);
-
-// Directories: a leaf is a file, a parent a directory whose value is the file `.value` in it. Access lists are lines of the file
-// `.acl` in the uppermost one, which is not there if nobody has any; a copy may lie in a directory that is read as one.
-#define COPY_ACL ".acl"
-bool copy_write_directory(const struct copy *copy, const char *directory);
-bool copy_read_directory(const char *directory, struct copy *copy);
+// Whether a path that a server has sent is safe as the name of a file and at a terminal.
+bool copy_can_have(const char *path);
+// A path as people type it, in the form that goes before paths of items: "" or "/a". Free it.
+char *copy_top(const char *typed);
+// Writes the whole path of an item into the buffer, and returns it.
+const char *copy_path(struct buffer *into, const char *top, const char *path);

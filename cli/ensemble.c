@@ -6,7 +6,6 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -46,10 +45,9 @@ const char *ensemble_path(const char *url)
 
 static enum status break_off(struct ensemble *ensemble, const char *why)
 {
-    fprintf(stderr, "curlew: the connection to %s is over: %s\n", ensemble->name, why);
     close(ensemble->socket);
     ensemble->socket = -1;
-    return STATUS_NOBODY;
+    return complain(STATUS_NOBODY, "the connection to %s is over: %s", ensemble->name, why);
 }
 
 static const char *reason(ssize_t moved)
@@ -178,11 +176,9 @@ static enum status show_credential(struct ensemble *ensemble, const char *creden
     enum status status = ensemble_reply(ensemble, &error, &body);
     if (status != STATUS_DONE || error == ENSEMBLE_OK)
         return status;
-    fprintf(stderr, "curlew: %s refuses the credential of $CURLEW_ZOOKEEPER_AUTH\n",
-            ensemble->name);
     close(ensemble->socket);
     ensemble->socket = -1;
-    return STATUS_DENIED;
+    return complain(STATUS_DENIED, "%s refuses $CURLEW_ZOOKEEPER_AUTH", ensemble->name);
 }
 
 static enum status authenticate(struct ensemble *ensemble)
@@ -228,13 +224,11 @@ static void try_server(struct ensemble *ensemble, const struct host_port *server
     host_port_text(server->host, server->port, ensemble->name);
     snprintf(port, sizeof port, "%u", (unsigned)server->port);
     int found = getaddrinfo(server->host, port, &wanted, &addresses);
-    if (found != 0)
-        fprintf(stderr, "curlew: %s: %s\n", ensemble->name, gai_strerror(found));
     for (const struct addrinfo *at = addresses; at != NULL && ensemble->socket < 0;
          at = at->ai_next)
         ensemble->socket = connect_to(at);
-    if (found == 0 && ensemble->socket < 0)
-        fprintf(stderr, "curlew: %s: %s\n", ensemble->name, strerror(errno));
+    if (ensemble->socket < 0)
+        notify("%s: %s", ensemble->name, found != 0 ? gai_strerror(found) : strerror(errno));
     if (addresses != NULL)
         freeaddrinfo(addresses);
 }
@@ -249,10 +243,8 @@ enum status ensemble_open(struct ensemble *ensemble, const char *url)
     while (status == STATUS_NOBODY && at < end) {
         size_t length = strcspn(at, ",/");
         struct host_port server;
-        if (!host_port_parse(at, length, PORT, &server)) {
-            fprintf(stderr, "curlew: \"%.*s\" is no HOST:PORT\n", (int)length, at);
-            return STATUS_USAGE;
-        }
+        if (!host_port_parse(at, length, PORT, &server))
+            return complain(STATUS_USAGE, "\"%.*s\" is no HOST:PORT", (int)length, at);
         try_server(ensemble, &server);
         if (ensemble->socket >= 0)
             status = greet(ensemble);
@@ -260,23 +252,18 @@ enum status ensemble_open(struct ensemble *ensemble, const char *url)
             status = authenticate(ensemble);
         at += length + (at[length] == ',');
     }
-    if (end == url + strlen(SCHEME)) {
-        fprintf(stderr, "curlew: %s names no server: %sHOST:PORT/PATH\n", url, SCHEME);
-        return STATUS_USAGE;
-    }
+    if (end == url + strlen(SCHEME))
+        return complain(STATUS_USAGE, "%s names no server: " SCHEME "HOST:PORT/PATH", url);
     return status;
 }
 
 void ensemble_close(struct ensemble *ensemble)
 {
-    struct reader body;
-    int32_t error;
-
     if (ensemble->socket >= 0) {
         buffer_clear(&ensemble->out);
         ensemble_begin(ensemble, OP_CLOSE);
         ensemble_end(ensemble);
-        ensemble_reply(ensemble, &error, &body);
+        ensemble_reply(ensemble, &(int32_t){0}, &(struct reader){0});
     }
     if (ensemble->socket >= 0)
         close(ensemble->socket);

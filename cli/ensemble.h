@@ -5,7 +5,7 @@
 
 #include "base/host_port.h"
 #include "base/jute.h"
-#include "cli/problem.h"
+#include "cli/copy.h"
 
 // "zookeeper://HOST[:PORT][,HOST[:PORT]]...[/PATH]". Digest credentials, NAME:PASSWORD, a line for each, are taken
 // from $CURLEW_ZOOKEEPER_AUTH, where other users of the machine do not see them.
@@ -13,9 +13,11 @@ bool ensemble_is_url(const char *text);
 // The part behind the hosts; "" if there is none.
 const char *ensemble_path(const char *url);
 
-enum {
-    ENSEMBLE_FRAME_MAX = 0xfffff
-}; // bytes of a request, as servers are configured unless told otherwise
+// Takes the subtree of the URL, not at one moment: stop the writers for that. Ephemeral znodes are
+// left out, and /zookeeper is not there. A znode that may not be read is an error.
+enum status ensemble_load(const char *url, struct copy *copy);
+
+enum { ENSEMBLE_FRAME_MAX = 0xfffff }; // bytes of a request that servers take by default
 
 struct ensemble {
     char name[HOST_PORT_MAX]; // of the server
@@ -30,6 +32,9 @@ enum ensemble_error {
     ENSEMBLE_OK = 0,
     ENSEMBLE_NO_NODE = -101,
     ENSEMBLE_NO_AUTH = -102,
+    ENSEMBLE_BAD_VERSION = -103,
+    ENSEMBLE_NODE_EXISTS = -110,
+    ENSEMBLE_NOT_EMPTY = -111,
     ENSEMBLE_INVALID_ACL = -114,
 };
 

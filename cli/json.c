@@ -2,11 +2,15 @@
 // See the header.
 #include "cli/json.h"
 
+#include <ctype.h>
 #include <gnutls/gnutls.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/utf8.h"
+#include "cli/problem.h"
+#include "cli/source.h"
 
 enum { PLAIN = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE, TEXT_MAX = 100000 };
 
@@ -49,13 +53,34 @@ bool json_is_null(struct json_object *object, const char *name)
     return json_member(object, name) == NULL;
 }
 
+bool json_has_nul(struct json_object *object, const char *name)
+{
+    return strlen(json_text(object, name)) !=
+           (size_t)json_object_get_string_len(json_member(object, name));
+}
+
+void json_add_text(struct json_object *object, const char *name, const char *text)
+{
+    json_object_object_add(object, name, json_object_new_string(text));
+}
+
+void json_add_number(struct json_object *object, const char *name, int64_t number)
+{
+    json_object_object_add(object, name, json_object_new_int64(number));
+}
+
+void json_add_flag(struct json_object *object, const char *name)
+{
+    json_object_object_add(object, name, json_object_new_boolean(true));
+}
+
 // ---- Values --------------------------------------------------------------------------------------
 
-static bool add_decoded(const char *text, size_t length, struct buffer *into)
+bool json_decode(const char *text, struct buffer *into)
 {
-    gnutls_datum_t encoded = {(unsigned char *)(uintptr_t)text, (unsigned)length}, decoded;
+    gnutls_datum_t encoded = {(unsigned char *)(uintptr_t)text, (unsigned)strlen(text)}, decoded;
 
-    if (length == 0)
+    if (encoded.size == 0)
         return true;
     if (gnutls_base64_decode2(&encoded, &decoded) != 0)
         return false;
@@ -73,7 +98,7 @@ bool json_value(struct json_object *object, struct buffer *into)
     const char *text = json_object_get_string(data);
     size_t length = (size_t)json_object_get_string_len(data);
     if (strcmp(json_text(object, "encoding"), "base64") == 0)
-        return add_decoded(text, length, into);
+        return strlen(text) == length && json_decode(text, into);
     buffer_append(into, text, length);
     return true;
 }
@@ -99,4 +124,63 @@ void json_add_value(struct json_object *object, const struct buffer *value)
 void json_print(struct json_object *object)
 {
     puts(json_object_to_json_string_ext(object, PLAIN));
+}
+
+void json_append(struct buffer *into, struct json_object *object, const char *end)
+{
+    buffer_text(into, json_object_to_json_string_ext(object, PLAIN));
+    buffer_text(into, end);
+    json_object_put(object);
+}
+
+// ---- Several values ------------------------------------------------------------------------------
+
+// Passes over blanks, comments that begin with #, and byte order marks.
+static size_t gap_at(const char *at, size_t left)
+{
+    const char *newline = *at == '#' ? memchr(at, '\n', left) : NULL;
+
+    if (*at == '#')
+        return newline != NULL ? (size_t)(newline - at) : left;
+    return left >= 3 && memcmp(at, "\xef\xbb\xbf", 3) == 0 ? 3 : isspace((unsigned char)*at) != 0;
+}
+
+bool json_read_each(const struct buffer *text, const char *file, const char *expected,
+                    json_visit visit, void *context)
+{
+    struct json_tokener *tokener = json_tokener_new();
+    const char *at = (const char *)text->data, *wrong = NULL;
+    size_t left = text->length, line = 1;
+
+    if (left >= 4 && (memcmp(at, "\xff\xfe", 2) == 0 || memcmp(at, "\xfe\xff", 2) == 0))
+        wrong = "is not UTF-8; convert it with `iconv -f UTF-16 -t UTF-8`";
+    while (left > 0 && wrong == NULL) {
+        size_t length = gap_at(at, left);
+        if (length == 0) {
+            json_tokener_reset(tokener);
+            struct json_object *value =
+                json_tokener_parse_ex(tokener, at, left < INT_MAX ? (int)left : INT_MAX);
+            bool cut =
+                json_tokener_get_error(tokener) == json_tokener_continue && strchr("{[", *at);
+            wrong = value != NULL ? visit(context, value) : cut ? "is cut off" : expected;
+            length = wrong == NULL ? json_tokener_get_parse_end(tokener) : 0;
+            json_object_put(value);
+        }
+        for (left -= length; length > 0; length--)
+            line += *at++ == '\n';
+    }
+    json_tokener_free(tokener);
+    if (wrong != NULL)
+        notify("%s%sline %zu %s", file != NULL ? file : "", file != NULL ? ": " : "", line, wrong);
+    return wrong == NULL;
+}
+
+bool json_read_file(const char *file, const char *expected, json_visit visit, void *context)
+{
+    struct buffer text = {0};
+    bool read =
+        source_read_file(file, &text) && json_read_each(&text, file, expected, visit, context);
+
+    buffer_deinit(&text);
+    return read;
 }

@@ -20,5 +20,21 @@ bool json_is_null(struct json_object *object, const char *name);
 bool json_value(struct json_object *object, struct buffer *into);
 // Adds bytes as `data` and `encoding`.
 void json_add_value(struct json_object *object, const struct buffer *value);
+// Appends the bytes of base64. False: it is none.
+bool json_decode(const char *text, struct buffer *into);
+// Whether json_text would cut the member short.
+bool json_has_nul(struct json_object *object, const char *name);
+void json_add_text(struct json_object *object, const char *name, const char *text);
+void json_add_number(struct json_object *object, const char *name, int64_t number);
+void json_add_flag(struct json_object *object, const char *name);
+// Appends the object and `end`, and releases the object.
+void json_append(struct buffer *into, struct json_object *object, const char *end);
+
+// Visits the values of a text, however they are laid out. `visit` returns NULL, or what is wrong;
+// `expected` is what is wrong with a line that is no JSON. False: a sentence has named the line.
+typedef const char *(*json_visit)(void *context, struct json_object *value);
+bool json_read_each(const struct buffer *text, const char *file, const char *expected,
+                    json_visit visit, void *context);
+bool json_read_file(const char *file, const char *expected, json_visit visit, void *context);
 // As the API has written it, on a line of its own.
 void json_print(struct json_object *object);

@@ -1,4 +1,4 @@
-# cli/: curlew, the command. Needs base/ and the HTTP API of a node, and nothing else of the tree.
+# cli/: curlew, the command. Needs base/, the rules for paths, and the HTTP API of a node.
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
 	cli/acl.c cli/acl.h \
@@ -7,11 +7,11 @@ curlew_SOURCES = \
 	cli/client.c cli/client.h \
 	cli/complete.c cli/complete.h \
 	cli/copy.c cli/copy.h \
-	cli/copy_files.c \
+	cli/copy_files.h cli/copy_names.c cli/copy_read.c cli/copy_write.c \
+	cli/copy_lines.h cli/copy_lines.c cli/copy_foreign.c \
 	cli/curl_line.c cli/curl_line.h \
-	cli/denied.c cli/denied.h \
 	cli/ensemble.c cli/ensemble.h \
-	cli/ensemble_copy.c cli/ensemble_copy.h \
+	cli/ensemble_copy.c \
 	cli/exchange.c cli/exchange.h \
 	cli/family.c cli/family.h \
 	cli/foreground.c cli/foreground.h \
@@ -19,12 +19,11 @@ curlew_SOURCES = \
 	cli/guarded.c cli/guarded.h \
 	cli/json.c cli/json.h \
 	cli/main.c \
-	cli/merge.c cli/merge.h \
-	cli/merge_cluster.c cli/merge_cluster.h \
-	cli/merge_ensemble.c cli/merge_ensemble.h \
+	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
 	cli/output.c cli/output.h \
 	cli/pages.c cli/pages.h \
 	cli/place.c cli/place.h \
+	cli/plan.c cli/plan.h \
 	cli/problem.c cli/problem.h \
 	cli/process.c cli/process.h \
 	cli/settings.c cli/settings.h \
@@ -55,7 +54,10 @@ curlew_SOURCES = \
 	cli/words/who.c \
 	cli/words/whoami.c \
 	cli/words/words.c cli/words/words.h
-curlew_LDADD = base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
+curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
+
+# The command mostly waits for the network, so a small program is worth more than a fast one.
+$(curlew_OBJECTS): CFLAGS := $(patsubst -O2,-Os,$(CFLAGS))
 
 dist_man_MANS += cli/curlew.1
 

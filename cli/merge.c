@@ -1,332 +1,321 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header.
+// Everything that can be known to fail is found before the first change.
 #include "cli/merge.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/memory.h"
 #include "cli/acl.h"
+#include "storage/state/path.h"
+
+#define TRIED     "/curlew-tries-this"
+#define UNCHANGED "Nothing was changed"
 
 enum {
-    SHOWN_MAX = 20,  // differences that are told one by one
-    TRIALS_MAX = 100 // access lists that are tried; others are refused when their turn comes
+    TRIALS_MAX = 300,     // of access lists; others are refused when their turn comes
+    LARGE_VALUE = 900000, // bytes; smaller values are taken everywhere
+    COUNT_MAX = 10000000, // children that are created to count them: minutes
 };
 
-struct run {
-    const struct merge *merge;
-    struct copy wanted, there;
-    enum status (*take)(struct run *run, const struct difference *difference);
-    enum status status;
-    size_t found; // differences that are left behind
-};
+static const struct item blank = {.null = true};
 
-// ---- Differences ---------------------------------------------------------------------------------
-
-static bool has_same_value(const struct item *wanted, const struct item *there)
+const char *merge_path(struct merge *merge, const char *path)
 {
-    const struct buffer *a = &wanted->value, *b = &there->value;
-    bool exact = wanted->sequence >= 0 && there->sequence >= 0;
-
-    return a->length == b->length && (!exact || wanted->null == there->null) &&
-           (a->length == 0 || memcmp(a->data, b->data, a->length) == 0);
+    return copy_path(&merge->path, merge->top, path);
 }
 
-// Who does not tell of lists does not want that there is none.
-static bool has_same_list(const struct item *wanted, const struct item *there)
+enum status merge_conflict(const struct merge *merge, const char *whole_path)
 {
-    bool told = wanted->acl != NULL || wanted->aversion >= 0;
+    char before[64] = UNCHANGED;
 
-    return !told || acl_same(wanted->acl, there->acl);
-}
-
-// What comes is for fewer than may read what is there.
-static bool is_closed(const struct item *wanted, const struct item *there)
-{
-    return wanted->valued && !has_same_value(wanted, there) && !has_same_list(wanted, there) &&
-           acl_hides(wanted->acl, there->acl);
-}
-
-static void report(struct run *run, enum difference_kind kind, const struct item *wanted,
-                   const struct item *there)
-{
-    if (run->status == STATUS_DONE)
-        run->status = run->take(run, &(struct difference){kind, wanted, there});
-}
-
-static size_t count_surplus(const struct run *run)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < run->there.count && run->merge->deletes; i++)
-        count += copy_find(&run->wanted, run->there.items[i].path) == NULL;
-    return count;
-}
-
-// Lists of which nothing would be left.
-static size_t count_opened(const struct run *run)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < run->wanted.count; i++) {
-        const struct item *wanted = &run->wanted.items[i];
-        const struct item *there = copy_find(&run->there, wanted->path);
-        count += there != NULL && wanted->acl == NULL && !has_same_list(wanted, there);
-    }
-    return count;
-}
-
-// Parents are made before their children and deleted behind them. Other lists come last, those of parents behind those of their
-// children, or they could be in the way; and behind them the values that they hide.
-static void compare(struct run *run)
-{
-    for (size_t i = 0; i < run->wanted.count; i++) {
-        const struct item *wanted = &run->wanted.items[i];
-        const struct item *there = copy_find(&run->there, wanted->path);
-        if (there == NULL)
-            report(run, DIFFERENCE_MISSING, wanted, NULL);
-        else if (wanted->valued && !has_same_value(wanted, there) && !is_closed(wanted, there))
-            report(run, DIFFERENCE_VALUE, wanted, there);
-        else if (wanted->sequence > there->sequence)
-            report(run, DIFFERENCE_SEQUENCE, wanted, there);
-    }
-    for (size_t i = run->there.count; i > 0 && run->merge->deletes; i--) {
-        const struct item *there = &run->there.items[i - 1];
-        if (copy_find(&run->wanted, there->path) == NULL)
-            report(run, DIFFERENCE_SURPLUS, NULL, there);
-    }
-    for (size_t i = run->wanted.count; i > 0; i--) {
-        const struct item *wanted = &run->wanted.items[i - 1];
-        const struct item *there = copy_find(&run->there, wanted->path);
-        if (there != NULL && !has_same_list(wanted, there))
-            report(run, DIFFERENCE_LIST, wanted, there);
-        if (there != NULL && is_closed(wanted, there))
-            report(run, DIFFERENCE_VALUE, wanted, there);
-    }
-}
-
-static enum status load(struct run *run)
-{
-    const struct merge *merge = run->merge;
-
-    copy_deinit(&run->wanted);
-    copy_deinit(&run->there);
-    enum status status = merge->from.load(merge->from.context, &run->wanted);
-    if (status == STATUS_DONE && run->wanted.count == 0) {
-        fprintf(stderr, "curlew: %s has no znodes\n", merge->source);
-        return STATUS_NO;
-    }
-    if (merge->drops_lists)
-        copy_drop_lists(&run->wanted);
-    return status == STATUS_DONE ? merge->to.load(merge->to.context, &run->there) : status;
-}
-
-// ---- What could be refused -----------------------------------------------------------------------
-
-// Whoever may not set a list is not told the digests in it.
-static enum status refuse_hidden_digests(const struct run *run)
-{
-    size_t hidden = 0;
-
-    for (size_t i = 0; i < run->wanted.count; i++) {
-        if (!acl_is_whole(run->wanted.items[i].acl) && hidden++ < SHOWN_MAX)
-            fprintf(stderr, "curlew: %s: no digest is told of the access list of %s\n",
-                    run->merge->source, run->wanted.items[i].path);
-    }
-    if (hidden == 0)
+    if (merge->tried != NULL)
         return STATUS_DONE;
-    fprintf(stderr,
-            "curlew: nothing was changed: %zu access lists are shown whole only to who may set "
-            "them; --drop-acl copies without any\n",
-            hidden);
-    return STATUS_DENIED;
+    if (merge->done > 0)
+        snprintf(before, sizeof before, "%zu changes were made before", merge->done);
+    return complain(STATUS_LATE, "%s has changed since it was compared. %s; run the import again",
+                    whole_path, before);
 }
 
-static enum status try_lists(const struct run *run)
-{
-    const struct merge_end *to = &run->merge->to;
-    struct trial trials[TRIALS_MAX];
-    enum status status = STATUS_DONE;
-    size_t count = 0;
+// ---- Sending -------------------------------------------------------------------------------------
 
-    for (size_t i = 0; i < run->wanted.count; i++) {
-        const struct item *wanted = &run->wanted.items[i];
-        const struct item *there = copy_find(&run->there, wanted->path);
-        size_t at = 0;
-        if (wanted->acl == NULL || (there != NULL && has_same_list(wanted, there)))
-            continue;
-        while (at < count && !acl_same(trials[at].item->acl, wanted->acl))
-            at++;
-        if (at == count && count < TRIALS_MAX)
-            trials[count++] = (struct trial){.item = wanted};
-        if (at == count)
-            continue;
-        trials[at].parent |= copy_has_children(&run->wanted, i);
-        trials[at].filled |= there != NULL && is_closed(wanted, there);
-    }
-    for (size_t i = 0; i < count && status == STATUS_DONE; i++)
-        status = to->try(to->context, &trials[i]);
+static enum status flush(struct merge *merge)
+{
+    enum status status = merge->count > 0 ? merge->target->send(merge) : STATUS_DONE;
+
+    for (; merge->count > 0; merge->count--)
+        merge->done += status == STATUS_DONE && merge->pending[merge->count - 1].sign != 0;
+    buffer_clear(&merge->ops);
     return status;
 }
 
-static enum status try_largest_value(const struct run *run)
+// Adds steps that must be in one transaction. What is pending is sent first if they do not fit.
+static enum status enqueue(struct merge *merge, const struct step *steps, size_t count)
 {
-    const struct merge_end *to = &run->merge->to;
-    const struct item *largest = NULL;
+    size_t before = merge->ops.length;
+    bool alone = steps[0].kind == STEP_LIST || merge->pending[0].kind == STEP_LIST;
 
-    for (size_t i = 0; i < run->wanted.count; i++) {
-        const struct item *wanted = &run->wanted.items[i];
-        const struct item *there = copy_find(&run->there, wanted->path);
-        if (wanted->value.length > (largest != NULL ? largest->value.length : LARGE_VALUE) &&
-            (there == NULL || !has_same_value(wanted, there)))
-            largest = wanted;
+    for (size_t i = 0; i < count; i++)
+        merge->target->encode(merge, &steps[i]);
+    if (merge->count > 0 && (alone || merge->count + count > MERGE_OPS_MAX ||
+                             merge->ops.length > merge->target->bytes_max)) {
+        merge->ops.length = before;
+        enum status status = flush(merge);
+        return status == STATUS_DONE ? enqueue(merge, steps, count) : status;
     }
-    return largest != NULL ? to->try(to->context, &(struct trial){.item = largest}) : STATUS_DONE;
-}
-
-// ---- What is done about them ---------------------------------------------------------------------
-
-static void tell(const struct run *run, FILE *to, const struct difference *difference)
-{
-    const struct item *item = difference->wanted != NULL ? difference->wanted : difference->there;
-    const char *top = run->merge->name;
-    size_t length = strlen(top);
-
-    if (item->path[0] != '\0' && top[length - 1] == '/')
-        length--;
-    fprintf(to, "%c %.*s%s\n", "+~#-@"[difference->kind], (int)length, top, item -> path);
-}
-
-static enum status announce(struct run *run, const struct difference *difference)
-{
-    if (difference->kind != DIFFERENCE_SEQUENCE)
-        tell(run, stdout, difference);
+    memcpy(&merge->pending[merge->count], steps, count * sizeof *steps);
+    merge->count += count;
     return STATUS_DONE;
 }
 
-// Most of the numbers are right once all children are made.
-static enum status remove_difference(struct run *run, const struct difference *difference)
+// ZooKeeper takes no number for the next sequential child: it counts the children that are created.
+static enum status count_up(struct merge *merge, const struct step *step)
 {
-    return difference->kind != DIFFERENCE_SEQUENCE
-               ? run->merge->to.change(run->merge->to.context, difference)
-               : STATUS_DONE;
+    char *child = memory_format("%s/curlew-counts-up", step->path);
+    const struct step both[] = {{.kind = STEP_CREATE, .path = child, .wanted = &blank},
+                                {.kind = STEP_DELETE, .path = child}};
+    enum status status = STATUS_DONE;
+
+    for (int64_t i = 0; i < step->uncounted && status == STATUS_DONE; i++) {
+        status = enqueue(merge, both, 2);
+        for (size_t j = 1; j <= 2 && status == STATUS_DONE; j++)
+            merge->pending[merge->count - j].path = step->path; // for messages: `child` is freed
+    }
+    free(child);
+    return status;
 }
 
-static enum status settle(struct run *run, const struct difference *difference)
+static enum status send_plan(struct merge *merge)
 {
-    if (difference->kind == DIFFERENCE_SEQUENCE)
-        return run->merge->to.change(run->merge->to.context, difference);
-    if (run->found++ < SHOWN_MAX)
-        tell(run, stderr, difference);
+    enum status status = STATUS_DONE;
+
+    for (size_t i = 0; i < merge->plan.count && status == STATUS_DONE;) {
+        size_t count = merge->plan.steps[i].joined ? 2 : 1;
+        status = enqueue(merge, &merge->plan.steps[i], count);
+        i += count;
+        if (status == STATUS_DONE && !merge->target->sets_numbers)
+            status = count_up(merge, &merge->plan.steps[i - 1]);
+    }
+    status = status == STATUS_DONE ? flush(merge) : status;
+    if (merge->done > 0 && (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_LATE))
+        fprintf(stderr, "%zu changes made%s\n", merge->done,
+                status != STATUS_DONE ? "; the same command makes the rest" : "");
+    return status;
+}
+
+// ---- Trials --------------------------------------------------------------------------------------
+
+// Creates a znode like that of the step, and uses it as the plan will. The last operation creates
+// it again, so the transaction fails and changes nothing.
+static enum status try_step(struct merge *merge, const struct step *step)
+{
+    const struct item *item = step->wanted;
+    const struct item made = {
+        .acl = item->acl, .value = item->value, .valued = item->value.length > LARGE_VALUE};
+    struct step steps[6] = {{.kind = STEP_CREATE, .path = "", .wanted = &blank}};
+    size_t count = merge->there.count > 0 ? 0 : 1;
+
+    steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED, .wanted = &made};
+    steps[count++] = (struct step){.kind = STEP_CHECK, .path = TRIED};
+    if (step->kind == STEP_SET)
+        steps[count++] = (struct step){.kind = STEP_SET, .path = TRIED, .wanted = &blank};
+    if (item->created > 0 && step->kind == STEP_CREATE)
+        steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED "/a", .wanted = &blank};
+    steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED, .wanted = &blank};
+    merge->tried = item;
+    enqueue(merge, steps, count);
+    return flush(merge);
+}
+
+static bool is_same_trial(const struct step *a, const struct step *b)
+{
+    return a->kind == b->kind && (a->wanted->created > 0) == (b->wanted->created > 0) &&
+           acl_same(a->wanted->acl, b->wanted->acl);
+}
+
+// Tries each access list, which may shut the client out, and the largest value.
+static enum status try_plan(struct merge *merge)
+{
+    const struct step *tried[TRIALS_MAX], *largest = &(struct step){.wanted = &blank};
+    enum status status = STATUS_DONE;
+    size_t count = 0;
+
+    for (size_t i = merge->plan.deletions; i < merge->plan.count && status == STATUS_DONE; i++) {
+        const struct step *step = &merge->plan.steps[i];
+        bool lists =
+            step->wanted->acl != NULL && (step->kind == STEP_CREATE || i >= merge->plan.lists);
+        bool writes = step->kind == STEP_CREATE || step->kind == STEP_SET;
+        if (writes && step->wanted->value.length > largest->wanted->value.length)
+            largest = step;
+        for (size_t j = 0; j < count && lists; j++)
+            lists = !is_same_trial(step, tried[j]);
+        if (lists && count < TRIALS_MAX)
+            status = try_step(merge, tried[count++] = step);
+    }
+    if (status == STATUS_DONE && largest->wanted->value.length > LARGE_VALUE)
+        status = try_step(merge, largest);
+    merge->tried = NULL;
+    return status;
+}
+
+// ---- Comparing -----------------------------------------------------------------------------------
+
+static enum status check_items(struct merge *merge)
+{
+    size_t wrong = 0;
+
+    for (size_t i = 0; i < merge->wanted.count && wrong < COPY_SHOWN_MAX; i++) {
+        const struct item *item = &merge->wanted.items[i];
+        const char *path = merge_path(merge, item->path);
+        const char *reason = copy_is_below(path, "/zookeeper") ? "/zookeeper is read-only" : NULL;
+        if (item->left_out != NULL)
+            continue;
+        if (!acl_is_whole(item->acl))
+            return complain(STATUS_DENIED,
+                            "no digest is told of the access list for %s: that needs `admin` at "
+                            "the source. " UNCHANGED "; --drop-acl copies without lists",
+                            path);
+        path_validate(path, strlen(path), &reason);
+        if (reason != NULL)
+            notify("%.1000s cannot be a znode: %s. " UNCHANGED,
+                   item->file != NULL ? item->file : path, reason);
+        wrong += reason != NULL;
+    }
+    return wrong > 0 ? STATUS_USAGE : STATUS_DONE;
+}
+
+static void forget(struct merge *merge)
+{
+    copy_deinit(&merge->wanted);
+    copy_deinit(&merge->there);
+    free(merge->plan.steps);
+    merge->plan = (struct plan){0};
+}
+
+static enum status compare(struct merge *merge)
+{
+    struct copy *wanted = &merge->wanted;
+    enum status status = merge->load(merge, wanted);
+
+    if (status != STATUS_DONE)
+        return status;
+    if (wanted->count == 0 || (wanted->count == 1 && wanted->items[0].live))
+        return complain(STATUS_NO, "%s has no znodes", merge->source);
+    if (wanted->lack != NULL)
+        notify("the copy is not whole: %s. %s", wanted->lack,
+               merge->deletes ? UNCHANGED "; without --delete, what came is imported"
+                              : "What came is imported");
+    if (wanted->lack != NULL && merge->deletes)
+        return STATUS_OUTPUT;
+    if (merge->drops_lists)
+        copy_drop_lists(wanted);
+    if (merge->call->common.yes)
+        wanted->last = NULL;
+    status = check_items(merge);
+    if (status == STATUS_DONE)
+        status = merge->target->load(merge, &merge->there);
+    if (status != STATUS_DONE)
+        return status;
+    copy_add_parents(wanted);
+    merge->plan = plan_make(wanted, &merge->there, merge->deletes);
     return STATUS_DONE;
+}
+
+// An empty source is mostly a mistake: a disk that is not mounted, or the wrong cluster.
+static enum status check_plan(struct merge *merge)
+{
+    const struct plan *plan = &merge->plan;
+    bool empty =
+        merge->wanted.items[0].value.length == 0 && copy_count_named(&merge->wanted, 1) == 0;
+
+    if (empty && plan->deletions + plan->withheld > 0)
+        return complain(STATUS_NO, "%s is empty: nothing was deleted, which `curlew rm -r` does",
+                        merge->source);
+    if (plan->obstacle != NULL)
+        return complain(plan->obstacle->live ? STATUS_LATE : STATUS_DENIED,
+                        "%s %s, so it cannot be set", merge_path(merge, plan->obstacle->path),
+                        plan->obstacle->live ? "belongs to a session and ends with it"
+                                             : "may not be read");
+    for (size_t i = 0; i < plan->count && !merge->target->sets_numbers; i++) {
+        if (plan->steps[i].uncounted > COUNT_MAX)
+            return complain(STATUS_NO, "%s has had too many children for ZooKeeper to count up to",
+                            merge_path(merge, plan->steps[i].path));
+    }
+    return STATUS_DONE;
+}
+
+// Prints values, then deletions, then lists. Returns how many differences there are.
+static size_t print_plan(struct merge *merge, FILE *to, size_t most)
+{
+    const struct plan *plan = &merge->plan;
+    int server = merge->url[0] != '\0' ? (int)(ensemble_path(merge->url) - merge->url) : 0;
+    size_t count = 0;
+
+    for (size_t i = 0; i < plan->count; i++) {
+        const struct step *step =
+            &plan->steps[i < plan->lists ? (i + plan->deletions) % plan->lists : i];
+        if (step->sign != 0 && count++ < most)
+            fprintf(to, "%c %.*s%s\n", step->sign, server, merge->url,
+                    merge_path(merge, step->path));
+    }
+    return count;
 }
 
 // ---- All of it -----------------------------------------------------------------------------------
 
-static enum status finish(struct run *run)
+static enum status check_result(struct merge *merge)
 {
-    return run->status == STATUS_DONE ? run->merge->to.flush(run->merge->to.context) : run->status;
+    forget(merge);
+    enum status status = compare(merge);
+    size_t left = print_plan(merge, stderr, COPY_SHOWN_MAX);
+
+    if (left > 0)
+        return complain(STATUS_NO,
+                        "%zu znodes have changed in the meantime; the same command copies the rest",
+                        left);
+    if (status == STATUS_DONE)
+        printf("%zu znodes are the same on both sides\n", copy_count_named(&merge->wanted, 0));
+    return status;
 }
 
-static enum status check(struct run *run)
+static enum status carry_out(struct merge *merge)
 {
-    run->status = load(run);
-    run->take = settle;
-    if (run->status == STATUS_DONE)
-        compare(run);
-    run->status = finish(run);
-    if (run->status != STATUS_DONE)
-        return run->status;
-    if (run->found == 0) {
-        printf("%zu znodes are the same on both sides\n", run->wanted.count);
+    const struct plan *plan = &merge->plan;
+
+    copy_tell_left_out(&merge->wanted, merge->top);
+    if (plan->withheld > 0)
+        notify(
+            "these lines do not say how many there are, and may be cut off. %zu znodes after %s "
+            "are not deleted; --yes deletes them, too",
+            plan->withheld, merge_path(merge, merge->wanted.last));
+    if (merge->call->common.dry_run) {
+        print_plan(merge, stdout, SIZE_MAX);
         return STATUS_DONE;
     }
-    fprintf(stderr,
-            "curlew: %zu znodes differ, since somebody has changed them meanwhile; the same "
-            "command again copies what is missing\n",
-            run->found);
-    return STATUS_NO;
-}
-
-static enum status set_number(struct run *run, const struct difference *difference)
-{
-    return difference->kind == DIFFERENCE_SEQUENCE
-               ? run->merge->to.change(run->merge->to.context, difference)
-               : STATUS_DONE;
-}
-
-static bool has_numbers(const struct copy *copy)
-{
-    size_t at = 0;
-
-    while (at < copy->count && copy->items[at].sequence <= 0)
-        at++;
-    return at < copy->count;
-}
-
-// Only now is known how far the children that were made have counted.
-static enum status set_numbers(struct run *run)
-{
-    copy_deinit(&run->there);
-    run->status = run->merge->to.load(run->merge->to.context, &run->there);
-    run->take = set_number;
-    if (run->status == STATUS_DONE)
-        compare(run);
-    return finish(run);
-}
-
-// As where nothing is mounted, or a cluster was named that is blank: that says nothing, not that there should be nothing.
-static bool is_blank(const struct copy *wanted)
-{
-    return wanted->count == 1 && wanted->items[0].value.length == 0;
-}
-
-static enum status copy_over(struct run *run)
-{
-    const struct merge *merge = run->merge;
-    size_t surplus = count_surplus(run), opened = count_opened(run);
-
-    if (surplus > 0 && is_blank(&run->wanted)) {
-        fprintf(stderr, "curlew: %s is empty: nothing was deleted, which `curlew rm -r` does\n",
-                merge->source);
-        return STATUS_NO;
-    }
-    run->status = refuse_hidden_digests(run);
-    if (run->status != STATUS_DONE)
-        return run->status;
-    if (merge->call->common.dry_run) {
-        run->take = announce;
-        compare(run);
-        return run->status;
-    }
-    if (!call_permits(merge->call, surplus > 0 || opened > 0,
+    if (!call_permits(merge->call, plan->deletions > 0 || plan->opened > 0,
                       "import into %s, deleting %zu znodes and opening %zu to everybody",
-                      merge->name, surplus, opened))
+                      merge->url[0] != '\0' ? merge->url : merge_path(merge, ""), plan->deletions,
+                      plan->opened))
         return STATUS_NO;
-    run->status = try_lists(run);
-    if (run->status == STATUS_DONE)
-        run->status = try_largest_value(run);
-    if (run->status != STATUS_DONE)
-        return run->status;
-    run->take = remove_difference;
-    compare(run);
-    run->status = finish(run);
-    size_t done = *merge->to.done;
-    if (done > 0 && (run->status != STATUS_DONE || isatty(STDERR_FILENO)))
-        fprintf(stderr, "%zu changes made%s\n", done,
-                run->status != STATUS_DONE ? "; the same command makes the rest" : "");
-    if (run->status != STATUS_DONE)
-        return run->status;
-    return merge->checks ? check(run) : has_numbers(&run->wanted) ? set_numbers(run) : STATUS_DONE;
+    enum status status = try_plan(merge);
+    if (status == STATUS_DONE)
+        status = send_plan(merge);
+    if (merge->ensemble != NULL)
+        ensemble_close(merge->ensemble); // reading both sides can take longer than a session lives
+    return status == STATUS_DONE && merge->checks ? check_result(merge) : status;
 }
 
-enum status merge_run(const struct merge *merge)
+enum status merge_run(struct merge *merge)
 {
-    struct run run = {.merge = merge};
+    enum status status = compare(merge);
 
-    run.status = load(&run);
-    enum status status = run.status == STATUS_DONE ? copy_over(&run) : run.status;
-    copy_deinit(&run.wanted);
-    copy_deinit(&run.there);
+    if (status == STATUS_DONE)
+        status = check_plan(merge);
+    if (status == STATUS_DONE)
+        status = carry_out(merge);
+    forget(merge);
+    buffer_deinit(&merge->ops);
+    buffer_deinit(&merge->path);
     return status;
 }

@@ -1,54 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes a subtree like another one. Only what differs is sent.
+// Makes a subtree of a cluster or of a ZooKeeper like a copy. Only what differs is sent.
 #pragma once
 
-#include "cli/copy.h"
+#include "cli/ensemble.h"
+#include "cli/plan.h"
 
-enum difference_kind {
-    DIFFERENCE_MISSING,  // there is no such znode
-    DIFFERENCE_VALUE,    // it has another value
-    DIFFERENCE_SEQUENCE, // it would give numbers to its children again that were given already
-    DIFFERENCE_SURPLUS,  // there should be none
-    DIFFERENCE_LIST,     // it has another access list
+enum { MERGE_OPS_MAX = 1000 };
+
+struct merge;
+
+// What differs between the two kinds of target.
+struct merge_target {
+    size_t bytes_max;  // of several operations together
+    bool sets_numbers; // otherwise children are created and deleted until the number is right
+    enum status (*load)(struct merge *merge, struct copy *copy);
+    void (*encode)(struct merge *merge, const struct step *step); // appends to `ops`
+    enum status (*send)(struct merge *merge);                     // the pending steps
 };
-
-struct difference {
-    enum difference_kind kind;
-    const struct item *wanted; // NULL: SURPLUS
-    const struct item *there;  // NULL: MISSING
-};
-
-// What could be refused when half of the others are there already: an access list, or a large value.
-struct trial {
-    const struct item *item; // one of those that will have it
-    bool parent;             // some of them have children
-    bool filled;             // some are there already, and get their value behind the list
-};
-
-enum { LARGE_VALUE = 900000 }; // bytes; smaller ones are taken everywhere
-
-// One end of a merge.
-struct merge_end {
-    void *context;
-    // Takes all that is there; nothing if there is no such znode.
-    enum status (*load)(void *context, struct copy *copy);
-    // Whether such a znode can be made, and be read and filled by who asks. Says why not, and changes nothing.
-    enum status (*try)(void *context, const struct trial *trial);
-    // Removes a difference, perhaps only with `flush`. Demands that the znode still is what it was compared with. NULL: it is only read.
-    enum status (*change)(void *context, const struct difference *difference);
-    enum status (*flush)(void *context);
-    const size_t *done; // how many were removed
-};
+extern const struct merge_target merge_cluster, merge_ensemble;
 
 struct merge {
     struct call *call;
-    const char *source; // what people call it; without any znode it is taken for a mistake
-    const char *name;   // of the subtree that is changed
-    struct merge_end from, to;
-    bool deletes;     // what is not in `from`
-    bool drops_lists; // access lists stay what they are
-    bool
-        checks; // reads both ends again afterwards: compares them, and sets the numbers of children
+    const char *source; // for people, and for `load`
+    enum status (*load)(const struct merge *merge, struct copy *copy);
+    const struct merge_target *target;
+    const char *url; // of the target if it is a ZooKeeper; else ""
+    const char *top; // of the target; see copy_top
+    bool deletes, drops_lists, all_files;
+    bool checks;               // reads both sides again at the end, and compares them
+    struct ensemble *ensemble; // for a ZooKeeper; not connected at first
+    // The caller zeroes the rest.
+    struct copy wanted, there;
+    struct plan plan;
+    struct step pending[MERGE_OPS_MAX]; // one transaction, or one LIST
+    size_t count;                       // of them
+    struct buffer ops;                  // the same, encoded
+    const struct item *tried;           // whose trial they are; NULL: they are real
+    size_t done;                        // changes
+    struct buffer path;
 };
 
-enum status merge_run(const struct merge *merge);
+enum status merge_run(struct merge *merge);
+// The whole path of an item in the target. Valid until the next call.
+const char *merge_path(struct merge *merge, const char *path);
+// For a step that has failed because its znode is not as expected. A trial ends in that way.
+enum status merge_conflict(const struct merge *merge, const char *whole_path);

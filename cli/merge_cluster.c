@@ -1,274 +1,103 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header.
-#include "cli/merge_cluster.h"
-
+// Steps as requests of the HTTP API. Each change names the mzxid that was compared.
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "cli/denied.h"
-#include "cli/json.h"
+#include "cli/copy_lines.h"
+#include "cli/merge.h"
 #include "cli/target.h"
 
-#define TRIED "/curlew-tries-this"
-
-enum {
-    OPS_MAX = 1000,
-    BODY_MAX = 1000000, // what the service takes in one transaction, unless it is told otherwise
-};
-
-void cluster_end_top(const char *path, struct buffer *into)
+static enum status load(struct merge *merge, struct copy *copy)
 {
-    size_t length = strlen(path);
-
-    while (length > 0 && path[length - 1] == '/')
-        length--;
-    buffer_printf(into, "%s%.*s", path[0] != '/' && length > 0 ? "/" : "", (int)length, path);
-    buffer_u8(into, '\0');
+    return copy_load(merge->call, merge->top, copy);
 }
 
-// ---- Reading -------------------------------------------------------------------------------------
-
-static enum status refuse_denied(const struct cluster_end *end)
+static void encode(struct merge *merge, const struct step *step)
 {
-    struct denied denied;
+    static const char *const words[] = {[STEP_CREATE] = "create",
+                                        [STEP_SET] = "set",
+                                        [STEP_COUNT] = "set",
+                                        [STEP_CHECK] = "check",
+                                        [STEP_DELETE] = "delete"};
+    const struct item *value = step->kind == STEP_COUNT ? step->there : step->wanted;
+    struct item sent = {0};
 
-    enum status status = denied_find(end->call, end->top, &denied);
-    if (status != STATUS_DONE || denied.count == 0)
-        return status;
-    fprintf(
-        stderr,
-        "curlew: nothing was changed: the copy would lack %s and what else you may not read. Let "
-        "CURLEW_TOKEN_FILE name the token of who may, such as the root token\n",
-        denied.first);
-    return STATUS_DENIED;
-}
-
-static enum status load(void *context, struct copy *copy)
-{
-    struct cluster_end *end = context;
-
-    enum status status = copy_load(end->call, end->top, false, copy);
-    end->exists = copy->count > 0;
-    return status == STATUS_DONE && end->must_be_whole ? refuse_denied(end) : status;
-}
-
-// ---- Transactions --------------------------------------------------------------------------------
-
-static enum status flush(void *context)
-{
-    struct cluster_end *end = context;
-    struct reply reply = {0};
-
-    if (end->count == 0)
-        return STATUS_DONE;
-    buffer_text(&end->ops, "]}");
-    const struct request request = {
-        .method = "POST", .target = "/v1/multi", .body = end->ops.data, .length = end->ops.length};
-    enum status status = call_send(end->call, &request, &reply);
-    if (status == STATUS_DONE)
-        end->done += end->count;
-    buffer_clear(&end->ops);
-    end->count = 0;
-    reply_deinit(&reply);
-    return status;
-}
-
-static enum status add_op(struct cluster_end *end, struct json_object *op)
-{
-    const char *text = json_object_to_json_string_ext(op, JSON_C_TO_STRING_PLAIN);
-    size_t length = strlen(text);
-    enum status status = STATUS_DONE;
-
-    if (end->count == OPS_MAX || end->ops.length + length > BODY_MAX)
-        status = flush(end);
-    buffer_text(&end->ops, end->count == 0 ? "{\"ops\":[" : ",");
-    buffer_append(&end->ops, text, length);
-    end->count++;
-    return status;
-}
-
-static void add_value(struct json_object *op, const struct item *item)
-{
-    if (item->null)
-        json_object_object_add(op, "data", NULL);
-    else
-        json_add_value(op, &item->value);
-}
-
-static void add_origin(struct json_object *op, const struct item *item)
-{
-    json_object_object_add(op, "parents", json_object_new_boolean(item->path[0] == '\0'));
-    if (item->container)
-        json_object_object_add(op, "container", json_object_new_boolean(true));
-    if (item->ttl_ms > 0)
-        json_object_object_add(op, "ttl_ms", json_object_new_int64(item->ttl_ms));
-    if (item->acl != NULL)
-        json_object_object_add(op, "acl", json_object_get(item->acl));
-}
-
-static const char *word_of(enum difference_kind kind)
-{
-    return kind == DIFFERENCE_MISSING ? "create" : kind == DIFFERENCE_SURPLUS ? "delete" : "set";
-}
-
-static struct json_object *new_op(const struct cluster_end *end, const char *word, const char *path,
-                                  const char *more)
-{
-    struct json_object *op = json_object_new_object();
-    struct buffer whole = {0};
-
-    buffer_printf(&whole, "%s%s%s", end->top, path, more);
-    if (whole.length == 0)
-        buffer_text(&whole, "/");
-    json_object_object_add(op, "op", json_object_new_string(word));
-    json_object_object_add(op, "path",
-                           json_object_new_string_len((const char *)whole.data, (int)whole.length));
-    buffer_deinit(&whole);
-    return op;
-}
-
-static enum status change_znode(struct cluster_end *end, const struct difference *difference)
-{
-    const struct item *wanted = difference->wanted, *there = difference->there;
-    struct json_object *op =
-        new_op(end, word_of(difference->kind), (wanted != NULL ? wanted : there)->path, "");
-
-    if (there == NULL)
-        add_origin(op, wanted);
-    else
-        json_object_object_add(op, "version", json_object_new_int64(there->version));
-    if (wanted != NULL)
-        add_value(op, difference->kind == DIFFERENCE_SEQUENCE ? there : wanted);
-    if (difference->kind == DIFFERENCE_SEQUENCE)
-        json_object_object_add(op, "next_sequence", json_object_new_int64(wanted->sequence));
-    enum status status = add_op(end, op);
-    json_object_put(op);
-    return status;
-}
-
-// ---- Lists, and trials --------------------------------------------------------------------------------
-
-// Transactions set none.
-static enum status change_list(struct cluster_end *end, const struct difference *difference)
-{
-    struct json_object *body = json_object_new_object(), *acl = difference->wanted->acl;
-    struct buffer path = {0}, target = {0};
-    struct reply reply = {0};
-
-    if (acl == NULL) {
-        acl = json_object_new_array();
-        json_object_array_add(acl, json_object_new_string("world:anyone:cdrwa"));
-    } else {
-        json_object_get(acl);
+    if (step->kind == STEP_LIST) {
+        const char *list = json_object_get_string(value->acl);
+        buffer_printf(&merge->ops, "{\"acl\":%s}",
+                      list != NULL ? list : "[\"world:anyone:cdrwa\"]");
+        return;
     }
-    json_object_object_add(body, "acl", acl);
-    buffer_printf(&path, "%s%s", end->top, difference->wanted->path);
-    buffer_u8(&path, '\0');
-    target_path(&target, "/v1/acl", (const char *)path.data);
-    buffer_printf(&target, "?version=%" PRId64, difference->there->aversion);
-    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
-    const struct request request = {
-        .method = "PUT", .target = target_text(&target), .body = text, .length = strlen(text)};
-    enum status status = flush(end);
-    if (status == STATUS_DONE)
-        status = call_send(end->call, &request, &reply);
-    if (status == STATUS_DONE)
-        end->done++;
+    if (step->kind == STEP_CREATE)
+        sent = *value;
+    else if (step->kind == STEP_SET || step->kind == STEP_COUNT)
+        sent = (struct item){.value = value->value, .valued = true, .null = value->null};
+    sent.left_out = NULL;
+    sent.sequence = step->uncounted > 0 ? step->sequence : 0;
+    struct json_object *op = copy_line_of(&sent, merge_path(merge, step->path));
+    json_add_text(op, "op", words[step->kind]);
+    if (step->kind == STEP_CREATE && step->path[0] == '\0')
+        json_add_flag(op, "parents");
+    if (step->kind != STEP_CREATE && step->there != NULL)
+        json_add_number(op, "mzxid", step->there->stamp);
+    buffer_text(&merge->ops, merge->ops.length == 0 ? "{\"ops\":[" : ",");
+    json_append(&merge->ops, op, "");
+}
+
+// A quota may have no room for a trial, and yet for the change.
+static enum status judge(struct merge *merge, const struct request *request,
+                         const struct reply *reply, struct json_object *problem)
+{
+    const struct client *client = &merge->call->client;
+    enum error error = error_by_slug(problem_slug(reply).text);
+    bool conflict = error == ERROR_NODE_EXISTS || error == ERROR_NO_NODE ||
+                    error == ERROR_NOT_EMPTY || error == ERROR_PRECONDITION_FAILED ||
+                    error == ERROR_BAD_VERSION;
+
+    if (error == ERROR_BAD_JSON && strstr(json_text(problem, "detail"), "\"mzxid\"") != NULL)
+        return complain(
+            STATUS_NOBODY,
+            "%s runs 0.2.0 and cannot check what an import replaces: upgrade the nodes first",
+            client->settings->nodes[client->at]);
+    if (merge->tried != NULL ? conflict || error == ERROR_QUOTA_EXCEEDED
+                             : conflict && !merge->call->common.json)
+        return merge_conflict(merge, json_text(problem, "path"));
+    if (merge->tried == NULL)
+        return call_fail(merge->call, request, reply);
+    const char *path = merge_path(merge, merge->tried->path);
+    if (error == ERROR_NO_AUTH && json_number(problem, "failed_op") > (merge->there.count == 0))
+        return complain(STATUS_DENIED,
+                        "the access list of %s would shut you out from the copy. Nothing was "
+                        "changed; let CURLEW_TOKEN_FILE name a token with `admin`",
+                        path);
+    notify("%s cannot be copied. Nothing was changed", path);
+    return call_fail(merge->call, request, reply);
+}
+
+static enum status send_pending(struct merge *merge)
+{
+    const struct step *first = &merge->pending[0];
+    struct request request = {.method = "POST", .target = "/v1/multi"};
+    struct buffer target = {0};
+    struct reply reply = {0};
+
+    if (first->kind == STEP_LIST) {
+        target_path(&target, "/v1/acl", merge_path(merge, first->path));
+        buffer_printf(&target, "?version=%" PRId64, first->there->aversion);
+        request = (struct request){.method = "PUT", .target = target_text(&target)};
+    } else {
+        buffer_text(&merge->ops, "]}");
+    }
+    request.body = merge->ops.data;
+    request.length = merge->ops.length;
+    bool done = client_send(&merge->call->client, &request, &reply);
+    struct json_object *problem = done ? NULL : json_read(reply.body.data, reply.body.length);
+    enum status status = done ? STATUS_DONE : judge(merge, &request, &reply, problem);
+    json_object_put(problem);
     reply_deinit(&reply);
     buffer_deinit(&target);
-    buffer_deinit(&path);
-    json_object_put(body);
     return status;
 }
 
-static void add_trial(struct json_object *ops, const struct cluster_end *end,
-                      const struct trial *trial)
-{
-    struct json_object *made = new_op(end, "create", TRIED, "");
-
-    if (!end->exists) {
-        struct json_object *top = new_op(end, "create", "", "");
-        json_object_object_add(top, "parents", json_object_new_boolean(true));
-        json_object_array_add(ops, top);
-    }
-    if (trial->item->acl != NULL)
-        json_object_object_add(made, "acl", json_object_get(trial->item->acl));
-    if (trial->item->value.length > LARGE_VALUE)
-        add_value(made, trial->item);
-    json_object_array_add(ops, made);
-    json_object_array_add(ops, new_op(end, "check", TRIED, ""));
-    if (trial->filled) {
-        struct json_object *filled = new_op(end, "set", TRIED, "");
-        json_object_object_add(filled, "data", NULL);
-        json_object_array_add(ops, filled);
-    }
-    if (trial->parent)
-        json_object_array_add(ops, new_op(end, "create", TRIED, "/child"));
-    json_object_array_add(ops, new_op(end, "create", TRIED, "")); // there is one: nothing happens
-}
-
-// Whoever cannot even make a znode there is told that by the service. A quota may have no room for one more, and yet for the change.
-static enum status judge_trial(const struct cluster_end *end, const struct trial *trial,
-                               const struct request *request, const struct reply *reply)
-{
-    const struct problem_slug slug = problem_slug(reply);
-    struct json_object *problem = json_read(reply->body.data, reply->body.length);
-    bool made = json_number(problem, "failed_op") > (end->exists ? 0 : 1);
-
-    json_object_put(problem);
-    if (strcmp(slug.text, "node-exists") == 0 || strcmp(slug.text, "quota-exceeded") == 0)
-        return STATUS_DONE;
-    if (strcmp(slug.text, "no-auth") != 0 || !made) {
-        fprintf(stderr, "curlew: nothing was changed: %s%s cannot be copied\n", end->top,
-                trial->item->path);
-        return call_fail(end->call, request, reply);
-    }
-    fprintf(
-        stderr,
-        "curlew: nothing was changed: the access list of %s%s would shut you out from the copy. "
-        "Let CURLEW_TOKEN_FILE name the token of somebody with `admin`, such as the root token\n",
-        end->top, trial->item->path);
-    return STATUS_DENIED;
-}
-
-static enum status try(void *context, const struct trial *trial)
-{
-    const struct cluster_end *end = context;
-    struct json_object *body = json_object_new_object(), *ops = json_object_new_array();
-    struct reply reply = {0};
-
-    add_trial(ops, end, trial);
-    json_object_object_add(body, "ops", ops);
-    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
-    const struct request request = {
-        .method = "POST", .target = "/v1/multi", .body = text, .length = strlen(text)};
-    client_send(&end->call->client, &request, &reply);
-    enum status status = judge_trial(end, trial, &request, &reply);
-    reply_deinit(&reply);
-    json_object_put(body);
-    return status;
-}
-
-// ---- Both ----------------------------------------------------------------------------------------
-
-static enum status change(void *context, const struct difference *difference)
-{
-    return difference->kind == DIFFERENCE_LIST ? change_list(context, difference)
-                                               : change_znode(context, difference);
-}
-
-struct merge_end cluster_end(struct cluster_end *end)
-{
-    return (struct merge_end){.context = end,
-                              .load = load,
-                              .try = try,
-                              .change = change,
-                              .flush = flush,
-                              .done = &end->done};
-}
-
-void cluster_end_deinit(struct cluster_end *end)
-{
-    buffer_deinit(&end->ops);
-}
+// The size is what a node takes in one transaction by default.
+const struct merge_target merge_cluster = {1000000, true, load, encode, send_pending};

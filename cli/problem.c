@@ -2,12 +2,18 @@
 // See the header. A slug is looked up in the service's own table; one that this program does not know goes by its HTTP status.
 #include "cli/problem.h"
 
+#include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/errors.h"
+#include "base/utf8.h"
 #include "cli/json.h"
+#include "cli/output.h"
+
+enum { SENTENCE_MAX = 8192 };
 
 struct problem_slug problem_slug(const struct reply *reply)
 {
@@ -55,6 +61,35 @@ enum status problem_status(const struct client *client, const struct request *re
 }
 
 // ---- Sentences -----------------------------------------------------------------------------------
+
+void notify(const char *format, ...)
+{
+    char text[SENTENCE_MAX];
+    struct buffer shown = {0};
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    const uint8_t *at = (const uint8_t *)text, *end = at + strlen(text);
+    while (at < end) {
+        const uint8_t *next = at;
+        if (utf8_next(&next, end, &(uint32_t){0}) &&
+            output_is_plain((const char *)at, (size_t)(next - at))) {
+            buffer_append(&shown, at, (size_t)(next - at));
+            at = next;
+        } else {
+            buffer_printf(&shown, "\\x%02x", *at++);
+        }
+    }
+    fprintf(stderr, "curlew: %.*s\n", (int)shown.length, (const char *)shown.data);
+    buffer_deinit(&shown);
+}
+
+enum status complain_of_file(const char *name)
+{
+    return complain(STATUS_OUTPUT, "%s: %s", name, strerror(errno));
+}
 
 static void tell_silence(const struct client *client, const struct reply *reply)
 {

@@ -2,6 +2,8 @@
 // What a reply that is not a good one means: a sentence on standard error and the exit status.
 #pragma once
 
+#include <stdio.h>
+
 #include "cli/client.h"
 
 enum status {
@@ -14,6 +16,13 @@ enum status {
     STATUS_UNKNOWN = 75,
     STATUS_DENIED = 77,
 };
+
+// Prints a line on standard error, after "curlew: ". Bytes that are no text are shown as \xNN.
+void notify(const char *format, ...) __attribute__((format(printf, 1, 2)));
+// The same, as an expression whose value is the status.
+#define complain(status, ...) (notify(__VA_ARGS__), (status))
+// Names the file and what errno says. Returns STATUS_OUTPUT.
+enum status complain_of_file(const char *name);
 
 // The slug of the problem, "" if the reply is none.
 struct problem_slug {

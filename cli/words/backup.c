@@ -2,7 +2,6 @@
 // curlew backup: all that the cluster holds in one file, which gets its name when it is whole.
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -18,6 +17,7 @@ static bool take_bytes(void *context, const void *data, size_t length)
     return fwrite(data, 1, length, context) == length;
 }
 
+// A pipe cannot be synced.
 static enum status save(struct call *call, const char *name, FILE *file)
 {
     const struct request request = {.method = "GET",
@@ -29,10 +29,9 @@ static enum status save(struct call *call, const char *name, FILE *file)
 
     enum status status = call_send(call, &request, &reply);
     reply_deinit(&reply);
-    if (fflush(file) == 0 && fsync(fileno(file)) == 0 && !ferror(file))
+    if (fflush(file) == 0 && (fsync(fileno(file)) == 0 || errno == EINVAL) && !ferror(file))
         return status;
-    fprintf(stderr, "curlew: %s cannot be written: %s\n", name, strerror(errno));
-    return STATUS_OUTPUT;
+    return complain_of_file(name);
 }
 
 // Two at once would write into one file. The lock ends with the process, so what was left behind is in nobody's way.
@@ -63,23 +62,22 @@ enum status word_backup(struct call *call)
     if (!call_begin(call, NULL, 1, 1, &status))
         return status;
     const char *name = call->operands.at[0];
-    if (!output_may_replace(name))
+    bool piped = strcmp(name, "-") == 0;
+    if (!piped && !output_may_replace(name))
         return STATUS_OUTPUT;
-    if (call->common.dry_run) {
-        call_permits(call, false, "write a backup to %s", name);
+    if (call->common.dry_run && !call_permits(call, false, "write a backup to %s", name))
         return STATUS_DONE;
-    }
+    if (piped && call->output.terminal)
+        return complain(STATUS_USAGE, "a backup is binary: send it to a file or a pipe");
+    if (piped)
+        return save(call, "standard output", stdout);
     snprintf(part, sizeof part, "%s.part", name);
     FILE *file = open_part(part);
-    if (file == NULL) {
-        fprintf(stderr, "curlew: %s cannot be written: %s\n", part, strerror(errno));
-        return STATUS_OUTPUT;
-    }
+    if (file == NULL)
+        return complain_of_file(part);
     status = save(call, name, file);
-    if (status == STATUS_DONE && rename(part, name) != 0) {
-        fprintf(stderr, "curlew: %s cannot be written: %s\n", name, strerror(errno));
-        status = STATUS_OUTPUT;
-    }
+    if (status == STATUS_DONE && rename(part, name) != 0)
+        status = complain_of_file(name);
     if (status != STATUS_DONE)
         unlink(part);
     fclose(file); // and the lock

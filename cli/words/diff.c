@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew diff: what differs between two subtrees, of this cluster, of others, or as files. diff(1) does the comparing.
-#include <errno.h>
-#include <stdio.h>
+// curlew diff: compares two subtrees or directories. Both are read as copies and written to
+// temporary files in the same way; diff(1) compares those.
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/memory.h"
+#include "cli/copy_files.h"
+#include "cli/copy_lines.h"
 #include "cli/ensemble.h"
-#include "cli/ensemble_copy.h"
 #include "cli/process.h"
 #include "cli/words/words.h"
 
-enum { NAME_MAX_BYTES = 4096, CLUSTER_MAX = 128 };
+#define FILE_URL "file://"
 
 // "@prod:/config": another cluster, asked as the call asks its own.
 static enum status load_other(const struct call *call, const char *source, struct copy *copy)
@@ -19,22 +20,20 @@ static enum status load_other(const struct call *call, const char *source, struc
     const char *colon = strchr(source, ':');
     struct failure failure = {0};
     struct call other = *call;
-    char name[CLUSTER_MAX];
+    enum status status;
 
-    if (colon == NULL || colon - source > CLUSTER_MAX) {
-        fprintf(stderr, "curlew: %s has no path: @CLUSTER:/PATH\n", source);
-        return STATUS_USAGE;
-    }
-    snprintf(name, sizeof name, "%.*s", (int)(colon - source - 1), source + 1);
+    if (colon == NULL)
+        return complain(STATUS_USAGE, "%s has no path: @CLUSTER:/PATH", source);
+    char *name = memory_format("%.*s", (int)(colon - source - 1), source + 1);
     if (settings_load(name, &other.settings, &failure) != ERROR_OK) {
-        fprintf(stderr, "curlew: %s\n", failure.text);
-        settings_deinit(&other.settings);
-        return STATUS_USAGE;
+        status = complain(STATUS_USAGE, "%s", failure.text);
+    } else {
+        client_init(&other.client, &other.settings, &call->client.options);
+        status = copy_load(&other, colon + 1, copy);
+        client_deinit(&other.client);
     }
-    client_init(&other.client, &other.settings, &call->client.options);
-    enum status status = copy_load(&other, colon + 1, false, copy);
-    client_deinit(&other.client);
     settings_deinit(&other.settings);
+    free(name);
     return status;
 }
 
@@ -42,86 +41,75 @@ static enum status load_side(struct call *call, const char *source, struct copy 
 {
     if (ensemble_is_url(source))
         return ensemble_load(source, copy);
-    return source[0] == '@' ? load_other(call, source, copy) : copy_load(call, source, false, copy);
+    if (source[0] == '@')
+        return load_other(call, source, copy);
+    if (source[0] == '/' && source[1] != '\0' && access(source, F_OK) == 0)
+        notify("%s is read as a znode; for the directory write " FILE_URL "%s", source, source);
+    if (source[0] == '/')
+        return copy_load(call, source, copy);
+    return copy_read_directory(source + (strstr(source, FILE_URL) == source ? strlen(FILE_URL) : 0),
+                               false, copy);
 }
 
-static enum status link_files(const char *source, const char *name)
+// Only names, values and lists are compared. Without an empty file of lists, diff would not show
+// a list that only the other side has.
+static bool lay_out(struct copy *copy, const char *directory, char side, bool lists)
 {
-    char *real = realpath(source, NULL);
-    enum status status = real != NULL && symlink(real, name) == 0 ? STATUS_DONE : STATUS_OUTPUT;
+    char *name = memory_format("%s/%c", directory, side);
 
-    if (status != STATUS_DONE)
-        fprintf(stderr, "curlew: %s: %s\n", source, strerror(errno));
-    free(real);
-    return status;
-}
-
-static bool is_directory(const char *source)
-{
-    return source[0] != '/' && source[0] != '@' && !ensemble_is_url(source);
-}
-
-// Files that say nothing of access lists are like a subtree whatever lists it has.
-static bool tells_lists(const char *source)
-{
-    char name[NAME_MAX_BYTES];
-
-    snprintf(name, sizeof name, "%s/" COPY_ACL, source);
-    return !is_directory(source) || access(name, F_OK) == 0;
-}
-
-// So that a list that only the other side has is shown, and not only that there is a file.
-static bool begin_lists(const char *directory)
-{
-    char name[NAME_MAX_BYTES + sizeof COPY_ACL];
-
-    snprintf(name, sizeof name, "%s/" COPY_ACL, directory);
-    FILE *file = fopen(name, "ae");
-    return file != NULL && fclose(file) == 0;
-}
-
-// Puts one side below the directory, under this name.
-static enum status lay_out(struct call *call, const char *source, const char *directory, char side,
-                           bool lists)
-{
-    char name[NAME_MAX_BYTES];
-    struct copy copy = {0};
-
-    snprintf(name, sizeof name, "%s/%c", directory, side);
-    if (is_directory(source))
-        return link_files(source, name);
-    enum status status = load_side(call, source, &copy);
+    copy_keep_only(copy, copy_is_named);
+    copy_put(copy, "");
+    copy_add_parents(copy);
+    for (size_t i = 0; i < copy->count; i++) {
+        struct item *item = &copy->items[i];
+        item->valued = true, item->null = item->container = false, item->ttl_ms = 0;
+    }
     if (!lists)
-        copy_drop_lists(&copy);
-    if (status == STATUS_DONE && copy.count == 0)
-        copy_put(&copy, ""); // what is not there is empty
-    if (status == STATUS_DONE &&
-        (!copy_write_directory(&copy, name) || (lists && !begin_lists(name))))
-        status = STATUS_OUTPUT;
-    copy_deinit(&copy);
-    return status;
+        copy_drop_lists(copy);
+    bool written = copy_write_directory(copy, name, false) &&
+                   process_shell(": >>\"$1\"/" FILE_LISTS, name, NULL, NULL) == 0;
+    free(name);
+    return written;
+}
+
+// A shell removes the files when its input ends, so also if this process is killed.
+static enum status compare(struct copy *sides)
+{
+    char directory[] = "/tmp/curlew-diff-XXXXXX", line[128];
+    bool lists = sides[0].has_lists && sides[1].has_lists;
+    int ended = -1;
+
+    if (mkdtemp(directory) == NULL)
+        return complain_of_file(directory);
+    snprintf(line, sizeof line, "trap '' HUP INT QUIT TERM; read -r nothing; rm -rf %s", directory);
+    FILE *cleaner = popen(line, "we");
+    if (cleaner != NULL && lay_out(&sides[0], directory, 'a', lists) &&
+        lay_out(&sides[1], directory, 'b', lists))
+        ended = process_shell("cd \"$1\" && exec diff -ru a b", directory, NULL, NULL);
+    if (cleaner != NULL)
+        pclose(cleaner);
+    return ended == 0 ? STATUS_DONE : ended == 1 ? STATUS_NO : STATUS_OUTPUT;
 }
 
 enum status word_diff(struct call *call)
 {
-    char directory[] = "/tmp/curlew-diff-XXXXXX";
+    struct copy sides[2] = {0};
+    unsigned missing = 0;
     enum status status;
 
     if (!call_begin(call, NULL, 2, 2, &status))
         return status;
-    if (mkdtemp(directory) == NULL) {
-        fprintf(stderr, "curlew: %s: %s\n", directory, strerror(errno));
-        return STATUS_OUTPUT;
+    for (int i = 0; i < 2 && status == STATUS_DONE; i++) {
+        const char *source = call->operands.at[i];
+        status = load_side(call, source, &sides[i]);
+        if (status == STATUS_DONE && sides[i].count == 0 && ++missing > 0)
+            notify("there is no znode %s", source);
+        sides[i].has_lists |= sides[i].count == 0;
+        copy_tell_left_out(&sides[i], source);
     }
-    const char *a = call->operands.at[0], *b = call->operands.at[1];
-    bool lists = tells_lists(a) && tells_lists(b);
-    status = lay_out(call, a, directory, 'a', lists);
-    if (status == STATUS_DONE)
-        status = lay_out(call, b, directory, 'b', lists);
-    if (status == STATUS_DONE) {
-        int ended = process_shell("cd \"$1\" && exec diff -ru a b", directory, NULL, NULL);
-        status = ended == 0 ? STATUS_DONE : ended == 1 ? STATUS_NO : STATUS_OUTPUT;
-    }
-    process_shell("rm -rf \"$1\"", directory, NULL, NULL);
-    return status;
+    if (status == STATUS_DONE && missing < 2)
+        status = compare(sides);
+    copy_deinit(&sides[0]);
+    copy_deinit(&sides[1]);
+    return status == STATUS_DONE && missing > 0 ? STATUS_NO : status;
 }

@@ -1,87 +1,125 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew export: a subtree as files, as JSON lines, or in a ZooKeeper.
-#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
-#include "cli/denied.h"
-#include "cli/ensemble.h"
-#include "cli/merge_cluster.h"
-#include "cli/merge_ensemble.h"
+#include "cli/copy_files.h"
+#include "cli/copy_lines.h"
+#include "cli/merge.h"
 #include "cli/words/words.h"
 
-static enum status export_to_ensemble(struct call *call, const char *path, const char *url,
-                                      bool delete, bool drop_acl)
+static bool is_lasting(const struct item *item)
 {
-    struct cluster_end from = {.call = call, .must_be_whole = true};
-    struct ensemble_end to = {.url = url};
-    struct buffer top = {0};
+    return !item->live;
+}
 
-    cluster_end_top(path, &top);
-    from.top = (const char *)top.data;
-    const struct merge merge = {.call = call,
-                                .source = path,
-                                .name = url,
-                                .from = cluster_end(&from),
-                                .to = ensemble_end_of(&to),
-                                .deletes = delete,
-                                .drops_lists = drop_acl,
-                                .checks = true};
-    enum status status = merge_run(&merge);
-    ensemble_end_deinit(&to);
-    cluster_end_deinit(&from);
-    buffer_deinit(&top);
+static const char *top_of(const struct merge *merge)
+{
+    return strcmp(merge->source, "/") != 0 ? merge->source : "";
+}
+
+// A ZooKeeper has no way to mark what is left out.
+static enum status load(const struct merge *merge, struct copy *copy)
+{
+    enum status status = copy_load(merge->call, merge->source, copy);
+
+    if (status == STATUS_DONE && copy->count == 0)
+        return complain(STATUS_NO, "%s does not exist", merge->source);
+    for (size_t i = 0; i < copy->count && status == STATUS_DONE && merge->url[0] != '\0'; i++) {
+        if (copy->items[i].left_out != NULL && !copy->items[i].live)
+            status =
+                complain(STATUS_DENIED,
+                         "you may not read %s%s, so the copy would lack it. Nothing was changed; "
+                         "let CURLEW_TOKEN_FILE name a token that may, such as the root token",
+                         top_of(merge), copy->items[i].path);
+    }
     return status;
 }
 
-// Who may read a part takes that part, and is told so; who may read nothing, or nothing that there is, gets no copy.
-static enum status tell_denied(struct call *call, const char *path)
+static enum status write_files(struct call *call, const struct copy *copy, const char *directory,
+                               bool deletes)
 {
-    struct denied denied;
+    struct surplus surplus = {copy, directory, .whole = deletes};
 
-    enum status status = denied_find(call, path, &denied);
-    if (status == STATUS_DONE && denied.count > 0)
-        fprintf(stderr, "curlew: left out, since you may not read it: %s%s\n", denied.first,
-                denied.count > 1 ? ", and others" : "");
+    if (!copy_find_surplus(&surplus))
+        return STATUS_OUTPUT;
+    deletes &= surplus.count > 0;
+    if (deletes && surplus.shared == 0)
+        return complain(STATUS_NO,
+                        "%s has files but nothing of this copy: is it the right directory?",
+                        directory);
+    if (deletes ? !call_permits(call, true, "write %zu znodes to %s, deleting %zu files there",
+                                copy->count, directory, surplus.count)
+                : call->common.dry_run &&
+                      !call_permits(call, false, "write %zu znodes to %s", copy->count, directory))
+        return call_declined(call);
+    if (call->settings.token != NULL || call->settings.certificate != NULL)
+        mkdir(directory, 0700); // what needed a token is not for all users of this machine
+    if (!copy_write_directory(copy, directory, deletes))
+        return STATUS_OUTPUT;
+    if (!deletes && surplus.count > 0)
+        notify(
+            "%s has %zu more file%s, which an import would take, too; --delete removes what the "
+            "copy does not have",
+            directory, surplus.count, surplus.count == 1 ? "" : "s");
+    return STATUS_DONE;
+}
+
+static enum status export_copy(const struct merge *merge, const char *where, bool all)
+{
+    struct copy copy = {0};
+    enum status status = load(merge, &copy);
+
+    if (!all)
+        copy_keep_only(&copy, is_lasting);
+    if (merge->drops_lists)
+        copy_drop_lists(&copy);
+    copy_tell_left_out(&copy, top_of(merge));
+    if (status == STATUS_DONE && copy.count == 0)
+        status = complain(STATUS_NO, "%s is ephemeral: --all takes it", merge->source);
+    else if (status == STATUS_DONE && strcmp(where, "-") == 0)
+        copy_print(&copy, top_of(merge));
+    else if (status == STATUS_DONE)
+        status = write_files(merge->call, &copy, where, merge->deletes);
+    copy_deinit(&copy);
     return status;
 }
 
 enum status word_export(struct call *call)
 {
-    bool all = false, delete = false, drop_acl = false;
+    struct ensemble ensemble = {.socket = -1};
+    struct merge merge = {.call = call,
+                          .load = load,
+                          .target = &merge_ensemble,
+                          .checks = true,
+                          .ensemble = &ensemble};
+    bool all = false;
     const struct argument rows[] = {
         {'a', "all", ARGUMENT_FLAG, &all, NULL, "with ephemeral znodes"},
-        {0, "delete", ARGUMENT_FLAG, &delete, NULL, "in a ZooKeeper, also delete what is not here"},
-        {0, "drop-acl", ARGUMENT_FLAG, &drop_acl, NULL, "without access lists"},
+        {0, "delete", ARGUMENT_FLAG, &merge.deletes, NULL,
+         "also delete in DIR what the subtree does not have"},
+        {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "without access lists"},
         {0},
     };
-    struct copy copy = {0};
     enum status status;
 
     if (!call_begin(call, rows, 2, 2, &status))
         return status;
-    const char *path = call->operands.at[0], *directory = call->operands.at[1];
-    if (ensemble_is_url(directory) && all) {
-        fputs("curlew: ephemeral znodes belong to sessions, which ZooKeeper gives itself\n",
-              stderr);
-        return STATUS_USAGE;
-    }
-    if (ensemble_is_url(directory))
-        return export_to_ensemble(call, path, directory, delete, drop_acl);
-    status = copy_load(call, path, all, &copy);
-    if (status == STATUS_DONE)
-        status = tell_denied(call, path);
-    if (drop_acl)
-        copy_drop_lists(&copy);
-    if (status == STATUS_DONE && copy.count == 0) {
-        fprintf(stderr, "curlew: %s is ephemeral: --all takes it\n", path);
-        status = STATUS_NO;
-    } else if (status == STATUS_DONE && strcmp(directory, "-") == 0) {
-        copy_print(&copy, path);
-    } else if (status == STATUS_DONE && call->common.dry_run) {
-        call_permits(call, false, "write %zu znodes to %s", copy.count, directory);
-    } else if (status == STATUS_DONE && !copy_write_directory(&copy, directory)) {
-        status = STATUS_OUTPUT;
-    }
-    copy_deinit(&copy);
+    const char *where = call->operands.at[1];
+    if (where[0] == '\0')
+        return complain(STATUS_USAGE, "DIR is empty: is a variable not set?");
+    bool is_url = ensemble_is_url(where);
+    if (is_url && all)
+        return complain(STATUS_USAGE,
+                        "ephemeral znodes belong to sessions, which ZooKeeper gives itself");
+    char *source = copy_top(call->operands.at[0]),
+         *top = copy_top(is_url ? ensemble_path(where) : "");
+    merge.source = source[0] != '\0' ? source : "/";
+    merge.url = is_url ? where : "";
+    merge.top = top;
+    status = is_url ? merge_run(&merge) : export_copy(&merge, where, all);
+    free(top);
+    free(source);
     return status;
 }

@@ -21,8 +21,8 @@ const struct word words[] = {
     {"log", "[PATH]",
      "Prints what has changed at and below a znode, newest first, deletions included", word_log},
     {"import", "DIR PATH",
-     "Makes a subtree what the files in a directory say; DIR - reads JSON lines, "
-     "zookeeper://HOST:PORT/PATH a ZooKeeper",
+     "Makes a subtree like the files in a directory; DIR - reads JSON lines or an export of Consul "
+     "or etcd, zookeeper://HOST:PORT/PATH a ZooKeeper",
      word_import},
     {"export", "PATH DIR",
      "Writes a subtree to files, all of one moment; DIR - prints JSON lines, "
@@ -30,7 +30,7 @@ const struct word words[] = {
      word_export},
     {"diff", "A B",
      "Compares two subtrees; /PATH is one of this cluster, @CLUSTER:/PATH of another, "
-     "zookeeper://HOST:PORT/PATH of a ZooKeeper, and DIR or ./DIR are files",
+     "zookeeper://HOST:PORT/PATH of a ZooKeeper, and DIR, ./DIR or file:///DIR a directory",
      word_diff},
     {"lock", "PATH [--] CMD...",
      "Runs a command while nobody else in the cluster runs one under this lock", word_lock},
@@ -46,7 +46,9 @@ const struct word words[] = {
      word_sessions},
     {"api", "[METHOD] TARGET [BODY | @FILE | -]", "Sends any request of the HTTP API", word_api},
     {"backup", "FILE",
-     "Writes a backup of the whole cluster; `curlewd restore` makes a new one of it", word_backup},
+     "Writes a backup of the whole cluster; FILE - is standard output; `curlewd restore` makes a "
+     "new one of it",
+     word_backup},
     {"members", "[add HOST[:PORT] | remove NODE | wish NODE ROLE]",
      "Lists who belongs to the cluster; add invites a node, remove lets one leave for good, wish "
      "says whether it is to be voter, spare or as-needed",

@@ -23,6 +23,8 @@ class Relay:
         self.loses_answers = False  # each ends its connection
         self.refuses = None  # the next request that begins so is answered with this status:
         self.refusal = 429
+        self.before = {}  # the next request that begins like a key waits until its function has run
+        self.cuts_after = None  # the next connection ends after so many bytes of answers
         self.listener = socket.create_server(('127.0.0.1', 0))
         self.url = f'http://127.0.0.1:{self.listener.getsockname()[1]}'
         threading.Thread(target=self._serve, daemon=True).start()
@@ -57,7 +59,14 @@ class Relay:
                         self.refuses = None
                         source.sendall(REFUSAL.format(self.refusal).encode())
                         break
+                    for begin in [begin for begin in self.before if piece.startswith(begin)]:
+                        self.before.pop(begin)()
                     kept += piece
+                elif self.cuts_after is not None:
+                    self.cuts_after -= len(piece)
+                    if self.cuts_after < 0:
+                        self.cuts_after = None
+                        break
                 sink.sendall(piece)
         except OSError:
             pass

@@ -9,6 +9,7 @@ import pytest
 
 from client import wait_until
 from daemon import binary
+from terminal import at_terminal
 
 
 @pytest.mark.parametrize('words', [['backup'], ['watch', '/', '--into']])
@@ -71,3 +72,14 @@ def test_a_healthy_cluster_is_well(cluster, curlew):
     told = curlew('status').splitlines()
     assert told[0].startswith('All is well: node ') and told[0].endswith('1 of 3 may fail.') and len(told) == 4
     assert json.loads(curlew('status', '-j'))['voters'] == 3
+
+
+def test_a_backup_goes_to_standard_output(curlew, top, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    curlew('put', top, 'kept')
+    ended = curlew.run('backup', '-')
+    assert ended.returncode == 0 and not (tmp_path / '-').exists()
+    assert b'"kept"' in subprocess.run([binary(), 'export', '-', top], input=ended.stdout, capture_output=True, check=True).stdout
+    assert at_terminal(curlew.environ, 'backup', '-') == (64, 'curlew: a backup is binary: send it to a file or a pipe\n')
+    with open('/dev/full', 'wb') as full:
+        assert subprocess.run([curlew.program, 'backup', '-'], env=curlew.environ, stdout=full, stderr=subprocess.DEVNULL, check=False).returncode == 74

@@ -5,6 +5,8 @@ import pytest
 
 # As in 'rest/test_multi.py::test_errors[exists]': 'the reason'
 ACCEPTED = {
+    **{f'zookeeper/test_zk_moving.py::test_what_may_not_be_read_is_not_left_out_silently[{server}]':
+       'an export has a line for a znode that it may not read, so that --delete spares it' for server in ('zookeeper', 'curlew')},
     'rest/test_export.py::test_an_export_whose_subtree_goes_breaks_off':
         'an export is of one moment, so a later delete does not concern it',
     'rest/test_history_kept.py::test_ephemerals_stay_or_are_in_the_way':

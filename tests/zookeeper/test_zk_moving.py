@@ -197,7 +197,7 @@ def test_what_may_not_be_read_is_not_left_out_silently(run, source, zk, top):
     ended = run('export', '--delete', top, f'@{top}x')
     assert ended.returncode == 77 and f'{top}/closed' in ended.stderr and source.exists(top + 'x/closed')
     ended = run('export', top, '-')
-    assert ended.returncode == 0 and f'{top}/closed' in ended.stderr and len(ended.stdout.splitlines()) == 1
+    assert ended.returncode == 0 and f'{top}/closed' in ended.stderr and ended.stdout.splitlines()[1:] == [f'{{"path":"{top}/closed","denied":true}}']
     ended = run('export', f'{top}/closed', '-')
     assert ended.returncode == 77 and 'access list' in ended.stderr
 

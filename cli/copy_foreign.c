@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Exports of Consul, an array, and of etcd, an object with `kvs`. Both have their values in base64,
+// etcd also its keys.
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "cli/copy_lines.h"
+#include "cli/target.h"
+
+// "app", "app/" and "/app" are one znode, so at most one of them may have a value.
+static const char *take_entry(struct copy *copy, struct json_object *entry, struct buffer *key)
+{
+    const char *value = json_text(entry, "value");
+
+    if (key->length == 0 || memchr(key->data, '\0', key->length) != NULL)
+        return "has an entry without a key that could be a path";
+    char *path = copy_top(target_text(key));
+    struct item *item = copy_put(copy, path);
+    free(path);
+    if (item->value.length > 0 && value[0] != '\0') {
+        notify("the key %s and another one are the same znode", target_text(key));
+        return "has two values for one znode";
+    }
+    item->live = json_number(entry, "lease") != 0;
+    item->left_out = item->live ? "it has a lease" : NULL;
+    return json_decode(value, &item->value) ? NULL : "has a value that is not base64";
+}
+
+// etcd omits empty values, but also all values with --keys-only: then it says nothing about them.
+const char *copy_take_foreign(struct copy *copy, struct json_object *value)
+{
+    struct json_object *entries = json_is_null(value, "kvs") ? value : json_member(value, "kvs");
+    size_t count =
+        json_object_is_type(entries, json_type_array) ? json_object_array_length(entries) : 0;
+    const char *wrong = NULL;
+    struct buffer key = {0};
+    bool valued = false;
+
+    for (size_t i = 0; i < count && wrong == NULL; i++) {
+        struct json_object *entry = json_object_array_get_idx(entries, i);
+        buffer_clear(&key);
+        if (entries != value)
+            json_decode(json_text(entry, "key"), &key);
+        else if (!json_has_nul(entry, "key"))
+            buffer_text(&key, json_text(entry, "key"));
+        wrong = take_entry(copy, entry, &key);
+        valued |= !json_is_null(entry, "value");
+    }
+    for (size_t i = 0; i < copy->count; i++)
+        copy->items[i].valued = valued;
+    if (copy->lack == NULL && json_number(value, "count") > (int64_t)count)
+        copy->lack = memory_format("etcd has %" PRId64 " keys and %zu of them came",
+                                   json_number(value, "count"), count);
+    buffer_deinit(&key);
+    return wrong;
+}

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Copies between the commands and nodes of the first release and those of today."""
+import pytest
+
+import released
+from client import Client
+from command import Curlew
+from daemon import Daemon
+from trees import plant, read, write_files
+
+TREE = {'': b'top', '/a': b'\xff', '/a/.value': b'1', '/a/50%25': b'2', '/a/x%2Fy': b'3', '/a/ü': b'', '/.acl': b'4', '/z~': b'5'}
+
+
+@pytest.fixture
+def node(tmp_path):
+    made = Daemon(tmp_path / 'data').start()
+    yield made
+    made.stop()
+
+
+def commands(node, home):
+    """The old one and today's."""
+    return [Curlew(f'127.0.0.1:{node.port}', home=home, program=program) for program in (released.build() / 'curlew', None)]
+
+
+def test_exports_of_the_first_release_are_imported_whole(node, tmp_path):
+    (old, new), api = commands(node, tmp_path), Client(node.port)
+    plant(api, '/from', TREE)
+    old('export', '/from', tmp_path / 'out')
+    new('import', '--all', tmp_path / 'out', '/files')
+    plant(api, '/lines', {'/surplus': b''})
+    new('import', '--delete', '-', '/lines', stdin=old('export', '/from', '-').encode())
+    old('import', '-', '/back', stdin=new('export', '/from', '-').encode())
+    assert [read(api, top) for top in ('/files', '/lines', '/back')] == [TREE] * 3
+
+
+def test_a_node_of_the_first_release_is_read_but_nothing_is_replaced_there(tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv('CURLEWD', str(released.build() / 'curlewd'))
+        node = Daemon(tmp_path / 'data').start()
+    try:
+        (_, new), api = commands(node, tmp_path), Client(node.port, check=False)
+        plant(api, '/from', TREE)
+        new('export', '/from', tmp_path / 'out')
+        ended = new.run('import', write_files(tmp_path / 'out', {'a/ü': b'new'}), '/from')
+        assert ended.returncode == 69 and 'upgrade the nodes first' in ended.stderr and read(api, '/from') == TREE
+    finally:
+        node.stop()
