@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/memory.h"
 #include "cli/words/words.h"
 
 enum { ROWS_MAX = 24, NUMBERED = 256, HELP_COLUMN = 26, LETTER_HELP = 'h' };
@@ -183,7 +184,7 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
     int found;
 
     make_tables(table, &tables, ordered);
-    optind = 1;
+    optind = 0; // starts afresh
     // A single dash is enough for long names, too: `find -name`.
     while ((found = getopt_long_only(count, arguments, tables.letters, tables.names, NULL)) != -1) {
         const struct argument *row = find_row(table, found);
@@ -191,6 +192,43 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
             return false;
     }
     return true;
+}
+
+// `api` has a value only where it writes a znode.
+static bool lacks_value(const struct word *word, char *const *operands, int count)
+{
+    if (word->run == word_put)
+        return count == 1;
+    return word->run == word_api && count == 2 && operands[0][0] == 'P' &&
+           strncmp(operands[1], "/v1/znodes", strlen("/v1/znodes")) == 0;
+}
+
+// These stay options in the place of a value, where they would overwrite what they protect.
+static bool is_never_a_value(const char *argument)
+{
+    return strcmp(argument, "--") == 0 || strcmp(argument, "--new") == 0 ||
+           strcmp(argument, "--dry-run") == 0 || strcmp(argument, "--help") == 0 ||
+           strncmp(argument, "--if-version=", strlen("--if-version=")) == 0;
+}
+
+static bool ends_with_value(const struct word *word, const struct table *table, int count,
+                            char **arguments)
+{
+    struct getopt_tables tables;
+    int found;
+
+    if (is_never_a_value(arguments[count - 1]))
+        return false;
+    char **others = memory_copy(arguments, (size_t)count * sizeof *others); // getopt sorts them
+    make_tables(table, &tables, false);
+    optind = opterr = 0;
+    do {
+        found = getopt_long_only(count - 1, others, tables.letters, tables.names, NULL);
+    } while (found != -1 && found != '?');
+    bool lacks = found == -1 && lacks_value(word, others + optind, count - 1 - optind);
+    opterr = 1;
+    free(others);
+    return lacks;
 }
 
 static bool fits(const struct word *word, const struct operands *operands, int least, int most)
@@ -225,7 +263,9 @@ enum argument_end arguments_take(const struct word *word, char **arguments,
         print_names(&table);
         return ARGUMENTS_HELPED;
     }
-    bool parsed = parse(&table, count, arguments, ends_with_operands(arguments, least, most));
+    int values = count > 2 && ends_with_value(word, &table, count, arguments) ? 1 : 0;
+    bool parsed =
+        parse(&table, count - values, arguments, ends_with_operands(arguments, least, most));
     if (parsed && help) {
         print_help(word, &table);
         return ARGUMENTS_HELPED;

@@ -49,6 +49,7 @@ enum argument_end {
 };
 
 // Options may stand anywhere up to `--`. The operands must be from least to most (-1: any number).
+// If the word lacks only its value, the last argument is that, even if it looks like an option.
 enum argument_end arguments_take(const struct word *word, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most);

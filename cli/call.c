@@ -2,11 +2,12 @@
 // See the header.
 #include "cli/call.h"
 
+#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 10000 };
+enum { WAIT_MS = 10000, LINE_BYTES = 4096 };
 
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status)
@@ -52,12 +53,21 @@ enum status call_send(struct call *call, const struct request *request, struct r
                                                       : call_fail(call, request, reply);
 }
 
+// Where a person answers; -1 if there is no terminal. Standard input may be a pipe with data.
+static int open_terminal(void)
+{
+    if (isatty(STDERR_FILENO) != 1)
+        return -1;
+    return isatty(STDIN_FILENO) == 1 ? dup(STDIN_FILENO) : open("/dev/tty", O_RDONLY | O_CLOEXEC);
+}
+
 bool call_asks(const struct call *call, bool ask)
 {
-    bool asked = (ask || call->settings.confirm) && !call->common.yes &&
-                 isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+    int terminal = (ask || call->settings.confirm) && !call->common.yes ? open_terminal() : -1;
 
-    return call->common.dry_run || asked;
+    if (terminal >= 0)
+        close(terminal);
+    return call->common.dry_run || terminal >= 0;
 }
 
 enum status call_declined(const struct call *call)
@@ -67,9 +77,12 @@ enum status call_declined(const struct call *call)
 
 static bool read_yes(void)
 {
-    char line[16] = "";
+    char line[LINE_BYTES];
+    int terminal = open_terminal();
+    ssize_t length = read(terminal, line, sizeof line); // a terminal gives one line
 
-    return fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
+    close(terminal);
+    return length > 0 && (line[0] == 'y' || line[0] == 'Y');
 }
 
 bool call_permits(struct call *call, bool ask, const char *format, ...)

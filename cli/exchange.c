@@ -190,6 +190,29 @@ static void set_certificates(CURL *curl, const struct settings *settings)
         curl_easy_setopt(curl, CURLOPT_SSLKEY, settings->key);
 }
 
+// A proxy would ask its own machine for these.
+static bool is_local(const char *url)
+{
+    const char *host = strstr(url, "://") + 3;
+
+    return strncmp(host, "127.", 4) == 0 || strncmp(host, "[::1]", 5) == 0 ||
+           (strcspn(host, ":/") == 9 && strncmp(host, "localhost", 9) == 0);
+}
+
+const char *exchange_proxy(const char *url)
+{
+    static const char *const variables[] = {"http_proxy", "https_proxy", "HTTPS_PROXY", "all_proxy",
+                                            "ALL_PROXY"};
+    bool secure = strncasecmp(url, "https", 5) == 0;
+
+    for (size_t i = 0; i < sizeof variables / sizeof variables[0] && !is_local(url); i++) {
+        const char *value = getenv(variables[i]);
+        if (value != NULL && value[0] != '\0' && (i > 2 || secure == (i > 0)))
+            return variables[i];
+    }
+    return NULL;
+}
+
 static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
 {
     struct exchange *exchange = context;
@@ -286,6 +309,8 @@ void exchange_run(struct exchange *exchange, const struct request *request,
     curl_easy_setopt(exchange->curl, CURLOPT_PATH_AS_IS, 1L);
     curl_easy_setopt(exchange->curl, CURLOPT_USERAGENT, "curlew/" PACKAGE_VERSION);
     curl_easy_setopt(exchange->curl, CURLOPT_HTTPHEADER, headers);
+    if (is_local(attempt->node))
+        curl_easy_setopt(exchange->curl, CURLOPT_NOPROXY, "*");
     set_request(exchange->curl, request);
     set_limits(exchange->curl, attempt);
     set_certificates(exchange->curl, exchange->settings);

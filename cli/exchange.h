@@ -60,4 +60,6 @@ void exchange_run(struct exchange *exchange, const struct request *request,
                   const struct attempt *attempt, struct reply *reply);
 // The descriptor of the connection that was opened last; -1 if none is open. It is closed when another program is run.
 int exchange_socket(const struct exchange *exchange);
+// The variable that names a proxy for a node, unless no_proxy excepts it. NULL: none does.
+const char *exchange_proxy(const char *url);
 void reply_deinit(struct reply *reply);

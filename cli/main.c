@@ -59,7 +59,8 @@ static void word_first(char **arguments)
     size_t options = 0;
 
     while (arguments[options] != NULL && arguments[options][0] == '-')
-        options++;
+        options +=
+            strcmp(arguments[options], "--wait") == 0 && arguments[options + 1] != NULL ? 2 : 1;
     char *word = arguments[options];
     if (word == NULL)
         return;

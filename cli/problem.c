@@ -131,6 +131,9 @@ enum status problem_tell(const struct client *client, const struct request *requ
         fprintf(stderr, "%.*s\n", (int)reply->body.length, (const char *)reply->body.data);
     else
         tell_problem(problem, reply, verbose);
+    const char *proxy = exchange_proxy(client->settings->nodes[client->at]);
+    if (problem == NULL && proxy != NULL)
+        notify("requests go through the proxy in $%s, unless $no_proxy names the node", proxy);
     if (reply->status == 401 && client->settings->token == NULL)
         fputs("curlew: CURLEW_TOKEN_FILE names the file that has your token\n", stderr);
     if (status == STATUS_UNKNOWN && client->key[0] != '\0')

@@ -3,19 +3,23 @@
 #include "cli/settings.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/memory.h"
 
-#define DEFAULT_PORT "2181"
-#define DEFAULT_NODE "http://127.0.0.1:" DEFAULT_PORT
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define BETWEEN_NODES   ",; \t"
+#define DEFAULT_PORT    "2181"
+#define DEFAULT_NODE    "http://127.0.0.1:" DEFAULT_PORT
 
-enum { LINE_MAX_BYTES = 4096, SECRET_MAX_BYTES = 1024 };
+enum { LINE_MAX_BYTES = 4096, SECRET_MAX_BYTES = 1024, TOKEN_LINES_MAX = 100 };
 
 typedef enum error (*setter)(struct settings *settings, const char *value, struct failure *failure);
 
@@ -23,12 +27,27 @@ typedef enum error (*setter)(struct settings *settings, const char *value, struc
 
 static char *trim(char *text)
 {
+    text += strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0;
     text += strspn(text, " \t\r\n");
     size_t length = strlen(text);
     while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
         length--;
     text[length] = '\0';
     return text;
+}
+
+// A comment begins with # or ;, and then a blank or nothing: a token may begin with either.
+static bool is_blank(const char *line)
+{
+    return line[0] == '\0' || (strchr("#;", line[0]) != NULL && strchr(" \t", line[1]) != NULL);
+}
+
+static void cut_comment(char *line)
+{
+    for (char *at = line; *at != '\0'; at++) {
+        if ((at[0] == ' ' || at[0] == '\t') && at[1] == '#' && is_blank(at + 1))
+            *at = at[1] = '\0';
+    }
 }
 
 static bool has_other_scheme(const char *node)
@@ -58,8 +77,8 @@ static enum error set_nodes(struct settings *settings, const char *value, struct
     char *copy = memory_string(value), *rest = NULL;
     enum error error = ERROR_OK;
 
-    for (char *node = strtok_r(copy, ",", &rest); node != NULL && error == ERROR_OK;
-         node = strtok_r(NULL, ",", &rest)) {
+    for (char *node = strtok_r(copy, BETWEEN_NODES, &rest); node != NULL && error == ERROR_OK;
+         node = strtok_r(NULL, BETWEEN_NODES, &rest)) {
         if (settings->node_count == SETTINGS_NODES_MAX)
             error = failure_set(failure, ERROR_USAGE, "more than %d URLs", SETTINGS_NODES_MAX);
         else if (has_other_scheme(trim(node)))
@@ -106,11 +125,16 @@ static enum error take_token(struct settings *settings, FILE *from, const char *
                              struct failure *failure)
 {
     char line[SECRET_MAX_BYTES] = "";
+    const char *token = line;
 
-    if (fgets(line, sizeof line, from) == NULL || trim(line)[0] == '\0')
-        return failure_set(failure, ERROR_USAGE, "there is no token in the first line of %s",
-                           source);
-    replace(&settings->token, trim(line));
+    for (unsigned i = 0;
+         i < TOKEN_LINES_MAX && is_blank(token) && fgets(line, sizeof line, from) != NULL; i++)
+        token = trim(line);
+    if (is_blank(token))
+        return failure_set(failure, ERROR_USAGE, "there is no token in %s", source);
+    if (strncmp(token, "\xff\xfe", 2) == 0 || strncmp(token, "\xfe\xff", 2) == 0)
+        return failure_set(failure, ERROR_USAGE, "%s is UTF-16; save it as UTF-8", source);
+    replace(&settings->token, token);
     explicit_bzero(line, sizeof line);
     return ERROR_OK;
 }
@@ -158,14 +182,15 @@ static const struct row {
     const char *name;     // in the file
     const char *variable; // in the environment; NULL: none
     setter set;
+    bool is_file;
 } rows[] = {
-    {"url", "CURLEW_URL", set_nodes},
-    {"authority", "CURLEW_AUTHORITY", set_authority},
-    {"certificate", "CURLEW_CERTIFICATE", set_certificate},
-    {"key", "CURLEW_KEY", set_key},
-    {"token-file", "CURLEW_TOKEN_FILE", set_token_file},
-    {"token-command", NULL, set_token_command},
-    {"confirm", NULL, set_confirm},
+    {"url", "CURLEW_URL", set_nodes, false},
+    {"authority", "CURLEW_AUTHORITY", set_authority, true},
+    {"certificate", "CURLEW_CERTIFICATE", set_certificate, true},
+    {"key", "CURLEW_KEY", set_key, true},
+    {"token-file", "CURLEW_TOKEN_FILE", set_token_file, true},
+    {"token-command", NULL, set_token_command, false},
+    {"confirm", NULL, set_confirm, false},
 };
 enum { ROW_COUNT = sizeof rows / sizeof rows[0] };
 
@@ -193,6 +218,32 @@ static void file_name(char *into, size_t size)
         snprintf(into, size, "%s/.config/curlew/config", home != NULL ? home : "");
 }
 
+// "~/" is the home. A relative name that is not in the current directory is beside the settings.
+static char *find_file(const char *name)
+{
+    const char *home = getenv("HOME");
+    char own[LINE_MAX_BYTES];
+
+    if (name[0] == '/' || access(name, F_OK) == 0)
+        return memory_string(name);
+    if (strncmp(name, "~/", 2) == 0 && home != NULL)
+        return memory_format("%s%s", home, name + 1);
+    file_name(own, sizeof own);
+    return memory_format("%s/%s", dirname(own), name);
+}
+
+// The shell of a command knows its own comments.
+static enum error set_row(const struct row *row, char *value, struct settings *settings,
+                          struct failure *failure)
+{
+    if (row->set != set_token_command)
+        cut_comment(value);
+    char *text = row->is_file ? find_file(trim(value)) : memory_string(trim(value));
+    enum error error = row->set(settings, text, failure);
+    free(text);
+    return error;
+}
+
 static enum error set_line(struct settings *settings, char *line, struct failure *failure)
 {
     char *value = strchr(line, '=');
@@ -202,13 +253,15 @@ static enum error set_line(struct settings *settings, char *line, struct failure
     *value++ = '\0';
     for (size_t i = 0; i < ROW_COUNT; i++) {
         if (strcmp(rows[i].name, trim(line)) == 0)
-            return rows[i].set(settings, trim(value), failure);
+            return set_row(&rows[i], value, settings, failure);
     }
     return failure_set(failure, ERROR_USAGE, "there is no setting \"%s\"", trim(line));
 }
 
-static bool is_section(const char *line, const char *name)
+static bool is_section(char *line, const char *name)
 {
+    cut_comment(line);
+    line = trim(line);
     return line[0] == '[' && strncmp(line + 1, name, strlen(name)) == 0 &&
            strcmp(line + 1 + strlen(name), "]") == 0;
 }
@@ -225,7 +278,7 @@ static enum error read_section(FILE *file, const char *name, struct settings *se
         char *line = trim(text);
         if (line[0] == '[')
             inside = is_section(line, name);
-        else if (inside && line[0] != '\0' && line[0] != '#')
+        else if (inside && strchr("#;", line[0]) == NULL)
             error = set_line(settings, line, failure);
         *found |= inside;
     }

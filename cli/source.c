@@ -50,10 +50,14 @@ bool source_read(const char *source, struct buffer *into)
 {
     if (source == NULL)
         return true;
-    if (strcmp(source, "-") == 0)
+    if (strcmp(source, "-") == 0 || strcmp(source, "@-") == 0)
         return read_all(stdin, "standard input", SOURCE_MAX, into);
-    if (source[0] == '@')
-        return source_read_file(source + 1, into);
-    buffer_text(into, source);
-    return true;
+    if (source[0] != '@') {
+        buffer_text(into, source);
+        return true;
+    }
+    bool read = source_read_file(source + 1, into);
+    if (!read && errno == ENOENT)
+        fputs("curlew: @ names a file; pipe a value that begins with @ to `-`\n", stderr);
+    return read;
 }

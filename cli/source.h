@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes that the command line names: a text, `@FILE`, or `-` for standard input.
+// Bytes that the command line names: a text, `@FILE`, or `-` and `@-` for standard input.
 #pragma once
 
 #include <stdbool.h>

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "cli/call.h"
 #include "cli/json.h"
 #include "cli/process.h"
@@ -16,7 +17,7 @@
 #include "cli/target.h"
 #include "cli/words/words.h"
 
-enum { NAME_MAX_BYTES = 512, SUFFIX_MAX = 16 };
+enum { NAME_MAX_BYTES = 512, SUFFIX_MAX = 16, HASTY_NS = 1000000000 };
 
 struct edit {
     struct call *call;
@@ -341,8 +342,15 @@ static enum status edit_in_file(struct edit *edit)
 
     if (!make_file(edit))
         return STATUS_OUTPUT;
+    uint64_t began_ns = clock_monotonic_ns();
     enum status status = edit_until_done(edit, &value);
-    if (edit->stored || value.length == 0 || is_same(&value, &edit->base))
+    bool hasty = clock_monotonic_ns() - began_ns < HASTY_NS;
+    if (status == STATUS_DONE && !edit->stored && hasty && is_same(&value, &edit->base))
+        notify(
+            "the editor returned immediately. If it has a window of its own, make it wait, as in "
+            "EDITOR='code --wait'. What you save there stays in %s",
+            edit->file);
+    else if (edit->stored || value.length == 0 || is_same(&value, &edit->base))
         unlink(edit->file);
     else
         fprintf(stderr, "curlew: what you wrote is in %s\n", edit->file);

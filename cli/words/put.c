@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew put: sets the value of a znode or creates it, with what is missing above it.
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "cli/call.h"
@@ -10,7 +13,9 @@
 #include "cli/target.h"
 #include "cli/words/words.h"
 
-enum { ANY_VERSION = -1 };
+#define NEW "If-None-Match: *"
+
+enum { ANY_VERSION = -1, ATTEMPTS = 100, INPUT_MS = 200 };
 
 // A typo in a path makes a new znode, which whoever has typed it sees here.
 static void tell(const struct call *call, const struct reply *reply)
@@ -27,16 +32,13 @@ static void tell(const struct call *call, const struct reply *reply)
     json_object_put(written);
 }
 
-static enum status put(struct call *call, int64_t version, bool create, const struct buffer *value)
+// `condition` is a header, or NULL.
+static bool write_value(struct call *call, int64_t version, const char *condition,
+                        const struct buffer *value, struct reply *reply)
 {
-    const char *path = call->operands.at[0];
     struct buffer target = {0};
-    struct reply reply = {0};
 
-    if (!call_permits(call, false, "set %s to %zu byte%s", path, value->length,
-                      value->length == 1 ? "" : "s"))
-        return call_declined(call);
-    target_path(&target, "/v1/znodes", path);
+    target_path(&target, "/v1/znodes", call->operands.at[0]);
     buffer_text(&target, "?parents");
     if (version != ANY_VERSION)
         buffer_printf(&target, "&version=%" PRId64, version);
@@ -44,13 +46,79 @@ static enum status put(struct call *call, int64_t version, bool create, const st
                               .target = target_text(&target),
                               .body = value->data != NULL ? (const void *)value->data : "",
                               .length = value->length,
-                              .headers = {create ? "If-None-Match: *" : NULL}};
-    enum status status = call_send(call, &request, &reply);
-    if (status == STATUS_DONE)
-        tell(call, &reply);
+                              .headers = {condition}};
+    bool written = client_send(&call->client, &request, reply);
+    buffer_deinit(&target);
+    return written;
+}
+
+// Finds the condition under which a write without a value empties nothing.
+static enum status look(struct call *call, char *condition, size_t size)
+{
+    const char *path = call->operands.at[0];
+    struct buffer target = {0};
+    struct reply reply = {0};
+    enum status status = STATUS_DONE;
+
+    target_path(&target, "/v1/znodes", path);
+    buffer_text(&target, "?view=stat");
+    const struct request request = {.method = "GET", .target = target_text(&target)};
+    bool exists = client_send(&call->client, &request, &reply);
+    struct json_object *found = json_read(reply.body.data, reply.body.length);
+    struct json_object *stat = json_member(found, "stat");
+    if (!exists && reply.status != 404)
+        status = call_fail(call, &request, &reply);
+    else if (json_number(stat, "dataLength") > 0)
+        status = complain(STATUS_USAGE,
+                          "the value is missing, and %s has one: is a variable not set? Give '' to "
+                          "empty it. Nothing was changed",
+                          path);
+    else if (exists)
+        snprintf(condition, size, "If-Match: \"%" PRId64 "\"", json_number(stat, "mzxid"));
+    else
+        snprintf(condition, size, NEW);
+    json_object_put(found);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
+}
+
+// Without a value the write is bound to what was seen, and is tried again if that has changed.
+static enum status put(struct call *call, int64_t version, bool create, const struct buffer *value)
+{
+    bool guarded = call->operands.count == 1 && !create;
+    char condition[ETAG_MAX] = NEW;
+    struct reply reply = {0};
+
+    enum status status = guarded ? look(call, condition, sizeof condition) : STATUS_DONE;
+    if (status != STATUS_DONE)
+        return status;
+    if (!call_permits(call, false, "set %s to %zu byte%s", call->operands.at[0], value->length,
+                      value->length == 1 ? "" : "s"))
+        return call_declined(call);
+    for (unsigned attempt = 1;
+         status == STATUS_DONE &&
+         !write_value(call, version, guarded || create ? condition : NULL, value, &reply);
+         attempt++) {
+        bool changed = strcmp(problem_slug(&reply).text, "precondition-failed") == 0;
+        status = guarded && changed && attempt < ATTEMPTS
+                     ? look(call, condition, sizeof condition)
+                     : call_fail(call, &(struct request){.method = "PUT"}, &reply);
+    }
+    if (status == STATUS_DONE)
+        tell(call, &reply);
+    reply_deinit(&reply);
+    return status;
+}
+
+// A pipe may stay open and silent for ever, so its writer gets only a moment.
+static bool has_input(void)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    int bytes = 0;
+
+    return !isatty(STDIN_FILENO) && poll(&input, 1, INPUT_MS) > 0 &&
+           ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
 enum status word_put(struct call *call)
@@ -67,6 +135,10 @@ enum status word_put(struct call *call)
 
     if (!call_begin(call, rows, 1, 2, &status))
         return status;
+    if (call->operands.count == 1 && has_input())
+        return complain(STATUS_USAGE,
+                        "the value is missing, and standard input has data: give - to store that, "
+                        "or '' for an empty value. Nothing was changed");
     status = source_read(call->operands.at[1], &value) ? put(call, version, create, &value)
                                                        : STATUS_OUTPUT;
     buffer_deinit(&value);

@@ -51,22 +51,28 @@ static enum status permit(struct call *call, const char *path)
 }
 
 // More than one transaction may change go in pieces, leaves first.
-static enum status delete_in_pieces(struct call *call, const char *path)
+static enum status delete_in_pieces(struct call *call, const char *path, int64_t version)
 {
     struct buffer target = {0};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
+    int64_t count = 0;
     bool more = true;
 
     target_path(&target, "/v1/znodes", path);
     buffer_printf(&target, "?recursive&limit=%d", PIECE);
+    if (version != ANY_VERSION)
+        buffer_printf(&target, "&version=%" PRId64, version);
     struct request request = {.method = "DELETE", .target = target_text(&target)};
     while (more && status == STATUS_DONE) {
         status = call_send(call, &request, &reply);
         struct json_object *deleted = json_read(reply.body.data, reply.body.length);
         more = json_flag(deleted, "more");
+        count += json_number(deleted, "deleted");
         json_object_put(deleted);
     }
+    if (status != STATUS_DONE && count > 0)
+        notify("%" PRId64 " znodes below %s were deleted before", count, path);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
@@ -90,12 +96,12 @@ static int64_t children_of(struct call *call, const char *path)
 }
 
 static enum status explain(struct call *call, const struct request *request, const char *path,
-                           const struct reply *reply)
+                           int64_t version, const struct reply *reply)
 {
     struct problem_slug slug = problem_slug(reply);
 
     if (strcmp(slug.text, "too-many-nodes") == 0)
-        return delete_in_pieces(call, path);
+        return delete_in_pieces(call, path, version);
     if (strcmp(slug.text, "not-empty") != 0 || call->common.json)
         return call_fail(call, request, reply);
     int64_t children = children_of(call, path);
@@ -118,7 +124,7 @@ static enum status delete_znode(struct call *call, int64_t version, bool recursi
         buffer_printf(&target, "%cversion=%" PRId64, recursive ? '&' : '?', version);
     struct request request = {.method = "DELETE", .target = target_text(&target)};
     if (!client_send(&call->client, &request, &reply))
-        status = explain(call, &request, path, &reply);
+        status = explain(call, &request, path, version, &reply);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew user: who may do what. Of a new user it prints the token, which nobody can read again.
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/memory.h"
 #include "cli/grants.h"
 #include "cli/pages.h"
 #include "cli/target.h"
@@ -62,81 +67,153 @@ static enum status list(struct call *call)
     return status;
 }
 
-// `*user`: NULL when there is none.
-static enum status find(struct call *call, const char *target, struct json_object **user)
+struct found {
+    struct json_object *user;      // NULL: there is none
+    char condition[ETAG_MAX + 16]; // a header that holds while the user stays like this
+};
+
+static enum status find(struct call *call, const char *target, struct found *found)
 {
     const struct request request = {.method = "GET", .target = target};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
 
-    *user = NULL;
-    if (client_send(&call->client, &request, &reply))
-        *user = json_read(reply.body.data, reply.body.length);
-    else if (reply.status != 404)
+    *found = (struct found){.condition = "If-None-Match: *"};
+    if (client_send(&call->client, &request, &reply)) {
+        found->user = json_read(reply.body.data, reply.body.length);
+        snprintf(found->condition, sizeof found->condition, "If-Match: %s", reply.etag);
+    } else if (reply.status != 404) {
         status = call_fail(call, &request, &reply);
+    }
     reply_deinit(&reply);
     return status;
 }
 
-// What is left out would be taken from him.
-static void keep_members(struct json_object *body, struct json_object *user)
-{
-    static const char *const kept[] = {"certificate", "requests_per_s"};
+static const char *const members[] = {"grants", "certificate", "requests_per_s"};
+enum { MEMBER_COUNT = sizeof members / sizeof members[0] };
 
-    for (size_t i = 0; i < sizeof kept / sizeof kept[0]; i++) {
-        struct json_object *value = json_member(user, kept[i]);
-        if (value != NULL)
-            json_object_object_add(body, kept[i], json_object_get(value));
-    }
-}
-
-// A user who is new gets a token with the same request.
-static enum status set(struct call *call, const char *target, struct json_object *grants,
-                       struct json_object *user, bool is_new)
+// A PUT replaces the whole user, so the body repeats all but the grants.
+static struct json_object *new_body(struct json_object *grants, struct json_object *user)
 {
     struct json_object *body = json_object_new_object();
+
+    for (size_t i = 0; i < MEMBER_COUNT; i++) {
+        struct json_object *value = i == 0 ? grants : json_member(user, members[i]);
+        if (value != NULL)
+            json_object_object_add(body, members[i], json_object_get(value));
+    }
+    return body;
+}
+
+static bool is_as_wanted(struct json_object *user, struct json_object *body)
+{
+    bool same = user != NULL;
+
+    for (size_t i = 0; i < MEMBER_COUNT && same; i++)
+        same = json_object_equal(json_member(user, members[i]), json_member(body, members[i]));
+    return same;
+}
+
+// The request has no Idempotency-Key. If its reply was lost, the repeated request fails on the
+// change of the first one; so it is sent once more if the user is as wanted.
+static enum status set(struct call *call, const char *target, struct json_object *body,
+                       const struct found *before)
+{
+    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
+    struct request request = {.method = "PUT",
+                              .target = target,
+                              .body = text,
+                              .length = strlen(text),
+                              .headers = {before->condition},
+                              .secret = true};
     struct reply reply = {0};
+    struct found now = {0};
+    enum status status = STATUS_DONE;
+
+    bool done = client_send(&call->client, &request, &reply);
+    if (!done && strcmp(problem_slug(&reply).text, "precondition-failed") != 0) {
+        status = call_fail(call, &request, &reply);
+    } else if (!done && find(call, target, &now) != STATUS_DONE) {
+        status = STATUS_UNKNOWN;
+    } else if (!done && !is_as_wanted(now.user, body)) {
+        status = complain(
+            STATUS_LATE, "somebody else has changed user %s in the meantime, and that change stays",
+            call->operands.at[0]);
+    } else if (!done && !json_is_null(body, "token")) {
+        request.headers[0] = now.condition;
+        status = call_send(call, &request, &reply);
+    }
+    json_object_put(now.user);
+    reply_deinit(&reply);
+    return status;
+}
+
+// The token is on the disk before the user exists, and gets the file's name afterwards.
+static enum status make(struct call *call, const char *target, struct json_object *body,
+                        const struct found *found, const char *file)
+{
     char token[TOKEN_MAX];
 
     token_make(token);
-    json_object_object_add(body, "grants", grants);
-    keep_members(body, user);
-    if (is_new)
-        json_object_object_add(body, "token", json_object_new_string(token));
-    const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
-    const struct request request = {
-        .method = "PUT", .target = target, .body = text, .length = strlen(text), .secret = true};
-    enum status status = call_send(call, &request, &reply);
-    if (status == STATUS_DONE && is_new)
-        puts(token);
-    json_object_put(body);
-    reply_deinit(&reply);
+    json_add_text(body, "token", token);
+    if (file == NULL) {
+        enum status status = set(call, target, body, found);
+        if (status == STATUS_DONE)
+            puts(token);
+        return status;
+    }
+    char *part = memory_format("%s.XXXXXX", file);
+    int opened = mkstemp(part);
+    bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0;
+    enum status status = written ? set(call, target, body, found) : complain_of_file(file);
+    if (status == STATUS_UNKNOWN)
+        notify("if the user was made, its token is in %s", part);
+    else if (status == STATUS_DONE && rename(part, file) != 0)
+        status = complain(STATUS_OUTPUT, "%s: %s; the token is in %s", file, strerror(errno), part);
+    else if (status != STATUS_DONE && opened >= 0)
+        unlink(part);
+    if (opened >= 0)
+        close(opened);
+    free(part);
     return status;
 }
 
-static enum status change(struct call *call, const char *target, char *const *arguments)
+// A user that is as wanted is not written, because each write ends what it may see of the past.
+static enum status change(struct call *call, const char *target, const char *token_file)
 {
-    struct json_object *grants = grants_read(arguments + 1), *user;
+    const char *name = call->operands.at[0];
+    struct json_object *grants = grants_read(call->operands.at + 1);
+    bool has_tokens = strcmp(name, "anonymous") != 0;
+    struct found found;
+    struct stat file;
 
     if (grants == NULL)
         return STATUS_USAGE;
-    enum status status = find(call, target, &user);
+    enum status status = find(call, target, &found);
+    struct json_object *body = new_body(grants, found.user);
     if (status == STATUS_DONE &&
-        !call_permits(call, false, "%s user %s", user != NULL ? "change" : "make", arguments[0]))
+        !call_permits(call, false, "%s user %s", found.user != NULL ? "change" : "make", name))
         status = call_declined(call);
-    else if (status == STATUS_DONE)
-        status = set(call, target, json_object_get(grants), user,
-                     user == NULL && strcmp(arguments[0], "anonymous") != 0);
+    else if (status == STATUS_DONE && found.user == NULL && has_tokens)
+        status = make(call, target, body, &found, token_file);
+    else if (status == STATUS_DONE && (call_asks(call, false) || !is_as_wanted(found.user, body)))
+        status = set(call, target, body, &found);
+    bool keeps_token = token_file != NULL && stat(token_file, &file) == 0 && file.st_size > 0;
+    if (status == STATUS_DONE && found.user != NULL && has_tokens && !keeps_token)
+        notify("user %s exists, so there is no new token; `curlew token %s` makes another one",
+               name, name);
+    json_object_put(body);
     json_object_put(grants);
-    json_object_put(user);
+    json_object_put(found.user);
     return status;
 }
 
 static enum status show(struct call *call, const char *target, const char *name)
 {
-    struct json_object *user;
+    struct found found;
 
-    enum status status = find(call, target, &user);
+    enum status status = find(call, target, &found);
+    struct json_object *user = found.user;
     if (status != STATUS_DONE)
         return status;
     if (user == NULL)
@@ -149,11 +226,13 @@ static enum status show(struct call *call, const char *target, const char *name)
     return user != NULL ? STATUS_DONE : STATUS_NO;
 }
 
-static enum status delete (struct call *call, const char *target, const char *name) {
-    const struct request request = {.method = "DELETE", .target = target}; struct reply reply = {0};
+static enum status delete_user(struct call *call, const char *target, const char *name)
+{
+    const struct request request = {.method = "DELETE", .target = target};
+    struct reply reply = {0};
 
-    if (!call_permits(call, false, "delete user %s, whose tokens end at once",
-                      name)) return call_declined(call);
+    if (!call_permits(call, false, "delete user %s, whose tokens end at once", name))
+        return call_declined(call);
     enum status status = call_send(call, &request, &reply);
     reply_deinit(&reply);
     return status;
@@ -161,9 +240,12 @@ static enum status delete (struct call *call, const char *target, const char *na
 
 enum status word_user(struct call *call)
 {
+    const char *token_file = NULL;
     bool gone = false;
     const struct argument rows[] = {
         {0, "delete", ARGUMENT_FLAG, &gone, NULL, "delete the user, and so his tokens"},
+        {0, "token-file", ARGUMENT_TEXT, &token_file, "FILE",
+         "write the token of a new user to this file; otherwise leave it as it is"},
         {0},
     };
     struct buffer target = {0};
@@ -176,15 +258,20 @@ enum status word_user(struct call *call)
         fputs("curlew: --delete takes the name of one user, and no grants\n", stderr);
         return STATUS_USAGE;
     }
+    if (token_file != NULL && (gone || call->operands.count < 2 || token_file[0] == '\0'))
+        return complain(STATUS_USAGE,
+                        "--token-file takes the name of a file, and needs a user with grants");
+    if (token_file != NULL && !output_may_replace(token_file))
+        return STATUS_OUTPUT;
     if (call->operands.count == 0)
         return list(call);
     target_path(&target, "/v1/users", at[0]);
     if (gone)
-        status = delete (call, target_text(&target), at[0]);
+        status = delete_user(call, target_text(&target), at[0]);
     else if (call->operands.count == 1)
         status = show(call, target_text(&target), at[0]);
     else
-        status = change(call, target_text(&target), at);
+        status = change(call, target_text(&target), token_file);
     buffer_deinit(&target);
     return status;
 }

@@ -259,6 +259,9 @@ enum status word_watch(struct call *call)
     keeper.command = call->operands.at + 1;
     if (keeper.into == NULL && keeper.filter == NULL && keeper.command[0] == NULL)
         return changes_follow(call, keeper.path, recursive || keeper.group);
+    if (keeper.into != NULL && strcmp(keeper.into, "-") == 0)
+        return complain(STATUS_USAGE,
+                        "--into takes a file; `curlew watch PATH cat` prints each value");
     if (keeper.into != NULL && !output_may_replace(keeper.into))
         return STATUS_OUTPUT;
     if (call->common.dry_run) {

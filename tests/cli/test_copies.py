@@ -133,7 +133,7 @@ def test_lists_stay_with_the_files_that_they_are_for(curlew, api, top, tmp_path)
 def test_a_later_copy_has_no_earlier_value(curlew, top, tmp_path):
     fill(curlew, top, {'': b'old', '/a': b'x'})
     curlew('export', top, tmp_path / 'out')
-    curlew('put', top)
+    curlew('put', top, '')
     curlew('export', top, tmp_path / 'out')
     curlew('import', tmp_path / 'out', f'{top}-copy')
     assert content(curlew, f'{top}-copy') == {'': b'', '/a': b'x'}

@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from client import wait_until
 from terminal import at_terminal
 
 
@@ -111,3 +112,12 @@ def test_an_interrupt_is_for_the_editor(curlew, editor, api, top):
     editor('trap \'echo new >"$1"; exit 0\' INT', 'echo ready', 'while :; do sleep 0.1; done')
     status, shown = at_terminal(curlew.environ, 'edit', top, answers=[('ready', '\x03')])
     assert status == 0 and api.data(top) == b'new\n', shown
+
+
+def test_the_file_stays_for_an_editor_that_returns_immediately(curlew, editor, top, tmp_path):
+    curlew('put', top, 'old')
+    editor(':')
+    ended = wait_until(lambda: (ended := curlew.run('edit', top)) and '--wait' in ended.stderr and ended)
+    assert ended.returncode == 0 and [str(file) in ended.stderr for file in left_files(tmp_path)] == [True]
+    editor('sleep 1.1')
+    assert '--wait' not in curlew.run('edit', top).stderr and len(left_files(tmp_path)) == 1

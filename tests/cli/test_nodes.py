@@ -199,3 +199,11 @@ def test_streams_and_locks_pass_over_who_hangs(daemon, hanging, top, tmp_path):
     wait_until(lambda: (tmp_path / 'file').exists())
     agent.terminate()
     agent.communicate()
+
+
+def test_a_proxy_is_named_and_is_not_asked_for_this_machine(curlew, top):
+    curlew.environ.update(http_proxy='http://127.0.0.1:1', no_proxy='', NO_PROXY='')
+    curlew('put', top, 'x')
+    curlew.environ['CURLEW_URL'] = 'node.invalid'
+    ended = curlew.run('get', '--wait', '0s', top)
+    assert ended.returncode == 69 and '$http_proxy' in ended.stderr

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew user, token and whoami on a node that asks who comes."""
+import contextlib
 import json
 
 import pytest
 
 from command import Curlew, root_token
+from relay import Relay
 
 
 @pytest.fixture
@@ -99,3 +101,64 @@ def test_no_token_is_shown(known):
 def test_what_is_no_grant(known, grant):
     by, token = known
     assert by(token).run('user', 'web', grant).returncode == 64
+
+
+@contextlib.contextmanager
+def through_relay(by, token):
+    curlew = by(token)
+    with contextlib.closing(Relay(int(curlew.environ['CURLEW_URL'].split(':')[1]))) as relay:
+        curlew.environ['CURLEW_URL'] = relay.url
+        yield curlew, relay
+
+
+@pytest.mark.parametrize('exists, other', [(True, ['api', 'PUT', '/v1/users/web', '{"grants":{"/web":"write"}}']), (True, ['user', '--delete', 'web']),
+                                           (False, ['user', 'web', '/other=read'])])
+def test_a_change_of_another_operator_stays(known, exists, other):
+    by, token = known
+    root, seen = by(token), []
+    if exists:
+        root('api', 'PUT', '/v1/users/web', '{"grants":{"/web":"write"},"certificate":"CN=stolen"}')
+    with through_relay(by, token) as (slow, relay):
+        relay.before = {b'PUT ': lambda: (root(*other), seen.append(root('user', '-j')))}
+        ended = slow.run('user', 'web', '/web=read')
+    assert (ended.returncode, ended.stdout) == (2, b'') and [root('user', '-j')] == seen
+
+
+def test_a_new_user_gets_a_token_even_if_the_reply_is_lost(known):
+    by, token = known
+    with through_relay(by, token) as (root, relay):
+        relay.before = {b'PUT ': lambda: setattr(relay, 'cuts_after', 0)}
+        made = root('user', 'web', '/web=read')
+    assert by(made)('whoami').startswith('web\n') and len(by(token)('token', '--list', 'web').splitlines()) == 1
+
+
+def test_the_line_that_makes_a_user_can_be_run_again(known, tmp_path):
+    by, token = known
+    root, file = by(token), tmp_path / 'web.token'
+    line = ('user', 'web', '/web=write', '--token-file', file)
+    assert root(*line) == '' and file.stat().st_mode & 0o777 == 0o600
+    first, user = file.read_text(), root('user', '-j', 'web')
+    again = root.run(*line)
+    assert (again.returncode, again.stderr, file.read_text(), root('user', '-j', 'web')) == (0, '', first, user)
+    assert by(first)('whoami').startswith('web\n')
+    assert 'no new token' in root.run(*line[:3]).stderr
+
+
+def test_no_user_is_made_whose_token_cannot_be_kept(known, tmp_path):
+    by, token = known
+    assert by(token).run('user', 'web', '/web=write', '--token-file', tmp_path / 'no/such').returncode == 74
+    assert by(token).run('user', 'web', '/web=fly', '--token-file', tmp_path / 'web.token').returncode == 64
+    assert by(token)('user') == '' and not list(tmp_path.glob('web.token*'))
+
+
+@pytest.mark.parametrize('token_file', ['~/.config/curlew/root.token', 'root.token'])
+def test_settings_and_tokens_are_read_as_editors_leave_them(known, tmp_path, token_file):
+    by, token = known
+    curlew, folder = by(None), tmp_path / '.config/curlew'
+    folder.mkdir(parents=True)
+    lines = ['[prod] # ours', '; two nodes', f'url = 127.0.0.1:1; {curlew.environ["CURLEW_URL"]} # was n1', f'token-file = {token_file} # of root']
+    (folder / 'config').write_text('\n'.join(lines), encoding='utf-8-sig', newline='\r\n')
+    (folder / 'root.token').write_text(f'\n# since Monday\n{token}', encoding='utf-8-sig', newline='\r\n')
+    assert curlew('@prod', 'whoami').startswith('root\n')
+    (folder / 'root.token').write_text(token, encoding='utf-16')
+    assert 'root.token is UTF-16' in curlew.run('@prod', 'whoami').stderr

@@ -1,13 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew get, put, rm, ls, tree and api against one node: what they print, and what their exit status says."""
+import contextlib
 import json
+import os
 import subprocess
 
 import pytest
 
+from client import Client
 from command import Curlew, command
 from pace import patience
-from terminal import at_terminal
+from relay import Relay
+from terminal import Shell, at_terminal
 
 BYTES = bytes(range(256)) * 3
 
@@ -20,8 +24,68 @@ def test_a_value_comes_back_byte_for_byte(curlew, top, tmp_path):
     assert curlew.run('get', f'{top}/deep/er').stdout == BYTES
     curlew('put', top, 'ünï')
     assert curlew('get', top) == 'ünï'
-    curlew('put', top)
+    curlew('put', top, '')
     assert curlew('get', top) == ''
+
+
+@pytest.mark.parametrize('options', [[], ['--if-version', 0], ['-j', '--yes']])
+def test_a_missing_value_empties_nothing(curlew, api, top, options):
+    curlew('put', top, 'precious')
+    ended = curlew.run('put', *options, top)
+    assert ended.returncode == 64 and "''" in ended.stderr and api.data(top) == b'precious'
+
+
+def test_a_missing_value_makes_or_touches_an_empty_znode(curlew, api, top):
+    curlew('put', f'{top}/a')
+    curlew('put', f'{top}/a')
+    assert api.data(f'{top}/a') == b'' and api.stat(f'{top}/a')['version'] == 1
+    assert [curlew.run('put', f'{top}/a', *words).returncode for words in (['--new'], ['--if-version', 0], ['--if-version=0'])] == [2, 2, 2]
+    assert curlew('put', f'{top}/b', '--dry-run') == f'would set {top}/b to 0 bytes\n' and api.children(top) == ['a']
+
+
+@pytest.mark.parametrize('exists', [False, True])
+def test_a_value_that_comes_after_the_look_is_not_emptied(daemon, api, top, tmp_path, exists):
+    if exists:
+        api.put(top)
+    with contextlib.closing(Relay(daemon.port)) as relay:
+        relay.before = {b'PUT ': lambda: api.put(top, 'precious')}
+        assert Curlew(relay.url, home=tmp_path).run('put', top).returncode == 64
+    assert api.data(top) == b'precious'
+
+
+@pytest.mark.parametrize('line', ['$0 put $1 <file', 'cat file | $0 put $1'])
+def test_data_on_standard_input_is_not_passed_over(curlew, api, top, tmp_path, line):
+    (tmp_path / 'file').write_text('text')
+    os.mkfifo(tmp_path / 'written')  # the pipe has its data before the command begins
+    line = line.replace('cat file | ', '{ cat file; : >written; } | { : <written; ') + ('; }' if '|' in line else '')
+    ended = subprocess.run(['sh', '-c', line, command(), top], env=curlew.environ, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert ended.returncode == 64 and 'give - ' in ended.stderr and api.stat(top) is None
+
+
+def test_a_pipe_that_stays_silent_is_not_waited_for(curlew, api, top):
+    with curlew.start('put', top) as process:
+        assert process.wait(patience(20)) == 0 and api.data(top) == b''
+
+
+@pytest.mark.parametrize('value', ['-v', '-y', '-5', '-Xmx512m', '--verbose', '--wait'])
+def test_the_last_word_is_the_value_even_if_it_looks_like_an_option(curlew, api, top, value):
+    curlew('put', top, value)
+    assert api.data(top) == value.encode()
+    curlew('api', '--wait', '5s', 'PUT', f'/v1/znodes{top}/api', value)
+    assert api.data(f'{top}/api') == value.encode()
+
+
+def test_options_stand_anywhere_beside_a_value(curlew, api, top):
+    for words in ([top, '-j', 'x'], [top, 'x', '-j'], ['-j', '--', top, 'x'], ['-j', top, '--', 'x']):
+        assert json.loads(curlew('put', *words))['path'] == top and api.data(top) == b'x'
+    assert curlew('--wait', '5s', 'get', top) == 'x'
+    assert 'curl ' in curlew.run('api', 'DELETE', f'/v1/znodes{top}', '--curl').stderr and api.stat(top) is None
+
+
+def test_a_dash_is_never_a_file(curlew, top):
+    curlew('put', top, '@-', stdin=b'@daily')
+    assert curlew('get', top) == '@daily' and 'pipe a value that begins with @' in curlew.run('put', top, '@daily').stderr
+    assert curlew.run('watch', top, '--into', '-').returncode == 64
 
 
 def test_names_are_taken_as_they_are(curlew, api, top):
@@ -87,6 +151,17 @@ def test_a_large_subtree_is_deleted_in_pieces(start, tmp_path):
         curlew('api', 'POST', '/v1/multi', json.dumps({'ops': part}))
     curlew('rm', '-r', '/large')
     assert curlew('ls') == 'zookeeper\n'
+
+
+def test_each_piece_of_a_delete_names_the_version(start, tmp_path):
+    node = start('--max-transaction-nodes', 1000)
+    api = Client(node.port)
+    for part in range(3):
+        api.multi(*({'op': 'create', 'path': f'/large/{part}-{i}', 'parents': True} for i in range(600)))
+    with contextlib.closing(Relay(node.port)) as relay:
+        relay.before = {b'DELETE /v1/znodes/large?recursive&limit': lambda: api.put('/large', 'precious')}
+        assert Curlew(relay.url, home=tmp_path).run('rm', '-r', '--if-version', 0, '/large').returncode == 2
+    assert api.data('/large') == b'precious'
 
 
 def test_lists_are_lines_with_tabs(curlew, api, top):
@@ -192,6 +267,22 @@ def test_a_person_is_asked_before_a_subtree_goes(curlew, api, top, answer, statu
     ended, shown = at_terminal(curlew.environ, 'rm', '-r', top, answers=[('[y/N]', answer)])
     assert f'delete {top} and 2 below it? [y/N]' in shown
     assert ended == status and (api.stat(top) is None) == (status == 0)
+
+
+@pytest.mark.parametrize('line', ['echo new | curlew @prod put {0}/a -', 'curlew export {0}/a - | curlew import --delete - {0}',
+                                  'echo {0}/a | while read path; do curlew @prod rm $path; done'])
+def test_a_person_is_asked_even_if_standard_input_is_a_pipe(curlew, api, top, tmp_path, line):
+    (tmp_path / '.config/curlew').mkdir(parents=True)
+    (tmp_path / '.config/curlew/config').write_text(f'[prod]\nurl = 127.0.0.1:{api.port}\nconfirm = yes\n')
+    curlew('put', f'{top}/a', 'old')
+    with contextlib.closing(Shell(curlew.environ)) as shell:
+        for answer, status in (('n', 1), ('y', 0)):
+            assert api.data(f'{top}/a') == b'old'
+            shell.type(line.format(top) + '; echo status $?\n')
+            shell.expect('[y/N]')
+            shell.type(f'{answer}\n')
+            shell.expect(f'status {status}')
+    assert api.data(f'{top}/a') != b'old'
 
 
 def test_a_person_sees_a_typing_error(curlew, top):

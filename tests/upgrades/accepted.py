@@ -5,6 +5,10 @@ import pytest
 
 # As in 'rest/test_multi.py::test_errors[exists]': 'the reason'
 ACCEPTED = {
+    'cli/test_documents.py::test_the_guide_tells_the_truth':
+        '`curlew put PATH` without a value is refused if standard input has data, here the rest of the script',
+    **dict.fromkeys(['cli/test_values.py::test_a_value_comes_back_byte_for_byte', 'cli/test_copies.py::test_a_later_copy_has_no_earlier_value'],
+                    '`curlew put PATH` without a value does not empty a znode'),
     **{f'zookeeper/test_zk_moving.py::test_what_may_not_be_read_is_not_left_out_silently[{server}]':
        'an export has a line for a znode that it may not read, so that --delete spares it' for server in ('zookeeper', 'curlew')},
     'rest/test_export.py::test_an_export_whose_subtree_goes_breaks_off':
