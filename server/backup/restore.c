@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/memory.h"
 #include "base/random.h"
 #include "server/backup/check.h"
 #include "server/backup/source.h"
@@ -43,6 +44,7 @@ struct restore {
     struct state_position position; // of the source
     uint64_t zxid;                  // where the new cluster goes on
     uint64_t sessions;              // that ended
+    bool marked;                    // this restore has written the marker
     struct failure failure;
 };
 
@@ -124,6 +126,7 @@ static enum error prepare_directory(struct restore *restore)
         if (error != ERROR_OK)
             return error;
         error = disk_replace(disk, "", marker, "", 0);
+        restore->marked = true;
     }
     if (error == ERROR_OK && broken_off)
         error = empty(disk);
@@ -362,20 +365,44 @@ static enum error open_source(struct restore *restore)
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
 
+// Removes the marker of a restore that was refused while it loaded its source.
+static void unmark(struct restore *restore)
+{
+    struct disk *disk = restore->disk;
+
+    if (restore->marked && disk->operations->remove(disk, marker) == ERROR_OK)
+        disk->operations->sync_directory(disk, "");
+}
+
+// A refusal comes before anything durable is written, and leaves the directory as it was.
 static enum error run(struct restore *restore)
 {
     const struct options *options = restore->options;
-    enum error error = open_source(restore);
+    char *traces[] = {options_live_dir(options), memory_format("%s/lock", options->data_dir),
+                      memory_string(options->data_dir)};
+    enum { TRACES = sizeof traces / sizeof traces[0] };
+    bool is_new[TRACES];
 
+    for (size_t i = 0; i < TRACES; i++)
+        is_new[i] = access(traces[i], F_OK) != 0;
+    enum error error = open_source(restore);
     if (error == ERROR_OK)
         error = disk_posix_open(options->data_dir, &restore->disk, &restore->failure);
     if (error == ERROR_OK)
         error = prepare_directory(restore);
     if (error == ERROR_OK)
         error = load(restore);
+    bool refused = error != ERROR_OK && restore->disk != NULL;
     if (error == ERROR_OK)
         error = write_directory(restore);
     state_close(restore->state);
+    if (refused)
+        unmark(restore);
+    for (size_t i = 0; i < TRACES; i++) {
+        if (refused && is_new[i])
+            remove(traces[i]);
+        free(traces[i]);
+    }
     disk_posix_close(restore->disk);
     backup_source_close(&restore->backup);
     return error;

@@ -379,3 +379,18 @@ def test_what_is_not_understood_of_lost_directories_is_refused(tmp_path):
     refused = curlewd('restore', tmp_path, tmp_path / 'nothing', '--data-dir', target)
     assert refused.returncode == 1 and b'/nothing is no directory' in refused.stderr
     assert not target.exists()
+
+
+@pytest.mark.parametrize('exists', [False, True])
+def test_a_refused_restore_leaves_its_directory_as_it_was(tmp_path, start, exists):
+    server, target = start(), tmp_path / 'target'
+    fill(server)
+    if exists:
+        target.mkdir()
+    assert b'stop it first' in curlewd('restore', server.directory, '--data-dir', target).stderr
+    server.stop()
+    for name in ('identity', 'identity.copy'):
+        (server.directory / name).unlink()
+    assert b'say --lost none' in curlewd('restore', server.directory, '--data-dir', target).stderr
+    assert target.exists() == exists and not list(target.glob('*'))
+    start(directory=target)
