@@ -519,7 +519,7 @@ paths:
       description: |
         A blank node with this `--peer-address` may join within an hour, as a spare. Where the nodes have a
         secret or certificates, or their `--peers` names it, nobody needs an invitation. A node without an address for others
-        is a cluster of one that nobody can join: `409 no-peer-address`.
+        is a cluster of one that nobody can join: `409 no-peer-address`. The address of a member that is ready is `409 member-exists`.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:

@@ -431,9 +431,9 @@ static enum error judge_invitation(const struct request *request, const char *pe
         return problem_set(problem, ERROR_NO_PEER_ADDRESS,
                            "no other node can reach this one: start it again with --peer-address, "
                            "or with --peers that name it and the new ones");
-    if (member != NULL && !member->spare && member->reason[0] == '\0')
-        return problem_set(problem, ERROR_MEMBER_EXISTS, "%s is the address of n%u, which votes",
-                           peer, (unsigned)member->id);
+    if (member != NULL && member->reason[0] == '\0')
+        return problem_set(problem, ERROR_MEMBER_EXISTS, "%s is the address of n%u, which %s", peer,
+                           (unsigned)member->id, member->spare ? "is a spare" : "votes");
     return ERROR_OK;
 }
 

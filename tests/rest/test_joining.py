@@ -65,6 +65,8 @@ def test_a_node_joins_by_being_started(cluster, tmp_path):
     for node in (*founders, fourth):
         wait_until(lambda node=node: members(node).get(8) == 'spare', what=f'{members(node)}')
     api = Client(fourth.port)
+    invitation = f'{{"peer":"{cluster.address}:2284"}}'.encode()
+    assert 'is a spare' in wait_until(lambda: api.request('POST', '/v1/cluster/members', invitation).json.get('detail'))
     assert api.get('/before').json['data'] == 'x'
     expect(api.put('/through-it', 'y'), 201)
     assert Client(founders[1].port).get('/through-it').json['data'] == 'y'
