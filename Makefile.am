@@ -9,7 +9,6 @@ AM_CFLAGS = $(STRICT_CFLAGS) -pthread
 AM_LDFLAGS = $(STRICT_LDFLAGS) -pthread
 
 bin_PROGRAMS =
-sbin_PROGRAMS =
 noinst_PROGRAMS =
 noinst_LIBRARIES =
 check_PROGRAMS =

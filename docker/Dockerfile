@@ -17,7 +17,7 @@ LABEL curlew.stage=build
 WORKDIR /src
 COPY . .
 RUN { autoreconf -fi >/dev/null 2>&1 || autoreconf -fi; } && \
-    ./configure -q --prefix=/usr --sbindir=/usr/bin --disable-dependency-tracking CFLAGS='-O2 -g0' && \
+    ./configure -q --prefix=/usr --disable-dependency-tracking CFLAGS='-O2 -g0' && \
     make -s -j"$(nproc)" curlewd curlew && \
     strip curlewd curlew
 

@@ -68,10 +68,17 @@ server_libserver_a_SOURCES = \
 	server/sessions/sessions.c server/sessions/sessions.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h
 
-sbin_PROGRAMS += curlewd
+bin_PROGRAMS += curlewd
 curlewd_SOURCES = server/main.c
 curlewd_LDADD = server/libserver.a api/libapi.a zookeeper/libzookeeper.a edge/libedge.a storage/libstorage.a paxos/net/libpeers.a \
 	paxos/libpaxos.a base/libbase.a $(UV_LIBS) $(NGHTTP2_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS) $(LMDB_LIBS)
+
+# cron and ordinary users have no sbin in their PATH. Units and scripts may still name the program there.
+install-exec-hook:
+	$(MKDIR_P) '$(DESTDIR)$(sbindir)'
+	test '$(DESTDIR)$(sbindir)' -ef '$(DESTDIR)$(bindir)' || ln -sfr '$(DESTDIR)$(bindir)/curlewd' '$(DESTDIR)$(sbindir)/curlewd'
+uninstall-hook:
+	rm -f '$(DESTDIR)$(sbindir)/curlewd'
 
 dist_man_MANS += server/install/curlewd.8
 systemdsystemunit_DATA = server/install/curlewd.service
@@ -79,4 +86,4 @@ EXTRA_DIST += server/install/curlewd.service.in
 CLEANFILES += server/install/curlewd.service
 server/install/curlewd.service: server/install/curlewd.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) server/install && \
-	$(SED) 's|@sbindir[@]|$(sbindir)|' $(srcdir)/server/install/curlewd.service.in > $@
+	$(SED) 's|@bindir[@]|$(bindir)|' $(srcdir)/server/install/curlewd.service.in > $@

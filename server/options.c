@@ -564,6 +564,16 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
     return error == ERROR_OK ? peer_list_parse(options->peers, &list, failure) : error;
 }
 
+bool options_is_given(const struct options *options, const char *name)
+{
+    size_t i = 0;
+
+    while (i < ROW_COUNT && strcmp(rows[i].name, name) != 0)
+        i++;
+    ASSERT(i < ROW_COUNT);
+    return options->sources[i] != OPTION_PRESET;
+}
+
 char *options_live_dir(const struct options *options)
 {
     struct buffer directory = {0};
@@ -626,8 +636,9 @@ void options_help(FILE *to)
         "A coordination service: znodes, versions and transactions over HTTP and JSON.\n"
         "'health' asks the node at --listen on this machine whether it is ready: it\n"
         "prints one line, and its exit status is 0 if so, else 1.\n"
-        "'token' prints the root token of the node that runs in --data-dir: with it a\n"
-        "client may do everything there, until the node is started again.\n"
+        "'token' prints the root token of the node that runs in --data-dir, or else of\n"
+        "the installed one: with it a client may do everything there, until the node is\n"
+        "started again.\n"
         "'check' tells whether a backup (GET /v1/snapshot; - is standard input) is whole,\n"
         "'export' prints its znodes as JSON lines, and 'restore' makes a new cluster of\n"
         "one from it, in the blank directory --data-dir. The directories of nodes whose\n"

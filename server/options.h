@@ -89,6 +89,8 @@ struct options {
 // a sentence that names the option, its near miss, or its bounds.
 enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure);
 void options_help(FILE *to);
+// Whether the command line or the environment has set the option of this name, such as "id".
+bool options_is_given(const struct options *options, const char *name);
 // The live directory. Ownership: free.
 char *options_live_dir(const struct options *options);
 // One line for each option that is not left at its default: its value and who gave it. And a warning for

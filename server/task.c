@@ -2,10 +2,14 @@
 // One row for each word.
 #include "server/task.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/memory.h"
 #include "edge/root_token.h"
 #include "server/backup/check.h"
 #include "server/backup/export.h"
@@ -24,6 +28,26 @@ static int run_health(const struct task *task, const struct options *options)
 }
 
 // For scripts: nothing but the text.
+// The live directory of the service that the package installs. Free it.
+static char *installed_live_dir(void)
+{
+    static const char setting[] = "CURLEW_LIVE_DIR=";
+    char line[PATH_MAX], found[PATH_MAX] = "/var/lib/curlew/live";
+    FILE *file = fopen("/etc/default/curlewd", "re");
+
+    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        if (strncmp(line, setting, strlen(setting)) != 0)
+            continue;
+        const char *value = line + strlen(setting) + strspn(line + strlen(setting), "\"'");
+        if (value[0] == '/')
+            snprintf(found, sizeof found, "%.*s", (int)strcspn(value, "\"'\r\n"), value);
+    }
+    if (file != NULL)
+        fclose(file);
+    return memory_string(found);
+}
+
+// Without a directory, a node in ./data comes before the installed one.
 static int run_token(const struct task *task, const struct options *options)
 {
     char text[TOKEN_TEXT_MAX + 1];
@@ -33,6 +57,15 @@ static int run_token(const struct task *task, const struct options *options)
     (void)task;
     enum error error = root_token_read(directory, text, &failure);
     free(directory);
+    if (error != ERROR_OK && !options_is_given(options, "data-dir") &&
+        !options_is_given(options, "live-dir")) {
+        struct failure installed = {0};
+        directory = installed_live_dir();
+        error = root_token_read(directory, text, &installed);
+        if (access(directory, F_OK) == 0 || errno != ENOENT)
+            failure = installed;
+        free(directory);
+    }
     if (error == ERROR_OK) {
         puts(text);
         return EXIT_SUCCESS;

@@ -39,7 +39,7 @@ class Machine:
 
     def __init__(self, packages):
         needed = sorted({name for package in packages for name in dependencies(package)})
-        recipe = f'FROM {engine.base_image()}\nRUN apt-get update && apt-get install -y --no-install-recommends systemd {" ".join(needed)}\n'
+        recipe = f'FROM {engine.base_image()}\nRUN apt-get update && apt-get install -y --no-install-recommends systemd curl {" ".join(needed)}\n'
         subprocess.run(['docker', 'build', '-q', '-t', IMAGE, '-'], input=recipe.encode(), stdout=subprocess.DEVNULL, check=True,
                        timeout=engine.TIMEOUT_S)
         self.name = f'curlewtest{uuid.uuid4().hex[:8]}'
@@ -121,3 +121,15 @@ def test_packages_serve_upgrade_and_go(machine, packages, tmp_path):
     assert [path for path in left if not path.startswith(('/etc/default/curlewd', '/var/lib/curlew'))] == []
     machine('dpkg -P curlew curlewd')
     assert machine.changed() == []
+
+
+@pytest.mark.long(100)
+def test_the_nightly_backup_of_the_manual_works_with_the_path_of_cron(machine, packages):
+    manual = (engine.SOURCE / 'docs/operations.md').read_text(encoding='utf-8')
+    user, line = re.search(r'^0 3 \* \* \* (\w+) (.*)$', manual, re.M).groups()
+    install(machine, *packages)
+    machine.start()
+    machine('curlew put /kept "every night"; ' + re.search('`(install -d .*/srv/backup)`', manual)[1])
+    engine.docker('exec', '-u', user, machine.name, 'env', '-i', 'PATH=/usr/bin:/bin', 'sh', '-c', line.replace('\\%', '%'))
+    assert '"every night"' in machine('/usr/sbin/curlewd export /srv/backup/curlew-? /kept')
+    assert machine('curlewd token >/tmp/token; CURLEW_TOKEN_FILE=/tmp/token curlew whoami').startswith('root')

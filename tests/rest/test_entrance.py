@@ -39,6 +39,21 @@ def test_without_a_node_there_is_no_token(tmp_path):
     assert 'no node runs' in told.stderr
 
 
+@pytest.mark.parametrize('setting', [False, True])
+def test_the_token_of_the_installed_node_is_found(start, tmp_path, setting):
+    """In mounts of its own, with the directories of the package."""
+    if subprocess.run(['unshare', '--mount', 'true'], capture_output=True, check=False).returncode != 0:
+        pytest.skip('NO MOUNTS OF ITS OWN: the token of an installed node was not tested')
+    (tmp_path / 'lib').mkdir()
+    (tmp_path / 'default').mkdir()
+    (tmp_path / 'default/curlewd').write_text(f'{"" if setting else "#"}CURLEW_LIVE_DIR="{tmp_path}/live"\n')
+    node = start('--access', 'closed', *['--live-dir', tmp_path / 'live'] * setting, directory=tmp_path / 'lib/curlew')
+    script = 'mount --bind lib /var/lib; mount --bind default /etc/default; $0 token; $0 token --data-dir data'
+    told = subprocess.run(['unshare', '--mount', 'sh', '-ec', script, binary()], cwd=tmp_path, capture_output=True, text=True, env=environment())
+    expect(Client(node.port, token=told.stdout.strip()).put('/a'), 201)
+    assert told.returncode == 1 and 'no node runs' in told.stderr
+
+
 def test_an_open_node_beside_a_closed_one_is_warned_of(tmp_path):
     addresses = [loopback_address() for _ in range(2)]
     peers = ','.join(f'{number}={address}:2281' for number, address in enumerate(addresses, 1))
