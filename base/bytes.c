@@ -142,6 +142,11 @@ void buffer_clear(struct buffer *buffer)
     buffer->length = 0;
 }
 
+bool buffer_equal(const struct buffer *a, const struct buffer *b)
+{
+    return a->length == b->length && (a->length == 0 || memcmp(a->data, b->data, a->length) == 0);
+}
+
 uint8_t *buffer_reserve(struct buffer *buffer, size_t extra)
 {
     size_t needed = buffer->length + extra;

@@ -40,6 +40,7 @@ struct buffer {
 void buffer_deinit(struct buffer *buffer);
 // Forgets the contents and keeps the memory.
 void buffer_clear(struct buffer *buffer);
+bool buffer_equal(const struct buffer *a, const struct buffer *b);
 // Makes room for extra bytes and returns the place of the next one; length is unchanged.
 uint8_t *buffer_reserve(struct buffer *buffer, size_t extra);
 void buffer_append(struct buffer *buffer, const void *data, size_t length);

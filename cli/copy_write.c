@@ -101,6 +101,23 @@ static bool write_item(const struct item *item, bool directory, const char *file
            write_file(file, directory ? "/" FILE_VALUE : "", &item->value);
 }
 
+// Two znodes share one file if there is a link, or if the file system ignores the case of names.
+static bool check_item(const struct item *item, const char *file)
+{
+    char *value = memory_format("%s/" FILE_VALUE, file);
+    struct buffer bytes = {0};
+    struct stat status;
+
+    const char *name = stat(file, &status) == 0 && S_ISDIR(status.st_mode) ? value : file;
+    bool same = (access(name, F_OK) != 0 || source_read_file(name, &bytes)) &&
+                buffer_equal(&bytes, &item->value);
+    if (!same)
+        notify("%s is also the file of another znode: is it a link?", name);
+    buffer_deinit(&bytes);
+    free(value);
+    return same;
+}
+
 // ---- Lines beside the files ----------------------------------------------------------------------
 
 struct lists {
@@ -170,14 +187,17 @@ bool copy_write_directory(const struct copy *copy, const char *directory, bool d
                    write_record(copy, directory, false) &&
                    (!deletes || copy_find_surplus(&surplus)) && write_lists(copy, directory);
 
-    for (size_t i = 0; i < copy->count && written; i++) {
-        const struct item *item = &copy->items[i];
-        char *name = name_encode(item->path), *file = memory_format("%s%s", directory, name);
-        bool parent = is_directory(copy, i);
-        if (parent || has_file(item))
-            written = write_item(item, parent, file);
-        free(file);
-        free(name);
+    for (int pass = 1; pass <= 2; pass++) {
+        for (size_t i = 0; i < copy->count && written; i++) {
+            const struct item *item = &copy->items[i];
+            char *name = name_encode(item->path), *file = memory_format("%s%s", directory, name);
+            if (pass == 1 && (has_file(item) || is_directory(copy, i)))
+                written = write_item(item, is_directory(copy, i), file);
+            else if (has_file(item))
+                written = check_item(item, file);
+            free(file);
+            free(name);
+        }
     }
     return written && write_record(copy, directory, true);
 }

@@ -67,16 +67,15 @@ static size_t pair_up(const struct copy *wanted, const struct copy *there, struc
 static bool has_other_value(const struct pair *pair)
 {
     const struct item *wanted = pair->wanted, *there = pair->there;
-    const struct buffer *a = &wanted->value, *b = &there->value;
 
-    return wanted->valued &&
-           (a->length != b->length || (wanted->exact && wanted->null != there->null) ||
-            (a->length > 0 && memcmp(a->data, b->data, a->length) != 0));
+    return wanted->valued && (!buffer_equal(&wanted->value, &there->value) ||
+                              (wanted->exact && wanted->null != there->null));
 }
 
+// A znode whose digests are hidden could not be created again with its list.
 static bool ends_otherwise(const struct item *wanted, const struct item *there)
 {
-    return wanted->typed && there->typed && !is_left_out(there) &&
+    return wanted->typed && there->typed && !is_left_out(there) && acl_is_whole(there->acl) &&
            (wanted->container != there->container || wanted->ttl_ms != there->ttl_ms);
 }
 

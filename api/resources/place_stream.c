@@ -345,11 +345,6 @@ static void point_ahead(const struct place *place, const struct sight *sight, st
     buffer_append(ahead, sight->ahead.name, sight->ahead.name_length);
 }
 
-static bool same_bytes(const struct buffer *a, const struct buffer *b)
-{
-    return a->length == b->length && (a->length == 0 || memcmp(a->data, b->data, a->length) == 0);
-}
-
 // Waits for the end of the place itself, of whoever is in front, or of the time.
 static enum stream_step await(struct place *place, const struct sight *sight, uint64_t until_ns)
 {
@@ -357,7 +352,7 @@ static enum stream_step await(struct place *place, const struct sight *sight, ui
     struct buffer ahead = {0};
 
     point_ahead(place, sight, &ahead);
-    bool same = place->armed && same_bytes(&ahead, &place->ahead);
+    bool same = place->armed && buffer_equal(&ahead, &place->ahead);
     if (same) {
         buffer_deinit(&ahead);
         return STREAM_IDLE;

@@ -243,11 +243,6 @@ static enum next settle(struct edit *edit, enum status *status)
     return next;
 }
 
-static bool is_same(const struct buffer *a, const struct buffer *b)
-{
-    return a->length == b->length && (a->length == 0 || memcmp(a->data, b->data, a->length) == 0);
-}
-
 static bool ends_line(const struct buffer *value)
 {
     return value->length > 0 && value->data[value->length - 1] == '\n';
@@ -284,7 +279,7 @@ static enum next judge(const struct edit *edit, const struct buffer *value)
 {
     char question[NAME_MAX_BYTES];
 
-    if (is_same(value, &edit->base) || value->length == 0) {
+    if (buffer_equal(value, &edit->base) || value->length == 0) {
         fprintf(stderr, "curlew: %s, nothing was stored\n",
                 value->length == 0 ? "the file is empty" : "unchanged");
         return NEXT_END;
@@ -328,7 +323,8 @@ static enum status edit_until_done(struct edit *edit, struct buffer *value)
         }
         if (next == NEXT_EDIT) {
             next = judge(edit, value);
-            status = is_same(value, &edit->base) || value->length == 0 ? STATUS_DONE : STATUS_NO;
+            status =
+                buffer_equal(value, &edit->base) || value->length == 0 ? STATUS_DONE : STATUS_NO;
         }
         if (next == NEXT_STORE)
             next = try_to_store(edit, value, &status);
@@ -345,12 +341,12 @@ static enum status edit_in_file(struct edit *edit)
     uint64_t began_ns = clock_monotonic_ns();
     enum status status = edit_until_done(edit, &value);
     bool hasty = clock_monotonic_ns() - began_ns < HASTY_NS;
-    if (status == STATUS_DONE && !edit->stored && hasty && is_same(&value, &edit->base))
+    if (status == STATUS_DONE && !edit->stored && hasty && buffer_equal(&value, &edit->base))
         notify(
             "the editor returned immediately. If it has a window of its own, make it wait, as in "
             "EDITOR='code --wait'. What you save there stays in %s",
             edit->file);
-    else if (edit->stored || value.length == 0 || is_same(&value, &edit->base))
+    else if (edit->stored || value.length == 0 || buffer_equal(&value, &edit->base))
         unlink(edit->file);
     else
         fprintf(stderr, "curlew: what you wrote is in %s\n", edit->file);

@@ -151,6 +151,17 @@ def test_a_later_export_deletes_files_only_on_demand(curlew, api, top, tmp_path)
     assert files_of(tmp_path / 'beside') == {'mine': b'precious'}
 
 
+def test_an_export_fails_if_two_values_meet_in_one_file(curlew, api, top, tmp_path):
+    out = write_files(tmp_path / 'out', {'b': b'same'})
+    (out / 'a').symlink_to('b')
+    curlew('import', out, top)
+    curlew('export', top, out)
+    api.put(f'{top}/a', 'other')
+    ended = curlew.run('export', top, out)
+    assert ended.returncode == 74 and 'out/a is also the file of another znode' in ended.stderr
+    assert curlew.run('import', out, top).returncode == 74 and api.data(f'{top}/a') == b'other'
+
+
 def test_nothing_is_deleted_in_a_strange_directory(curlew, api, top, tmp_path):
     plant(api, top, {'/a': b'1'})
     home = write_files(tmp_path / 'home', {'thesis.tex': b'precious'})
