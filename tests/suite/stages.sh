@@ -400,7 +400,7 @@ run_test() {
     report_stage 'TSan: build'
     stage 'TSan: unit tests' sanitized unit_tests build-tsan THREADED_TESTS
     # What waits, streams and comes in crowds is what threads meet over; the rest they have in common.
-    local threaded=(tests/rest/test_{connections,long_poll,bound_sessions,sessions,watch}.py tests/zookeeper/test_zk_order.py)
+    local threaded=(tests/rest/test_{connections,long_poll,bound_sessions,sessions,watch,export}.py tests/zookeeper/test_zk_order.py)
     [ $long = no ] || threaded=(tests/rest)
     stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' "${threaded[@]}"
     report_rest
