@@ -208,6 +208,7 @@ static bool is_never_a_value(const char *argument)
 {
     return strcmp(argument, "--") == 0 || strcmp(argument, "--new") == 0 ||
            strcmp(argument, "--dry-run") == 0 || strcmp(argument, "--help") == 0 ||
+           strcmp(argument, "-h") == 0 ||
            strncmp(argument, "--if-version=", strlen("--if-version=")) == 0;
 }
 

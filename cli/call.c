@@ -2,7 +2,6 @@
 // See the header.
 #include "cli/call.h"
 
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -53,21 +52,28 @@ enum status call_send(struct call *call, const struct request *request, struct r
                                                       : call_fail(call, request, reply);
 }
 
-// Where a person answers; -1 if there is no terminal. Standard input may be a pipe with data.
-static int open_terminal(void)
+// Where a person answers; NULL if no question is asked. Standard input may be a pipe with data.
+// Scripts capture standard error, so without a terminal there only `confirm` asks.
+static FILE *open_terminal(const struct call *call, bool ask)
 {
-    if (isatty(STDERR_FILENO) != 1)
-        return -1;
-    return isatty(STDIN_FILENO) == 1 ? dup(STDIN_FILENO) : open("/dev/tty", O_RDONLY | O_CLOEXEC);
+    bool asks = call->settings.confirm || (ask && isatty(STDERR_FILENO) == 1);
+
+    if (!asks || call->common.yes)
+        return NULL;
+    FILE *terminal = fopen("/dev/tty", "r+e");
+    if (terminal != NULL || isatty(STDIN_FILENO) != 1 || isatty(STDERR_FILENO) != 1)
+        return terminal;
+    return fdopen(dup(STDERR_FILENO), "r+"); // no controlling terminal, as after `su -c`
 }
 
 bool call_asks(const struct call *call, bool ask)
 {
-    int terminal = (ask || call->settings.confirm) && !call->common.yes ? open_terminal() : -1;
+    FILE *terminal = open_terminal(call, ask);
+    bool asks = terminal != NULL;
 
-    if (terminal >= 0)
-        close(terminal);
-    return call->common.dry_run || terminal >= 0;
+    if (asks)
+        fclose(terminal);
+    return call->common.dry_run || asks;
 }
 
 enum status call_declined(const struct call *call)
@@ -75,28 +81,24 @@ enum status call_declined(const struct call *call)
     return call->common.dry_run ? STATUS_DONE : STATUS_NO;
 }
 
-static bool read_yes(void)
-{
-    char line[LINE_BYTES];
-    int terminal = open_terminal();
-    ssize_t length = read(terminal, line, sizeof line); // a terminal gives one line
-
-    close(terminal);
-    return length > 0 && (line[0] == 'y' || line[0] == 'Y');
-}
-
 bool call_permits(struct call *call, bool ask, const char *format, ...)
 {
     bool dry = call->common.dry_run;
-    FILE *to = dry ? stdout : stderr;
+    FILE *to = dry ? stdout : open_terminal(call, ask);
+    char line[LINE_BYTES];
     va_list arguments;
 
-    if (!call_asks(call, ask))
+    if (to == NULL)
         return true;
     fputs(dry ? "would " : "curlew: ", to);
     va_start(arguments, format);
     vfprintf(to, format, arguments);
     va_end(arguments);
     fputs(dry ? "\n" : "? [y/N] ", to);
-    return !dry && read_yes();
+    if (dry)
+        return false;
+    fflush(to);
+    bool yes = read(fileno(to), line, sizeof line) > 0 && (line[0] == 'y' || line[0] == 'Y');
+    fclose(to);
+    return yes;
 }

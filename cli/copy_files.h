@@ -22,6 +22,7 @@ struct surplus {
     bool removes; // requires `whole`
     size_t count;
     size_t shared; // files that the copy has
+    bool exported; // the directory has FILE_RECORD
 };
 bool copy_find_surplus(struct surplus *surplus);
 bool copy_write_directory(const struct copy *copy, const char *directory, bool deletes);

@@ -15,7 +15,7 @@ static const char *take_entry(struct copy *copy, struct json_object *entry, stru
     const char *value = json_text(entry, "value");
 
     if (key->length == 0 || memchr(key->data, '\0', key->length) != NULL)
-        return "has an entry without a key that could be a path";
+        return "is not an export of Consul or etcd: it has an entry without a key";
     char *path = copy_top(target_text(key));
     struct item *item = copy_put(copy, path);
     free(path);

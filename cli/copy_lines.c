@@ -105,6 +105,7 @@ struct reading {
     char *top;    // the path of the first line; NULL before it
     bool counted; // the first line has a count of children
     bool foreign;
+    const char *target; // where the copy will go; "": not known
 };
 
 // Pages and problems of the API have a path, too.
@@ -118,12 +119,17 @@ static const char *take_value(void *context, struct json_object *line)
     if (foreign && reading->top == NULL)
         return copy_take_foreign(reading->copy, line);
     if (reading->foreign || path[0] != '/' || json_has_nul(line, "path") ||
-        !json_is_null(line, "nodes") || !json_is_null(line, "request_id"))
+        !json_is_null(line, "nodes") || !json_is_null(line, "request_id") ||
+        (!json_is_null(line, "value") && json_is_null(line, "data")))
         return NO_ZNODE;
     path += path[1] == '\0';
     if (reading->top == NULL) {
         reading->top = memory_string(path);
         reading->counted = !json_is_null(json_member(line, "stat"), "numChildren");
+        if (reading->target[0] != '\0' && copy_is_below(path, reading->target) &&
+            strcmp(path, reading->target) != 0)
+            notify("the first line is the top of the copy, so %s becomes %s", path,
+                   reading->target);
     }
     if (!copy_is_below(path, reading->top))
         return "is not below the znode of the first line, which is the top of the copy";
@@ -134,9 +140,9 @@ static const char *take_value(void *context, struct json_object *line)
                                                               : copy_take_line(item, line);
 }
 
-static enum status read_lines(const struct buffer *text, struct copy *copy)
+static enum status read_lines(const struct buffer *text, const char *target, struct copy *copy)
 {
-    struct reading reading = {.copy = copy};
+    struct reading reading = {.copy = copy, .target = target};
     bool read = json_read_each(text, NULL, NO_ZNODE, take_value, &reading);
 
     if (read && reading.top != NULL)
@@ -153,10 +159,10 @@ static enum status read_lines(const struct buffer *text, struct copy *copy)
     return read ? STATUS_DONE : STATUS_OUTPUT;
 }
 
-enum status copy_read_input(struct copy *copy)
+enum status copy_read_input(const char *target, struct copy *copy)
 {
     struct buffer text = {0};
-    enum status status = source_read_lines(&text) ? read_lines(&text, copy) : STATUS_OUTPUT;
+    enum status status = source_read_lines(&text) ? read_lines(&text, target, copy) : STATUS_OUTPUT;
 
     buffer_deinit(&text);
     return status;
@@ -173,7 +179,7 @@ static bool take_bytes(void *text, const void *data, size_t length)
 // A proxy can make a reply that broke off look complete.
 static enum status take_export(const struct buffer *text, const char *top, struct copy *copy)
 {
-    bool whole = read_lines(text, copy) == STATUS_DONE && copy->count > 0 && copy->lack == NULL;
+    bool whole = read_lines(text, "", copy) == STATUS_DONE && copy->count > 0 && copy->lack == NULL;
 
     for (size_t i = 0; i < copy->count && whole; i++)
         whole = copy_can_have(copy->items[i].path);

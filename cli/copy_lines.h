@@ -8,7 +8,7 @@
 // empty if there is no such znode.
 enum status copy_load(struct call *call, const char *top, struct copy *copy);
 // Reads lines, whose first one is the top, or an export of Consul or etcd.
-enum status copy_read_input(struct copy *copy);
+enum status copy_read_input(const char *target, struct copy *copy);
 void copy_print(struct copy *copy, const char *top);
 
 // One line without `stat`. End it with json_object_put.

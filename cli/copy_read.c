@@ -2,6 +2,7 @@
 // Reads a directory as a copy. A file that is not taken stays in the copy as left out, so that
 // --delete spares its znode.
 #include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -20,8 +21,9 @@ struct folder {
     const char *path; // of its item
     char *real;       // its name without links
     bool all;
-    bool exported; // it or a folder above has FILE_RECORD
-    bool complete; // the last line of its FILE_RECORD says so
+    bool exported;    // it or a folder above has FILE_RECORD
+    bool complete;    // the last line of its FILE_RECORD says so
+    const char *part; // its name below the directory of that file; NULL: the file is in it
 };
 
 static enum status read_folder(struct folder *folder);
@@ -107,7 +109,15 @@ static const char *take_record(void *context, struct json_object *line)
     folder->complete = json_flag(line, "complete");
     if (json_is_null(line, "path") || !copy_can_have(own))
         return json_is_null(line, "complete") ? NO_LINE : NULL;
-    char *path = memory_format("%s%s", folder->path, own);
+    const char *part = folder->part != NULL ? folder->part : "", *rest = own;
+    char *name = name_encode(own);
+    bool inside = copy_is_below(name, part);
+    free(name);
+    if (!inside)
+        return NULL;
+    for (const char *slash = strchr(part, '/'); slash != NULL; slash = strchr(slash + 1, '/'))
+        rest += 1 + strcspn(rest + 1, "/");
+    char *path = memory_format("%s%s", folder->path, rest);
     bool adds = json_flag(line, "denied") || json_flag(line, "ephemeral") ||
                 (!name_fits(own) && copy_parent(folder->copy, path) != NULL);
     struct item *item = adds ? copy_put(folder->copy, path) : copy_find(folder->copy, path);
@@ -129,13 +139,16 @@ static const char *take_list(void *context, struct json_object *line)
     return NULL;
 }
 
-// The name of a regular file of the folder, or NULL. Free it.
-static char *find_file(const struct folder *folder, const char *entry)
+// The name of a regular file in the first `length` bytes of a directory, or NULL. Free it. A file
+// above the directory must have the same owner, because every user can write to /tmp.
+static char *find_file(const char *directory, size_t length, const char *entry)
 {
-    char *file = memory_format("%s/%s", folder->name, entry);
-    struct stat status;
+    char *file = memory_format("%.*s/%s", (int)length, directory, entry);
+    struct stat status, own;
 
-    if (stat(file, &status) == 0 && S_ISREG(status.st_mode))
+    if (stat(file, &status) == 0 && S_ISREG(status.st_mode) &&
+        (directory[length] == '\0' ||
+         (lstat(file, &status) == 0 && stat(directory, &own) == 0 && own.st_uid == status.st_uid)))
         return file;
     free(file);
     return NULL;
@@ -143,29 +156,36 @@ static char *find_file(const struct folder *folder, const char *entry)
 
 // ---- Folders -------------------------------------------------------------------------------------
 
+// The top may be a part of an export. Then what that export lacks is missing here, too.
 static enum status read_folder(struct folder *folder)
 {
-    char *record = find_file(folder, FILE_RECORD), *lists = find_file(folder, FILE_LISTS);
-    struct item *item = copy_put(folder->copy, folder->path);
+    char *real = folder->real = realpath(folder->name, NULL);
 
+    if (real == NULL)
+        return complain_of_file(folder->name);
+    char *record = find_file(real, strlen(real), FILE_RECORD);
+    char *lists = find_file(real, strlen(real), FILE_LISTS);
+    struct item *item = copy_put(folder->copy, folder->path);
     folder->exported |= record != NULL;
     folder->copy->has_lists |= lists != NULL;
     item->valued = item->exact = item->typed = folder->exported;
-    folder->real = realpath(folder->name, NULL);
-    enum status status = folder->real == NULL ? complain_of_file(folder->name)
-                                              : name_each(folder->name, folder->path,
-                                                          folder->exported, read_entry, folder);
+    for (size_t at = strlen(real); folder->above == NULL && record == NULL && at-- > 0;) {
+        folder->part = real + at;
+        record = real[at] == '/' ? find_file(real, at, FILE_RECORD) : NULL;
+    }
+    enum status status =
+        name_each(folder->name, folder->path, folder->exported, read_entry, folder);
     if (status == STATUS_DONE && record != NULL &&
         (!json_read_file(record, NO_LINE, take_record, folder) || !folder->complete))
         status = complain(STATUS_OUTPUT,
                           "%s is an unfinished export: make it again. Nothing was changed",
-                          folder->name);
+                          folder->part != NULL ? dirname(record) : folder->name);
     if (status == STATUS_DONE && lists != NULL &&
         !json_read_file(lists, NO_LINE, take_list, folder))
         status = STATUS_OUTPUT;
-    free(folder->real);
     free(lists);
     free(record);
+    free(real);
     return status;
 }
 

@@ -13,7 +13,8 @@
 
 static bool fail(const char *name)
 {
-    return complain_of_file(name) == STATUS_DONE;
+    complain_of_file(name);
+    return false;
 }
 
 static bool write_file(const char *directory, const char *name, const struct buffer *bytes)
@@ -40,6 +41,7 @@ static enum status sweep(void *context, const struct entry *entry)
     enum status status = STATUS_DONE;
     struct stat file;
 
+    surplus->exported |= strcmp(relative, "/" FILE_RECORD) == 0;
     if (own || name_is_left_out(entry->name))
         return STATUS_DONE;
     const struct item *item = copy_find(surplus->copy, entry->path);
@@ -120,22 +122,23 @@ static bool check_item(const struct item *item, const char *file)
 
 // ---- Lines beside the files ----------------------------------------------------------------------
 
-struct lists {
+struct side_file {
     const struct copy *copy;
     const char *directory;
     struct buffer lines;
 };
 
-// Files of an earlier copy that stay keep their lists, or an import would open them.
+// Files of an earlier copy that stay keep their lines. Otherwise an import would open them to
+// everybody, or make a lock that never ends.
 static const char *keep_earlier(void *context, struct json_object *line)
 {
-    struct lists *lists = context;
-    const struct item *item = copy_find(lists->copy, json_text(line, "path"));
+    struct side_file *side = context;
+    const struct item *item = copy_find(side->copy, json_text(line, "path"));
     char *name = name_encode(json_text(line, "path"));
-    char *file = memory_format("%s%s", lists->directory, name);
+    char *file = memory_format("%s%s", side->directory, name);
 
-    if ((item == NULL || !item->valued) && access(file, F_OK) == 0)
-        json_append(&lists->lines, json_object_get(line), "\n");
+    if ((item == NULL || (!item->valued && !json_is_null(line, "acl"))) && access(file, F_OK) == 0)
+        json_append(&side->lines, json_object_get(line), "\n");
     free(file);
     free(name);
     return NULL;
@@ -143,7 +146,7 @@ static const char *keep_earlier(void *context, struct json_object *line)
 
 static bool write_lists(const struct copy *copy, const char *directory)
 {
-    struct lists lists = {.copy = copy, .directory = directory};
+    struct side_file lists = {.copy = copy, .directory = directory};
     char *file = memory_format("%s/" FILE_LISTS, directory);
     bool earlier = access(file, F_OK) == 0;
 
@@ -163,19 +166,23 @@ static bool write_lists(const struct copy *copy, const char *directory)
 // It has no time and no counter, so it changes only when the data does.
 static bool write_record(const struct copy *copy, const char *directory, bool complete)
 {
-    struct buffer lines = {0};
+    struct side_file record = {.copy = copy, .directory = directory};
+    char *file = memory_format("%s/" FILE_RECORD, directory);
 
+    if (access(file, F_OK) == 0)
+        json_read_file(file, "is dropped, with all after it", keep_earlier, &record);
     for (size_t i = 0; i < copy->count && complete; i++) {
         struct item rest = copy->items[i];
         rest.valued &= !name_fits(rest.path);
         rest.sequence = 0;
         rest.acl = NULL;
         if (rest.valued || rest.null || rest.left_out != NULL || rest.container || rest.ttl_ms > 0)
-            json_append(&lines, copy_line_of(&rest, rest.path), "\n");
+            json_append(&record.lines, copy_line_of(&rest, rest.path), "\n");
     }
-    buffer_printf(&lines, "{\"complete\":%s}\n", complete ? "true" : "false");
-    bool written = write_file(directory, "/" FILE_RECORD, &lines);
-    buffer_deinit(&lines);
+    buffer_printf(&record.lines, "{\"complete\":%s}\n", complete ? "true" : "false");
+    bool written = write_file(file, "", &record.lines);
+    buffer_deinit(&record.lines);
+    free(file);
     return written;
 }
 

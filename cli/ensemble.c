@@ -70,34 +70,27 @@ static enum status send_all(struct ensemble *ensemble)
     return ensemble->socket >= 0 ? STATUS_DONE : STATUS_NOBODY;
 }
 
-static enum status receive(struct ensemble *ensemble, size_t length)
+static enum status receive(struct ensemble *ensemble, size_t length, struct reader *into)
 {
-    uint8_t *into = buffer_reserve(&ensemble->in, length);
-
+    buffer_clear(&ensemble->in);
+    reader_init(into, buffer_reserve(&ensemble->in, length), length);
     for (size_t had = 0; had < length;) {
-        ssize_t moved = recv(ensemble->socket, into + had, length - had, 0);
+        ssize_t moved = recv(ensemble->socket, ensemble->in.data + had, length - had, 0);
         if (moved <= 0)
             return break_off(ensemble, reason(moved));
         had += (size_t)moved;
     }
-    ensemble->in.length += length;
     return STATUS_DONE;
 }
 
 static enum status receive_frame(struct ensemble *ensemble, struct reader *frame)
 {
-    buffer_clear(&ensemble->in);
-    enum status status = receive(ensemble, 4);
-    if (status != STATUS_DONE)
-        return status;
-    reader_init(frame, ensemble->in.data, 4);
-    int32_t length = jute_int(frame);
+    enum status status = receive(ensemble, 4, frame);
+    int32_t length = status == STATUS_DONE ? jute_int(frame) : 0;
+
     if (length < 0 || length > REPLY_MAX)
         return break_off(ensemble, "it does not speak ZooKeeper's protocol");
-    buffer_clear(&ensemble->in);
-    status = receive(ensemble, (size_t)length);
-    reader_init(frame, ensemble->in.data, (size_t)length);
-    return status;
+    return status == STATUS_DONE ? receive(ensemble, (size_t)length, frame) : status;
 }
 
 // ---- Requests ------------------------------------------------------------------------------------
@@ -163,36 +156,27 @@ static enum status greet(struct ensemble *ensemble)
     return jute_int(&reply) > 0 ? STATUS_DONE : break_off(ensemble, "it gives no session");
 }
 
-static enum status show_credential(struct ensemble *ensemble, const char *credential, size_t length)
-{
-    struct reader body;
-    int32_t error;
-
-    begin(ensemble, XID_AUTH, OP_AUTH);
-    jute_put_int(&ensemble->out, 0);
-    jute_put_bytes(&ensemble->out, "digest", 6);
-    jute_put_bytes(&ensemble->out, credential, length);
-    ensemble_end(ensemble);
-    enum status status = ensemble_reply(ensemble, &error, &body);
-    if (status != STATUS_DONE || error == ENSEMBLE_OK)
-        return status;
-    close(ensemble->socket);
-    ensemble->socket = -1;
-    return complain(STATUS_DENIED, "%s refuses $CURLEW_ZOOKEEPER_AUTH", ensemble->name);
-}
-
 static enum status authenticate(struct ensemble *ensemble)
 {
     const char *at = getenv("CURLEW_ZOOKEEPER_AUTH");
     enum status status = STATUS_DONE;
+    int32_t error = ENSEMBLE_OK;
 
-    while (at != NULL && *at != '\0' && status == STATUS_DONE) {
+    while (at != NULL && *(at += strspn(at, "\n")) != '\0' && status == STATUS_DONE &&
+           error == ENSEMBLE_OK) {
         size_t length = strcspn(at, "\n");
-        if (length > 0)
-            status = show_credential(ensemble, at, length);
-        at += length + (at[length] == '\n');
+        begin(ensemble, XID_AUTH, OP_AUTH);
+        jute_put_int(&ensemble->out, 0);
+        jute_put_bytes(&ensemble->out, "digest", 6);
+        jute_put_bytes(&ensemble->out, at, length);
+        ensemble_end(ensemble);
+        status = ensemble_reply(ensemble, &error, &(struct reader){0});
+        at += length;
     }
-    return status;
+    if (status != STATUS_DONE || error == ENSEMBLE_OK)
+        return status;
+    break_off(ensemble, "it refuses the credential of $CURLEW_ZOOKEEPER_AUTH");
+    return STATUS_DENIED;
 }
 
 static int connect_to(const struct addrinfo *address)

@@ -172,10 +172,11 @@ static enum status check_items(struct merge *merge)
         if (item->left_out != NULL)
             continue;
         if (!acl_is_whole(item->acl))
-            return complain(STATUS_DENIED,
-                            "no digest is told of the access list for %s: that needs `admin` at "
-                            "the source. " UNCHANGED "; --drop-acl copies without lists",
-                            path);
+            return complain(
+                STATUS_DENIED,
+                "no digest is told of the access list for %s: that needs the right to set it at "
+                "the source. " UNCHANGED "; --drop-acl copies without lists",
+                path);
         path_validate(path, strlen(path), &reason);
         if (reason != NULL)
             notify("%.1000s cannot be a znode: %s. " UNCHANGED,
@@ -226,8 +227,9 @@ static enum status compare(struct merge *merge)
 static enum status check_plan(struct merge *merge)
 {
     const struct plan *plan = &merge->plan;
+    size_t of_disk = copy_is_named(copy_find(&merge->wanted, "/lost+found"));
     bool empty =
-        merge->wanted.items[0].value.length == 0 && copy_count_named(&merge->wanted, 1) == 0;
+        merge->wanted.items[0].value.length == 0 && copy_count_named(&merge->wanted, 1) == of_disk;
 
     if (empty && plan->deletions + plan->withheld > 0)
         return complain(STATUS_NO, "%s is empty: nothing was deleted, which `curlew rm -r` does",
@@ -293,10 +295,13 @@ static enum status carry_out(struct merge *merge)
         print_plan(merge, stdout, SIZE_MAX);
         return STATUS_DONE;
     }
-    if (!call_permits(merge->call, plan->deletions > 0 || plan->opened > 0,
-                      "import into %s, deleting %zu znodes and opening %zu to everybody",
+    char opening[64] = "";
+    if (plan->opened > 0)
+        snprintf(opening, sizeof opening, " and opening %zu to everybody", plan->opened);
+    if (!call_permits(merge->call, plan->deletions + plan->opened > 0,
+                      "import into %s, deleting %zu znodes%s",
                       merge->url[0] != '\0' ? merge->url : merge_path(merge, ""), plan->deletions,
-                      plan->opened))
+                      opening))
         return STATUS_NO;
     enum status status = try_plan(merge);
     if (status == STATUS_DONE)

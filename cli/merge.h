@@ -21,7 +21,8 @@ extern const struct merge_target merge_cluster, merge_ensemble;
 
 struct merge {
     struct call *call;
-    const char *source; // for people, and for `load`
+    const char *source;     // for people
+    const char *source_top; // for `load`, if the source is a subtree of the cluster
     enum status (*load)(const struct merge *merge, struct copy *copy);
     const struct merge_target *target;
     const char *url; // of the target if it is a ZooKeeper; else ""

@@ -27,11 +27,13 @@ static enum status save(struct call *call, const char *name, FILE *file)
                                     .silence_ms = SILENCE_MS};
     struct reply reply = {0};
 
-    enum status status = call_send(call, &request, &reply);
+    bool whole = client_send(&call->client, &request, &reply);
+    enum status status = whole || ferror(file) ? STATUS_DONE : call_fail(call, &request, &reply);
     reply_deinit(&reply);
-    if (fflush(file) == 0 && (fsync(fileno(file)) == 0 || errno == EINVAL) && !ferror(file))
+    if (!ferror(file) && fflush(file) == 0 && (fsync(fileno(file)) == 0 || errno == EINVAL))
         return status;
-    return complain_of_file(name);
+    return file != stdout || !ferror(file) ? complain_of_file(name)
+                                           : STATUS_OUTPUT; // main says why
 }
 
 // Two at once would write into one file. The lock ends with the process, so what was left behind is in nobody's way.

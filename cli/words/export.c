@@ -14,25 +14,19 @@ static bool is_lasting(const struct item *item)
     return !item->live;
 }
 
-static const char *top_of(const struct merge *merge)
-{
-    return strcmp(merge->source, "/") != 0 ? merge->source : "";
-}
-
 // A ZooKeeper has no way to mark what is left out.
 static enum status load(const struct merge *merge, struct copy *copy)
 {
-    enum status status = copy_load(merge->call, merge->source, copy);
+    enum status status = copy_load(merge->call, merge->source_top, copy);
 
     if (status == STATUS_DONE && copy->count == 0)
         return complain(STATUS_NO, "%s does not exist", merge->source);
-    for (size_t i = 0; i < copy->count && status == STATUS_DONE && merge->url[0] != '\0'; i++) {
+    for (size_t i = 0; i < copy->count && merge->url[0] != '\0'; i++) {
         if (copy->items[i].left_out != NULL && !copy->items[i].live)
-            status =
-                complain(STATUS_DENIED,
-                         "you may not read %s%s, so the copy would lack it. Nothing was changed; "
-                         "let CURLEW_TOKEN_FILE name a token that may, such as the root token",
-                         top_of(merge), copy->items[i].path);
+            return complain(STATUS_DENIED,
+                            "you may not read %s%s. Nothing was changed; let CURLEW_TOKEN_FILE "
+                            "name a token that may",
+                            merge->source_top, copy->items[i].path);
     }
     return status;
 }
@@ -45,10 +39,9 @@ static enum status write_files(struct call *call, const struct copy *copy, const
     if (!copy_find_surplus(&surplus))
         return STATUS_OUTPUT;
     deletes &= surplus.count > 0;
-    if (deletes && surplus.shared == 0)
-        return complain(STATUS_NO,
-                        "%s has files but nothing of this copy: is it the right directory?",
-                        directory);
+    if (deletes && (surplus.shared == 0 || (!surplus.exported && surplus.shared < surplus.count)))
+        return complain(STATUS_NO, "%s has files but %s of this copy: is it the right directory?",
+                        directory, surplus.shared == 0 ? "nothing" : "little");
     if (deletes ? !call_permits(call, true, "write %zu znodes to %s, deleting %zu files there",
                                 copy->count, directory, surplus.count)
                 : call->common.dry_run &&
@@ -59,10 +52,8 @@ static enum status write_files(struct call *call, const struct copy *copy, const
     if (!copy_write_directory(copy, directory, deletes))
         return STATUS_OUTPUT;
     if (!deletes && surplus.count > 0)
-        notify(
-            "%s has %zu more file%s, which an import would take, too; --delete removes what the "
-            "copy does not have",
-            directory, surplus.count, surplus.count == 1 ? "" : "s");
+        notify("files in %s that are not of this copy: %zu. An import would take them, too",
+               directory, surplus.count);
     return STATUS_DONE;
 }
 
@@ -75,11 +66,11 @@ static enum status export_copy(const struct merge *merge, const char *where, boo
         copy_keep_only(&copy, is_lasting);
     if (merge->drops_lists)
         copy_drop_lists(&copy);
-    copy_tell_left_out(&copy, top_of(merge));
+    copy_tell_left_out(&copy, merge->source_top);
     if (status == STATUS_DONE && copy.count == 0)
         status = complain(STATUS_NO, "%s is ephemeral: --all takes it", merge->source);
     else if (status == STATUS_DONE && strcmp(where, "-") == 0)
-        copy_print(&copy, top_of(merge));
+        copy_print(&copy, merge->source_top);
     else if (status == STATUS_DONE)
         status = write_files(merge->call, &copy, where, merge->deletes);
     copy_deinit(&copy);
@@ -111,11 +102,11 @@ enum status word_export(struct call *call)
         return complain(STATUS_USAGE, "DIR is empty: is a variable not set?");
     bool is_url = ensemble_is_url(where);
     if (is_url && all)
-        return complain(STATUS_USAGE,
-                        "ephemeral znodes belong to sessions, which ZooKeeper gives itself");
-    char *source = copy_top(call->operands.at[0]),
-         *top = copy_top(is_url ? ensemble_path(where) : "");
-    merge.source = source[0] != '\0' ? source : "/";
+        return complain(STATUS_USAGE, "ephemeral znodes cannot be copied to a ZooKeeper");
+    char *source = copy_top(call->operands.at[0]);
+    char *top = copy_top(is_url ? ensemble_path(where) : "");
+    merge.source = call->operands.at[0];
+    merge.source_top = source;
     merge.url = is_url ? where : "";
     merge.top = top;
     status = is_url ? merge_run(&merge) : export_copy(&merge, where, all);

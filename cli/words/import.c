@@ -14,8 +14,9 @@ static enum status load(const struct merge *merge, struct copy *copy)
 
     if (ensemble_is_url(source))
         return ensemble_load(source, copy);
-    return strcmp(source, "-") == 0 ? copy_read_input(copy)
-                                    : copy_read_directory(source, merge->all_files, copy);
+    if (strcmp(source, "-") == 0)
+        return copy_read_input(merge->top, copy);
+    return copy_read_directory(source, merge->all_files, copy);
 }
 
 enum status word_import(struct call *call)
@@ -25,7 +26,7 @@ enum status word_import(struct call *call)
         {0, "all", ARGUMENT_FLAG, &merge.all_files, NULL,
          "also files of git, editors and the system"},
         {0, "delete", ARGUMENT_FLAG, &merge.deletes, NULL,
-         "also delete znodes that a whole copy does not have"},
+         "also delete what a whole copy does not have; with --yes, lines without counts are whole"},
         {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "without access lists"},
         {0},
     };
@@ -37,7 +38,8 @@ enum status word_import(struct call *call)
         return complain(STATUS_USAGE, "PATH is empty: is a variable not set?");
     char *top = copy_top(call->operands.at[1]);
     merge.top = top;
-    merge.source = strcmp(call->operands.at[0], "-") == 0 ? "standard input" : call->operands.at[0];
+    merge.source = strcmp(call->operands.at[0], "-") == 0 ? "the copy on standard input"
+                                                          : call->operands.at[0];
     merge.checks = ensemble_is_url(merge.source);
     status = merge_run(&merge);
     free(top);

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "cli/grants.h"
 #include "cli/pages.h"
+#include "cli/source.h"
 #include "cli/target.h"
 #include "cli/words/words.h"
 
@@ -148,6 +149,18 @@ static enum status set(struct call *call, const char *target, struct json_object
     return status;
 }
 
+// The option is easily taken for one that logs in.
+static bool has_own_token(const struct call *call, const char *file)
+{
+    const char *own = call->settings.token;
+    struct buffer text = {0};
+
+    bool has = own != NULL && access(file, R_OK) == 0 && source_read_file(file, &text) &&
+               text.length > 0 && memmem(text.data, text.length, own, strlen(own)) != NULL;
+    buffer_deinit(&text);
+    return has;
+}
+
 // The token is on the disk before the user exists, and gets the file's name afterwards.
 static enum status make(struct call *call, const char *target, struct json_object *body,
                         const struct found *found, const char *file)
@@ -162,6 +175,9 @@ static enum status make(struct call *call, const char *target, struct json_objec
             puts(token);
         return status;
     }
+    if (has_own_token(call, file))
+        return complain(STATUS_USAGE,
+                        "%s has your own token; --token-file is for that of the new user", file);
     char *part = memory_format("%s.XXXXXX", file);
     int opened = mkstemp(part);
     bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0;
@@ -258,7 +274,8 @@ enum status word_user(struct call *call)
         fputs("curlew: --delete takes the name of one user, and no grants\n", stderr);
         return STATUS_USAGE;
     }
-    if (token_file != NULL && (gone || call->operands.count < 2 || token_file[0] == '\0'))
+    if (token_file != NULL &&
+        (gone || call->operands.count < 2 || token_file[strspn(token_file, "-")] == '\0'))
         return complain(STATUS_USAGE,
                         "--token-file takes the name of a file, and needs a user with grants");
     if (token_file != NULL && !output_may_replace(token_file))

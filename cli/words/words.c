@@ -7,7 +7,10 @@
 const struct word words[] = {
     {"get", "PATH", "Prints the value of a znode", word_get},
     {"put", "PATH [VALUE | @FILE | -]",
-     "Sets a value; makes the znode, and what is missing above it", word_put},
+     "Sets a value; makes the znode, and what is missing above it. Without a value it makes an "
+     "empty znode, but empties none. A single argument after PATH is the value, even if it looks "
+     "like an option",
+     word_put},
     {"edit", "PATH",
      "Opens a value in $VISUAL and stores it if nobody else has changed it meanwhile", word_edit},
     {"rm", "PATH", "Deletes a znode", word_rm},

@@ -82,4 +82,5 @@ def test_a_backup_goes_to_standard_output(curlew, top, tmp_path, monkeypatch):
     assert b'"kept"' in subprocess.run([binary(), 'export', '-', top], input=ended.stdout, capture_output=True, check=True).stdout
     assert at_terminal(curlew.environ, 'backup', '-') == (64, 'curlew: a backup is binary: send it to a file or a pipe\n')
     with open('/dev/full', 'wb') as full:
-        assert subprocess.run([curlew.program, 'backup', '-'], env=curlew.environ, stdout=full, stderr=subprocess.DEVNULL, check=False).returncode == 74
+        ended = subprocess.run([curlew.program, 'backup', '-'], env=curlew.environ, stdout=full, stderr=subprocess.PIPE, check=False)
+    assert ended.returncode == 74 and b'No space left' in ended.stderr

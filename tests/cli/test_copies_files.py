@@ -124,6 +124,10 @@ def test_an_export_that_was_not_finished_is_not_imported(curlew, api, top, tmp_p
     for record in ((tmp_path / 'out/.curlew').read_bytes(), b'', b'{"path":"/a","ttl_ms":1}\n{"compl'):
         ended = curlew.run('import', write_files(tmp_path / 'out', {'.curlew': record}), top)
         assert ended.returncode == 74 and 'out is an unfinished export' in ended.stderr and read(api, top) == tree
+    ended = curlew.run('import', '--delete', write_files(tmp_path / 'out/part', {'a': b'1'}), top)
+    assert ended.returncode == 74 and 'out is an unfinished export' in ended.stderr and read(api, top) == tree
+    curlew('export', '--delete', top, tmp_path / 'out')
+    curlew('import', tmp_path / 'out', top)
 
 
 def test_the_files_of_an_export_may_get_other_line_ends(curlew, api, top, tmp_path):
@@ -143,7 +147,7 @@ def test_a_later_export_deletes_files_only_on_demand(curlew, api, top, tmp_path)
     before = files_of(out)
     for path in ('/b', '/c/d', '/e/f', '/e'):
         api.delete(top + path)
-    assert 'has 4 more files' in curlew.run('export', top, out).stderr
+    assert 'not of this copy: 4.' in curlew.run('export', top, out).stderr
     assert 'deleting 6 files' in curlew('export', '--delete', '--dry-run', top, out)
     assert at_terminal(curlew.environ, 'export', '--delete', top, out, answers=[('[y/N]', 'n\n')])[0] == 1 and files_of(out) == before
     curlew('export', '--delete', top, out)
@@ -162,11 +166,35 @@ def test_an_export_fails_if_two_values_meet_in_one_file(curlew, api, top, tmp_pa
     assert curlew.run('import', out, top).returncode == 74 and api.data(f'{top}/a') == b'other'
 
 
-def test_nothing_is_deleted_in_a_strange_directory(curlew, api, top, tmp_path):
+@pytest.mark.parametrize('files', [{'thesis.tex': b'precious'}, {'a': b'mine', 'thesis.tex': b'precious', 'src/main.c': b''}])
+def test_nothing_is_deleted_in_a_strange_directory(curlew, api, top, tmp_path, files):
     plant(api, top, {'/a': b'1'})
-    home = write_files(tmp_path / 'home', {'thesis.tex': b'precious'})
-    ended = curlew.run('export', '--delete', top, home)
-    assert ended.returncode == 1 and 'is it the right directory?' in ended.stderr and files_of(home) == {'thesis.tex': b'precious'}
+    ended = curlew.run('export', '--delete', top, write_files(tmp_path / 'home', files))
+    assert ended.returncode == 1 and 'is it the right directory?' in ended.stderr and files_of(tmp_path / 'home') == files
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason='NOT ROOT: no file of another user can be made')
+def test_a_file_of_another_user_above_the_directory_changes_nothing(curlew, api, top, tmp_path):
+    write_files(tmp_path, {'in/a': b'mine', '.curlew': b'{"path":"/in/a","data":" and theirs"}\n{"complete":true}\n'})
+    os.chown(tmp_path / '.curlew', 65534, -1)
+    curlew('import', tmp_path / 'in', top)
+    assert api.data(f'{top}/a') == b'mine'
+
+
+def test_a_new_file_system_is_an_empty_copy(curlew, api, top, tmp_path):
+    (tmp_path / 'disk/lost+found').mkdir(parents=True)
+    plant(api, top, {'/a': b'1'})
+    assert curlew.run('import', '--delete', tmp_path / 'disk', top).returncode == 1 and api.children(top) == ['a']
+
+
+def test_the_file_of_a_lock_never_becomes_a_znode(curlew, api, top, tmp_path):
+    api.request('POST', f'/v1/locks{top}/50%2525/job?ttl=1h', b'me')
+    for options in (['-a'], [], []):
+        curlew('export', *options, top, tmp_path / 'out')
+    assert len(list((tmp_path / 'out/50%2525/job').iterdir())) == 1
+    curlew('import', tmp_path / 'out', f'{top}-all')
+    curlew('import', tmp_path / 'out/50%2525', f'{top}-part')
+    assert api.children(f'{top}-all/50%25/job') == api.children(f'{top}-part/job') == []
 
 
 def test_diff_says_what_is_not_there(curlew, api, top, tmp_path):

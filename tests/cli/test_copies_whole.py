@@ -38,6 +38,11 @@ def test_the_root_counts_zookeeper(start, tmp_path):
         assert api.children('/') == ['a', 'z', 'zookeeper']
 
 
+def test_lines_that_begin_below_their_target_are_warned_of(curlew, top):
+    ended = curlew.run('import', '--dry-run', '-', top, stdin=f'{{"path":"{top}/db","data":"x"}}'.encode())
+    assert f'{top}/db becomes {top}' in ended.stderr
+
+
 def test_yes_believes_lines_without_counts_to_the_end(curlew, api, top):
     plant(api, top, NINE)
     lines = b'{"path":"/x"}\n{"path":"/x/k3"}\n'
@@ -74,6 +79,16 @@ def test_what_an_export_may_not_read_is_spared(closed, tmp_path, form):
     root('import', where, '/copy', stdin=exported.stdout)
     assert read(api, '/copy') == {'': b'', '/a': b'1', '/listed': b'', '/listed/open': b'o'}
     assert form == 'lines' or where.stat().st_mode & 0o777 == 0o700
+
+
+def test_a_part_of_an_export_spares_what_the_export_may_not_read(closed, tmp_path):
+    api, root, web = closed
+    api.put('/conf/' + 'x' * 300, 'too long for a file')
+    before = read(api, '/conf')
+    web('export', '/', tmp_path / 'out')
+    api.put('/conf/surplus')
+    root('import', '--delete', tmp_path / 'out/conf', '/conf')
+    assert read(api, '/conf') == before
 
 
 def test_what_an_import_may_not_read_is_neither_deleted_nor_set(closed, tmp_path):
@@ -186,6 +201,7 @@ def test_lines_are_read_in_any_layout_and_get_their_parents(curlew, api, top, te
     ('{"path":"/a"}\n{"path":"/a/b","data":"ß","encoding":"utf8"}'.encode('latin-1'), 74, 'line 2 is not UTF-8'),
     ('{"path":"/a"}\n{"path":"/a/ß"}'.encode('latin-1'), 64, '/\\xdf cannot be a znode'),
     (b'key,value\na,1\n', 74, 'line 1 is not a znode. A line looks like'),
+    (b'{"path":"/a","value":"1"}', 74, 'line 1 is not a znode'),
     (b'{"path":"/a","nodes":[]}', 74, 'line 1 is not a znode'),
     (b'{"type":"/problems/no-node","path":"/a","request_id":"1"}', 74, 'line 1 is not a znode'),
     (b'{"path":"/a"}\n{"path":"/a/b\\u0000c"}', 74, 'line 2 is not a znode'),

@@ -12,7 +12,7 @@ if __name__ == '__main__':
     sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / name) for name in ('lib', 'rest')]
 
 from command import command, root_token
-from daemon import SOURCE, environment
+from daemon import SOURCE, binary, environment
 from examples import Shell, examples, execute
 
 MAN_PAGE = SOURCE / 'cli/curlew.1'
@@ -70,6 +70,7 @@ def test_the_man_page_is_what_help_prints():
 def shell_with_the_command(tmp_path):
     (tmp_path / 'bin').mkdir()
     (tmp_path / 'bin' / 'curlew').symlink_to(command())
+    (tmp_path / 'bin' / 'curlewd').symlink_to(binary())
     return Shell(tmp_path, environment(PATH=f'{tmp_path}/bin:{os.environ["PATH"]}', HOME=str(tmp_path), EDITOR='sed -i s/dark/light/'))
 
 

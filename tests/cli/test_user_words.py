@@ -148,7 +148,10 @@ def test_no_user_is_made_whose_token_cannot_be_kept(known, tmp_path):
     by, token = known
     assert by(token).run('user', 'web', '/web=write', '--token-file', tmp_path / 'no/such').returncode == 74
     assert by(token).run('user', 'web', '/web=fly', '--token-file', tmp_path / 'web.token').returncode == 64
-    assert by(token)('user') == '' and not list(tmp_path.glob('web.token*'))
+    root = by(token)
+    for file in ('-', root.environ['CURLEW_TOKEN_FILE']):
+        assert root.run('user', 'web', '/web=write', '--token-file', file).returncode == 64
+    assert root('user') == '' and not list(tmp_path.glob('web.token*'))
 
 
 @pytest.mark.parametrize('token_file', ['~/.config/curlew/root.token', 'root.token'])

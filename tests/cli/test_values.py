@@ -270,7 +270,7 @@ def test_a_person_is_asked_before_a_subtree_goes(curlew, api, top, answer, statu
 
 
 @pytest.mark.parametrize('line', ['echo new | curlew @prod put {0}/a -', 'curlew export {0}/a - | curlew import --delete - {0}',
-                                  'echo {0}/a | while read path; do curlew @prod rm $path; done'])
+                                  'curlew @prod rm {0}/a >/dev/null 2>&1', 'echo {0}/a | while read path; do curlew @prod rm $path; done'])
 def test_a_person_is_asked_even_if_standard_input_is_a_pipe(curlew, api, top, tmp_path, line):
     (tmp_path / '.config/curlew').mkdir(parents=True)
     (tmp_path / '.config/curlew/config').write_text(f'[prod]\nurl = 127.0.0.1:{api.port}\nconfirm = yes\n')
