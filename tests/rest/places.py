@@ -2,6 +2,7 @@
 """Places of locks and groups, as long as a connection is open."""
 import http.client
 import select
+import time
 
 from client import Headers
 from pace import patience
@@ -47,7 +48,8 @@ class Place:
 
     def waits(self, seconds=0.3):
         """Whether nothing but spaces comes for so long."""
-        while select.select([self.socket], [], [], seconds)[0]:
+        end = time.monotonic() + seconds
+        while select.select([self.socket], [], [], max(0, end - time.monotonic()))[0]:
             self.text += self.reply.read1(65536)
             if self.text.strip():
                 return False
