@@ -29,7 +29,8 @@ def flip(path, offset):
 
 
 def begin(make_cluster, disks):
-    cluster = make_cluster(3, '--checkpoint-journal-bytes', '1GiB')
+    # With slow heartbeats the leader stays, even if large values make a busy machine stand still.
+    cluster = make_cluster(3, '--checkpoint-journal-bytes', '1GiB', '--heartbeat', '500ms')
     for node in cluster:
         node.environ = disks.environment()
     cluster.start()

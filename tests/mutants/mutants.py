@@ -200,7 +200,8 @@ MUTANTS = [
     ('reaped_before_its_time', 'storage/state/operations.c', E, 'node->due_us <= step->stamp->log_time_us', 'true'),
     # Watches.
     ('watcher_sees_what_he_saw_once', 'api/watching/watch_read.c', E, 'access_renew(watch->request, view, &problem)', 'ERROR_OK'),
-    ('who_comes_back_misses_what_he_may_see_since', 'api/watching/watch.c', E, 'sees_other_things(watch, view)', 'false'),
+    ('who_comes_back_misses_what_he_may_see_since', 'api/watching/watch.c', E,
+     'visible_grants_since(&watch->request->asker.principal, view) > watch->since.zxid', 'false'),
     ('hidden_changes_are_told', 'api/watching/watch_read.c', E,
      'visible_is_hidden(&watch->request->asker.principal,\n'
      '                                                 watch->filter.paths[root].length, path, length)', 'false'),

@@ -81,7 +81,7 @@ def test_a_test_that_starts_no_program_is_left_out(tmp_path):
 ])
 def test_an_accepted_test_must_fail(tmp_path, test, passes, says):
     (tmp_path / 'test_sample.py').write_text(test)
-    (tmp_path / 'table.py').write_text('import accepted\naccepted.ACCEPTED["test_sample.py::test_it"] = "a reason"\n')
+    (tmp_path / 'table.py').write_text('import accepted\naccepted.ACCEPTED = {"test_sample.py::test_it": "a reason"}\n')
     done = subprocess.run([sys.executable, '-m', 'pytest', '-n', '1', '-p', 'accepted', '-p', 'table', 'test_sample.py'], cwd=tmp_path,
                           env={'PYTHONPATH': f'{HERE}:{tmp_path}'}, capture_output=True, text=True, check=False)
     assert (done.returncode == 0) == passes and says in done.stdout

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -558,5 +559,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(core_waits_for_no_removal, fixture_setup, fixture_teardown),
     };
 
+    alarm(240); // the waits above have no end of their own
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
