@@ -6,87 +6,95 @@ info:
   license:
     name: Apache-2.0
     identifier: Apache-2.0
-  summary: A coordination service that you talk to with curl.
+  summary: A coordination service with an HTTP and JSON API that you can use with curl.
   description: |
-    Curlew keeps a small tree of *znodes* (paths with a value and a version) safe and consistent, so
-    that programs on many machines can agree on who leads, what the configuration is and what is
-    left to do. The data model is ZooKeeper's; the interface is plain HTTP and JSON.
+    Curlew stores a small tree of *znodes*, each with a path, a value and a version, and keeps it durable and
+    consistent. Programs on many machines use it to elect a leader, share configuration and distribute work. The data
+    model is ZooKeeper's; the interface is HTTP and JSON. A *node* is one `curlewd` process of a cluster.
 
         curl --data-binary hello http://127.0.0.1:2181/v1/znodes/greeting
         curl http://127.0.0.1:2181/v1/znodes/greeting
 
-    **Paths.** Everything behind `/v1/znodes` is the znode path, percent-decoded once per component.
-    `/v1/znodes` and `/v1/znodes/` are the root. A component cannot hold an encoded `/` or NUL and
-    is at most 500 bytes; the other rules are ZooKeeper's: no empty component, no `.` or `..`, no
-    control characters, and no code points from U+D800 to U+F8FF, from U+FFF0 to U+FFFF or above.
+    **Paths.** The rest of the URL after `/v1/znodes` is the znode path. Each component is percent-decoded once.
+    `/v1/znodes` and `/v1/znodes/` both name the root. A component has at most 500 bytes and must not contain an encoded
+    `/` or NUL. ZooKeeper's rules also apply: no empty component, no `.` or `..`, no control characters, and no code
+    points from U+D800 to U+F8FF or from U+FFF0 upwards.
 
-    **Queries.** A flag is on when it is bare, empty, `1` or `true`, and off when it is `0` or
-    `false`. An unknown parameter, a repeated one or a wrong value is `400 bad-query`: a typo never
-    passes silently. `+` is a space.
+    **Queries.** A flag is on if it has no value, an empty value, `1` or `true`. It is off with `0` or `false`. An
+    unknown parameter, a repeated parameter or an invalid value gets `400 bad-query`. `+` means a space.
 
-    **Bodies.** The body of PUT and POST on a znode is its value, byte for byte, whatever the
-    Content-Type says. JSON bodies are parsed whatever the Content-Type says. Send them with
-    `--data-binary`: `-d` strips line ends.
+    **Bodies.** The body of a PUT or POST on a znode is the value, byte for byte. The node ignores Content-Type, both
+    for values and for JSON bodies. Send files with `curl --data-binary`, because `-d` removes their line ends.
 
-    **Positions.** Every change of the state has a number, the *zxid*; the next change has the next
-    number. Every reply carries one in `X-Zxid`: a write's own, or that of the state which was read.
+    **Positions.** Every change has a number, the *zxid*, and the numbers are consecutive. Every reply has a zxid in
+    `X-Zxid`: that of the write, or that of the state that was read.
 
-    **Retrying.** A mutation with an `Idempotency-Key` is executed at most once, however often it is
-    sent. Every error says in `outcome` whether something happened.
+    **Retries.** A write with an `Idempotency-Key` is applied at most once, however often you send it. In every error,
+    `outcome` says whether the request was applied.
 
-    **Sessions.** A session lives as long as its holder is heard of within its timeout: any request
-    with the header `Curlew-Session` counts. Ephemeral znodes end with their session.
+    **Sessions.** A session stays alive as long as its client renews it within its timeout. Any request with the header
+    `Curlew-Session` renews it. Ephemeral znodes are deleted when their session ends.
 
-    **Methods.** HEAD is answered wherever GET is, and OPTIONS everywhere with 204 and `Allow`. Any
-    other method is `405 method-not-allowed` with `Allow`.
+    **Methods.** HEAD works wherever GET does. OPTIONS works everywhere, and returns 204 with `Allow`. Any other method
+    that a resource does not list gets `405 method-not-allowed` with `Allow`.
 
-    **Watching.** `GET /v1/znodes/a?wait=30s` waits for a change, `GET /v1/watch/a` is a stream of
-    them (Server-Sent Events), which resumes without a gap:
+    **Watches.** `GET /v1/znodes/a?wait=30s` waits for one change. `GET /v1/watch/a` returns a stream of changes as
+    Server-Sent Events, which you can resume without a gap:
 
         curl -N 'http://127.0.0.1:2181/v1/watch/app?recursive&initial&data'
 
-    **Access.** A node is *open*, and then who shows no credential may read and write everything, or *closed*. A
-    credential is a *token*: `Authorization: Bearer TOKEN`, or `curl -u NAME:TOKEN`. It belongs to a *user*,
-    whose *grants* say for whole subtrees what he may: `none`, `read`, `write` or `admin`. `x-needs` of an operation
-    says what it takes: `read` or `write` at the znode's path (that of an ancestor for each one that `parents` makes, of a multi each
-    operation by itself); `user`, to be one, and then it shows what he may see; `writer`, `write` anywhere; `admin`, on `/`;
-    `operator`, the same or no credential at an open node; `anybody`; `nothing`, and then no credential is
-    looked at. Without a credential a refusal is `401 unauthenticated`, else `403 no-auth`; it comes before anything is
-    looked at, so it does not tell what exists. What one may not read stands in lists as `denied`, and is left out of
-    streams.
+    **Access control.** An *open* node lets clients without a token read and write everything. A *closed* node requires
+    a *token*. Send it as `Authorization: Bearer TOKEN`, or with `curl -u NAME:TOKEN`. A token belongs to a *user*. The
+    user's *grants* give a permission for whole subtrees: `none`, `read`, `write` or `admin`.
 
         curl -u "root:$(sudo curlewd token)" -X PUT -d '{"grants":{"/web":"write"}}' http://127.0.0.1:2181/v1/users/web
 
-    **Browsers.** Pages of an origin that the operator named (`--cors-origin`) may read the replies
-    (CORS) and write. A mutation whose `Origin` is neither the server's own nor one that the operator
-    named is `403 cross-origin`. Of an open node `Host` must be an IP address, `localhost`, or a name that it
-    knows as its own or that the operator allowed; else `421 misdirected`.
+    Each operation states in `x-needs` what it requires:
 
-    Ignore members of replies that you do not know. The meaning of one that exists never changes.
+    - `read`, `write`: this permission for the path of the znode, and for each ancestor that `parents` creates. Each
+      operation of a multi is checked separately.
+    - `user`: any user. The reply contains only what this user may see.
+    - `writer`: `write` for at least one path.
+    - `admin`: `admin` on `/`.
+    - `operator`: `admin` on `/`, or a request without a token to an open node.
+    - `anybody`: no token is required, but an invalid one is refused.
+    - `nothing`: no token is required, and none is checked.
+
+    A refused request gets `401 unauthenticated` if it has no valid credential, otherwise `403 no-auth`. The node checks
+    access first, so a refusal does not reveal what exists. Znodes that you may not read are marked `denied` in lists
+    and are left out of streams.
+
+    **Browsers.** Pages from an origin listed in `--cors-origin` may read replies (CORS) and write. A write whose
+    `Origin` is neither listed there nor the node's own gets `403 cross-origin`. On an open node, `Host` must be an IP
+    address, `localhost`, one of the node's own names, or a name listed in `--allowed-host`. Any other name gets
+    `421 misdirected`.
+
+    **Compatibility.** Ignore JSON members of a reply that you do not know. The meaning of an existing member never
+    changes.
 servers:
   - url: http://127.0.0.1:2181
-    description: A node on this machine, with its default address
+    description: A node on this machine, at the default address
 security:
   - {}
   - bearer: []
   - basic: []
 tags:
   - name: znodes
-    description: Read and change single znodes and subtrees.
+    description: Read and change znodes and subtrees.
   - name: multi
-    description: Several operations as one transaction.
+    description: Run several operations as one transaction.
   - name: watching
-    description: Streams of changes. (Long polls are GETs of znodes with `wait`.)
+    description: Stream changes. For a long poll, GET a znode with `wait`.
   - name: locks
-    description: Locks, elections, semaphores and groups that last as long as a connection.
+    description: Locks, elections, semaphores and groups. An entry normally lasts as long as the client's connection.
   - name: sessions
-    description: Who is there, and what goes when they are gone.
+    description: Sessions track which clients are alive, and own their ephemeral znodes.
   - name: access
-    description: Who may what.
+    description: Users, tokens, access lists and quotas.
   - name: cluster
-    description: What the nodes of the cluster are doing.
+    description: Cluster status, members, leadership and backups.
   - name: service
-    description: Health, this document, explanations of errors.
+    description: Health checks, metrics, the console, this document and explanations of errors.
 
 paths:
   /:
@@ -94,7 +102,7 @@ paths:
       operationId: root_get
       x-needs: nothing
       tags: [service]
-      summary: What this is and where to go from here
+      summary: Describe the service and list its resources
       responses:
         '200':
           description: The service and its resources.
@@ -107,15 +115,15 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Root'}
             text/html:
-              schema: {type: string, description: 'The same for people, when `Accept` prefers it and there is no console.'}
+              schema: {type: string, description: 'The same information as a web page, if `Accept` prefers HTML and the console is off.'}
         '302':
-          description: A browser, which prefers HTML, is led to the console.
+          description: Redirects a client that prefers HTML, such as a browser, to the console.
           headers: &redirect_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
             X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
             Server-Timing: {$ref: '#/components/headers/Server-Timing'}
-            Location: {description: Relative to the URL of the request., schema: {type: string, const: console/}}
+            Location: {description: 'The URL of the console, relative to the URL of the request.', schema: {type: string, const: console/}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '408': {$ref: '#/components/responses/RequestTimeout'}
@@ -130,13 +138,13 @@ paths:
       operationId: livez_get
       x-needs: nothing
       tags: [service]
-      summary: Whether the process is alive
+      summary: Check that the process is alive
       description: |
-        200 as long as the process can answer, also while the node is out of touch with its cluster.
-        A supervisor restarts the process when this fails.
+        Returns 200 as long as the process can reply, even if the node has no contact with its cluster. A supervisor
+        should restart the process if this check fails.
       responses:
         '200':
-          description: Alive.
+          description: The process is alive.
           headers: *service_headers
           content:
             application/json:
@@ -155,21 +163,25 @@ paths:
       operationId: readyz_get
       x-needs: nothing
       tags: [service]
-      summary: Whether the node serves requests
+      summary: Check that the node is ready for requests
       description: |
-        200 while the node hears of a leader that serves, and is not far behind it; 503 while there is
-        no leader (`no-leader`), while it starts, catches up or its leader is silent (`starting`), and while it
-        shuts down (`draining`). A load balancer sends requests where this is 200. A node whose disk is
-        nearly full is ready: it answers reads, and writes with 507.
+        Returns 200 if the node is in contact with a working leader and is not far behind it. A load balancer should
+        send requests only to such nodes. Otherwise the reply is 503:
+
+        - `no-leader`: there is no leader.
+        - `starting`: the node is starting or catching up, or its leader does not respond.
+        - `draining`: the node is shutting down.
+
+        A node whose disk is nearly full is still ready. It serves reads, and refuses writes with 507.
       parameters:
         - name: verbose
           in: query
-          description: Changes nothing; the reason why the node does not serve is always told.
+          description: Has no effect. The reply always says why the node is not ready.
           allowEmptyValue: true
           schema: {$ref: '#/components/schemas/Flag'}
       responses:
         '200':
-          description: Ready.
+          description: The node is ready.
           headers: *service_headers
           content:
             application/json:
@@ -188,10 +200,11 @@ paths:
       operationId: metrics_get
       x-needs: user
       tags: [service]
-      summary: The node's metrics, for Prometheus
+      summary: Get the node's metrics for Prometheus
       description: |
-        Text in Prometheus' exposition format 0.0.4. Every name, with its meaning, is in the text itself and
-        in docs/monitoring. Labels come from small fixed sets: never a path, a session or an address.
+        Returns the Prometheus text format, version 0.0.4. The reply explains every metric; see also
+        docs/monitoring/README.md. Label values come from small fixed sets, and never contain a path, a session or an
+        address.
       responses:
         '200':
           description: All metrics.
@@ -218,10 +231,10 @@ paths:
       operationId: openapi_get
       x-needs: nothing
       tags: [service]
-      summary: This document
+      summary: Get this document
       responses:
         '200':
-          description: The contract of exactly this build. A browser gets it as text, which it shows.
+          description: The API description of this build. Browsers get it as plain text, so that they display it.
           headers: *service_headers
           content:
             application/yaml:
@@ -242,10 +255,10 @@ paths:
       operationId: console_get
       x-needs: nothing
       tags: [service]
-      summary: The way to the console
+      summary: Redirect to the console
       responses:
         '302':
-          description: It is at `/console/`.
+          description: Redirects to `/console/`.
           headers: *redirect_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -261,13 +274,13 @@ paths:
       operationId: console_page_get
       x-needs: nothing
       tags: [service]
-      summary: The console, for people
+      summary: Get the web console
       description: |
-        Pages that show the tree and the cluster, and change znodes, through this very API. 404 where the node was
-        started with `--console off`.
+        The console shows the tree and the cluster, and lets you edit znodes. It uses only this API. Returns 404 if the
+        node runs with `--console off`.
       responses:
         '200':
-          description: The page.
+          description: The console's HTML page.
           headers: &console_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -275,12 +288,12 @@ paths:
             Server-Timing: {$ref: '#/components/headers/Server-Timing'}
             ETag: {$ref: '#/components/headers/ETag'}
             Cache-Control: {$ref: '#/components/headers/Cache-Control'}
-            Content-Security-Policy: {description: 'What the pages may do: nothing but talk to this node.', schema: {type: string}}
+            Content-Security-Policy: {description: Restricts the console to requests to this node., schema: {type: string}}
           content:
             text/html:
               schema: {type: string}
         '304':
-          description: The console is still the one whose entity tag is in `If-None-Match`.
+          description: 'The console has not changed: its entity tag matches `If-None-Match`.'
           headers: *console_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -296,12 +309,12 @@ paths:
       operationId: console_file_get
       x-needs: nothing
       tags: [service]
-      summary: A part of the console
+      summary: Get a file of the console
       parameters:
         - name: file
           in: path
           required: true
-          description: A style, a script or a picture that the page names.
+          description: The name of a style sheet, script or image that the console's page refers to.
           schema: {type: string}
           example: style.css
       responses:
@@ -318,7 +331,7 @@ paths:
             image/svg+xml:
               schema: {type: string}
         '304':
-          description: The console is still the one whose entity tag is in `If-None-Match`.
+          description: 'The console has not changed: its entity tag matches `If-None-Match`.'
           headers: *console_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -334,18 +347,18 @@ paths:
       operationId: problem_get
       x-needs: nothing
       tags: [service]
-      summary: What an error means
-      description: The `type` of every problem is the address of such a page.
+      summary: Explain an error
+      description: The `type` of every error reply is the URL of one of these pages.
       parameters:
         - name: slug
           in: path
           required: true
-          description: The last part of a problem's `type`.
+          description: The last component of an error's `type`.
           schema: {type: string}
           example: bad-version
       responses:
         '200':
-          description: The row of the error table.
+          description: The properties of this kind of error.
           headers: *service_headers
           content:
             application/json:
@@ -372,11 +385,11 @@ paths:
       operationId: cluster_get
       x-needs: user
       tags: [cluster]
-      summary: The cluster as this node sees it
+      summary: Get this node's view of the cluster
       description: |
-        Answered at once, whatever the state of the cluster. What is said of other members is what they
-        last told this node, several times a second while they are connected; two nodes may say
-        different things.
+        The node replies immediately, whatever the state of the cluster. For each other member it shows the last status
+        that this member reported. Connected members report several times a second, so the replies of two nodes can
+        differ.
       responses:
         '200':
           description: The node, its leader and the members.
@@ -423,11 +436,11 @@ paths:
       operationId: leader_put
       x-needs: operator
       tags: [cluster]
-      summary: Hand leadership over
+      summary: Hand over leadership
       description: |
-        To the voter with this number, which any node can be asked for. It is answered when that one leads, within
-        milliseconds as a rule; no request fails meanwhile. Harmless to repeat. Nothing keeps the leadership there:
-        when the node ends or hangs, another one takes over.
+        Makes the voter with this number the leader. You can send the request to any node, and repeat it safely. The
+        reply comes when that voter leads, usually within milliseconds. No request fails during the handover. Leadership
+        is not pinned: if the new leader stops or hangs, another voter takes over.
       requestBody:
         required: true
         content:
@@ -436,7 +449,7 @@ paths:
             example: {id: 2}
       responses:
         '200':
-          description: It leads.
+          description: The requested node is the leader.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -472,16 +485,17 @@ paths:
       operationId: members_get
       x-needs: operator
       tags: [cluster]
-      summary: Who belongs to the cluster, and who is invited
+      summary: List the members and invitations
       description: |
-        Voters decide together what is written; spares are told, and serve clients like any node. This is
-        what the cluster has agreed on, so it needs a quorum; `/v1/cluster` answers without one.
+        Voters decide together what is written. Spares do not vote, but receive all writes and serve clients like any
+        other node. This list is the membership that the cluster has agreed on, so the request needs a quorum.
+        `/v1/cluster` works without one.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinZxid'
       responses:
         '200':
-          description: The members in ascending order of their numbers.
+          description: The members in ascending order of their numbers, and the invitations.
           headers: &members_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -517,9 +531,13 @@ paths:
       tags: [cluster]
       summary: Invite a node
       description: |
-        A blank node with this `--peer-address` may join within an hour, as a spare. Where the nodes have a
-        secret or certificates, or their `--peers` names it, nobody needs an invitation. A node without an address for others
-        is a cluster of one that nobody can join: `409 no-peer-address`. The address of a member that is ready is `409 member-exists`.
+        Allows a new node with an empty data directory and this `--peer-address` to join as a spare within one hour. A
+        node needs no invitation if the cluster uses a shared secret or certificates between nodes, or if the members'
+        `--peers` lists it.
+
+        - `409 no-peer-address`: this node has no address for other nodes, so it is a cluster of one that no node can
+          join.
+        - `409 member-exists`: the address belongs to a member that is ready.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -530,7 +548,7 @@ paths:
             example: {peer: d.example}
       responses:
         '201':
-          description: It is invited.
+          description: The node is invited.
           headers: &write_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -567,8 +585,8 @@ paths:
         in: path
         required: true
         description: |
-          `n` and the number of a member, which no other one ever gets; or the name of its host, if no other
-          member is there.
+          `n` followed by the member's number, which is never reused. You can also give the member's host name, if it is
+          the only member on that host.
         schema: {type: string, minLength: 1}
         example: n8
       - $ref: '#/components/parameters/CurlewSession'
@@ -577,7 +595,7 @@ paths:
       operationId: member_get
       x-needs: operator
       tags: [cluster]
-      summary: One member
+      summary: Get a member
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinZxid'
@@ -606,11 +624,14 @@ paths:
       operationId: member_put
       x-needs: operator
       tags: [cluster]
-      summary: Whether a member is to vote
+      summary: Set whether a member votes
       description: |
-        `as-needed`, as everybody begins: two spares become voters together, and one takes the place of a
-        voter that is lost. `voter`: it votes as soon as it has kept up for some seconds, also if that makes
-        the number of voters even. `spare`: it does not vote. The leader brings it about; `GET` tells when.
+        Sets the member's preferred role. The leader then makes the change; use `GET` to see when it is done.
+
+        - `as-needed`, the default: spares become voters in pairs, and a single spare replaces a voter that is lost.
+        - `voter`: the member votes as soon as it has been caught up for a few seconds, even if the number of voters
+          becomes even.
+        - `spare`: the member does not vote.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -621,7 +642,7 @@ paths:
             example: {role: spare}
       responses:
         '200':
-          description: It is noted.
+          description: The preferred role is stored.
           headers: *write_headers
           content:
             application/json:
@@ -649,19 +670,19 @@ paths:
       operationId: member_delete
       x-needs: operator
       tags: [cluster]
-      summary: A member leaves for good
+      summary: Remove a member permanently
       description: |
-        Whether it runs or not. A voter leaves as soon as the others do without it, which takes a moment;
-        a spare that has kept up takes its place. Nothing that it still says counts from then on, and it is
-        not let in again: stop it.
+        Works whether or not the member is running. A voter is removed as soon as the other voters can work without it,
+        which takes a moment. A spare that is caught up replaces it. Afterwards the cluster ignores the removed node and
+        does not let it rejoin, so stop it.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '202':
-          description: It is a voter and will leave. `GET` answers 404 when it has.
+          description: The member is a voter, and its removal has started. `GET` returns 404 when it is complete.
           headers: *write_headers
         '204':
-          description: It has left.
+          description: The member was removed.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -687,32 +708,34 @@ paths:
       operationId: snapshot_get
       x-needs: operator
       tags: [cluster]
-      summary: A backup of everything
+      summary: Download a backup
       description: |
-        The whole state as one file, which `curlewd check` verifies and `curlewd restore` makes a new
-        cluster of. It holds every write that was acknowledged before the request, whichever node is
-        asked; with `consistency=local` what this node has, also without a quorum. The reply begins
-        when the file is written.
+        Returns the whole state as one file. `curlewd check` verifies the file, and `curlewd restore` creates a new
+        cluster from it. On any node, the backup contains every write that was acknowledged before the request. With
+        `consistency=local` it contains this node's state, and needs no quorum. The reply starts after the node has
+        written the file.
 
-        A download that broke off goes on with `Range`, together with the `ETag` in `If-Range`: parts of
-        two backups fit only by accident. The file is kept until two newer ones were made. One is lent at
-        a time, for an hour at most: who asks while an older one is read waits for as long as `Prefer` says, and is
-        then answered `503 overloaded`.
+        To resume an interrupted download, send `Range`, and the `ETag` in `If-Range`. The tag prevents you from
+        combining parts of two different backups. The node keeps the file until it has written two newer ones.
+
+        The node holds one backup open for downloads at a time, for at most one hour. While another client is
+        downloading an older backup, your request waits as long as `Prefer` allows, and then gets `503 overloaded`.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - name: Range
           in: header
-          description: One range, `bytes=FROM-` or `bytes=FROM-TO`; of no effect without `If-Range`.
+          description: A single range, `bytes=FROM-` or `bytes=FROM-TO`. Ignored without `If-Range`.
           schema: {type: string}
         - name: If-Range
           in: header
-          description: The `ETag` of the reply that broke off. The whole of a new backup is sent when that one is gone.
+          description: |
+            The `ETag` of the interrupted reply. If that backup no longer exists, the node sends a complete new one.
           schema: {type: string}
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: The file.
+          description: The backup file.
           headers: &snapshot_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -722,25 +745,25 @@ paths:
             Vary: {$ref: '#/components/headers/Vary'}
             X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
             ETag:
-              description: Names the file, for `If-Range`.
+              description: Identifies the file, for use in `If-Range`.
               schema: {type: string}
             Accept-Ranges:
-              description: Ranges are served.
+              description: The node accepts byte ranges.
               schema: {type: string, const: bytes}
             Content-Disposition:
-              description: A name for the file, with the zxid.
+              description: A suggested file name that contains the zxid.
               schema: {type: string}
             X-Accel-Buffering:
-              description: Tells nginx to pass on what comes.
+              description: Turns off buffering in nginx.
               schema: {type: string, const: 'no'}
           content: &snapshot_content
             application/octet-stream:
               schema: {type: string, format: binary}
         '206':
-          description: The part that was asked for.
+          description: The requested part of the file.
           headers:
             Content-Range:
-              description: Where it stands in the file.
+              description: The position of this part in the file.
               schema: {type: string}
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -750,16 +773,16 @@ paths:
             Vary: {$ref: '#/components/headers/Vary'}
             X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
             ETag:
-              description: Names the file, for `If-Range`.
+              description: Identifies the file, for use in `If-Range`.
               schema: {type: string}
             Accept-Ranges:
-              description: Ranges are served.
+              description: The node accepts byte ranges.
               schema: {type: string, const: bytes}
             Content-Disposition:
-              description: A name for the file, with the zxid.
+              description: A suggested file name that contains the zxid.
               schema: {type: string}
             X-Accel-Buffering:
-              description: Tells nginx to pass on what comes.
+              description: Turns off buffering in nginx.
               schema: {type: string, const: 'no'}
           content: *snapshot_content
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -780,16 +803,19 @@ paths:
       operationId: multi_post
       x-needs: user
       tags: [multi]
-      summary: Execute several operations as one
+      summary: Run several operations as one transaction
       description: |
-        Writes (`check`, `create`, `set`, `delete`) happen all or not at all, at one zxid; a later
-        operation sees what the earlier ones did. When one fails, nothing happened: the reply has the
-        status that the failed operation alone would have had, `failed_op` is its index, and
-        `results` has a code for every operation: `OK` before it (rolled back), its own, and
-        `RUNTIMEINCONSISTENCY` behind it (never tried).
+        A multi contains either writes or reads, not both.
 
-        Reads (`get`, `children`) see one state, all at the same zxid. Reads and writes cannot be
-        mixed.
+        Writes (`check`, `create`, `set`, `delete`) are applied together at one zxid. Each operation sees the effects of
+        the earlier ones. If an operation fails, nothing is applied, and the reply has the status that this operation
+        would get on its own. `failed_op` is its index, and `results` has a code for every operation:
+
+        - `OK` for earlier operations, which were rolled back;
+        - the error code for the failed operation;
+        - `RUNTIMEINCONSISTENCY` for later operations, which were not tried.
+
+        Reads (`get`, `children`) all see the state at the same zxid.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/CurlewLock'
@@ -802,7 +828,7 @@ paths:
             schema: {$ref: '#/components/schemas/MultiRequest'}
             examples:
               move:
-                summary: Move a job from one queue to another, if nobody touched it
+                summary: Move a job to another queue, if no other client has made a change
                 value:
                   ops:
                     - {op: check, path: /workers/7, version: 3}
@@ -810,7 +836,7 @@ paths:
                     - {op: set, path: /count, data: '8', version: 7}
                     - {op: delete, path: /jobs/job}
               read:
-                summary: Read two znodes at the same instant
+                summary: Read two znodes at the same zxid
                 value:
                   ops:
                     - {op: get, path: /config}
@@ -852,12 +878,12 @@ paths:
       operationId: watch_paths_get
       x-needs: read
       tags: [watching]
-      summary: A stream of changes of several znodes
-      description: As `watch_get`, for each `path`; the root without one.
+      summary: Stream the changes of several znodes
+      description: Works like `watch_get`, for every `path` that you give. Without `path`, it watches the root.
       parameters:
         - name: path
           in: query
-          description: A znode path; may be given up to 1,000 times.
+          description: A znode path. You can repeat this parameter, up to 1,000 paths.
           schema: {type: array, items: {type: string}}
           explode: true
         - $ref: '#/components/parameters/WatchRecursive'
@@ -871,8 +897,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses: &watch_responses
         '200':
-          description: |
-            The stream. It ends only when the server stops; connect again then, with the last `id`.
+          description: The stream. It normally ends only when the node stops. Then reconnect with the last `id`.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -884,7 +909,9 @@ paths:
             text/event-stream:
               schema:
                 type: string
-                description: '`event` is the kind, `data` one JSON object (schema Event), `id` the position.'
+                description: |
+                  `event` is the event type, `data` is one JSON object (schema Event), and `id` is the position in the
+                  stream.
               example: |
                 retry: 1200
 
@@ -913,42 +940,49 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without its first `/`, as for `/v1/znodes/{path}`.
+        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
         schema: {type: string}
         example: app/config
     get:
       operationId: watch_get
       x-needs: read
       tags: [watching]
-      summary: A stream of changes of a znode or subtree
+      summary: Stream the changes of a znode or subtree
       description: |
-        Server-Sent Events, or JSON lines. Kinds: `created`, `changed`, `deleted`; `children` (its
-        list of children changed; not with `recursive`); `snapshot`; `bookmark`; `reset`; `skipped` (only with
-        `sample`); `problem`.
-        Ignore kinds that you do not know.
+        Returns Server-Sent Events or JSON lines. The event types are `created`, `changed`, `deleted`, `children` (the
+        list of children changed; not with `recursive`), `snapshot`, `bookmark`, `reset`, `skipped` (only with `sample`)
+        and `problem`. Ignore types that you do not know.
 
-        Events come in the order of their zxids, those of one transaction together. An `id` stands on
-        the last event of a transaction and on bookmarks: a connection that is cut inside a
-        transaction gets it again as a whole, and nothing else twice. `since` or `Last-Event-ID`
-        resumes without a gap on any node, with a `bookmark` that says where: who has applied a part of
-        the next transaction already has the exact state when that has come again.
+        **Order.** Events arrive in zxid order, and the events of one transaction arrive together. Only bookmarks and
+        the last event of each transaction have an `id`.
 
-        The first event is a `bookmark`; with `initial` there is a `snapshot` of each znode before it.
-        At a bookmark your picture is exactly the state at its zxid; drop what was not listed. One
-        comes at least every 5 s while the node is in contact with a majority: no bookmark for 10 s
-        means that the picture may be old.
+        **Resuming.** `since` or `Last-Event-ID` resumes the stream on any node without a gap, and a `bookmark` reports
+        the position. If the connection broke in the middle of a transaction, you receive that whole transaction again.
+        No other event is repeated. If you had already applied part of that transaction, your copy is exact again once
+        you have received all of it.
 
-        `reset` says that changes are missing (`reason`: `history`, they are too long ago; `cluster`,
-        the position is not of this cluster; `future`, nobody has reached it; `access`, you may see other things than
-        before): forget what you know; a snapshot follows. A slow reader gets one, too.
+        **Bookmarks.** The first event is a `bookmark`. With `initial`, a `snapshot` event for each znode comes before
+        it. At a bookmark, your copy of the data equals the state at its zxid; delete the znodes that the snapshot did
+        not list. While the node is in contact with a majority, it sends a bookmark at least every 5 s. After 10 s
+        without one, your copy may be out of date.
 
-        A value above 64 KiB that was written again in the meantime, or that would take too much memory
-        because too many readers are being sent such ones, is `"data_omitted":true`: GET it.
+        **Resets.** A `reset` event means that changes are missing. Discard your copy; a snapshot follows. A client that
+        reads too slowly also gets a reset. `reason` is one of:
 
-        An EventSource gives up for good on any status but 200, so what will pass (no leader, too many
-        connections, a server that starts or stops) is none: the stream holds, with comments, or the
-        connection ends without a reply. A credential, which an EventSource cannot send, is checked
-        when the stream is opened.
+        - `history`: the changes are too old.
+        - `cluster`: the position belongs to another cluster.
+        - `future`: the cluster has not reached the position.
+        - `access`: your permissions have changed.
+
+        **Large values.** An event has `"data_omitted":true` instead of a value above 64 KiB in two cases: the value has
+        been overwritten, or the node is short of memory because it is sending such values to too many clients. Read the
+        value with GET.
+
+        **Temporary failures.** A browser's EventSource never reconnects after a status other than 200. The node
+        therefore sends no error status if there is no leader, if it has too many connections, or if it is starting or
+        stopping. It either keeps the stream open and sends comments, or closes the connection without a reply.
+
+        The node checks a session credential when the stream is opened. An EventSource cannot send one.
       parameters:
         - $ref: '#/components/parameters/WatchRecursive'
         - $ref: '#/components/parameters/Initial'
@@ -966,8 +1000,10 @@ paths:
       operationId: locks_get
       x-needs: user
       tags: [locks]
-      summary: All locks that are held
-      description: In the order of their tokens; each holder by himself. A page can be shorter than `limit`, also empty.
+      summary: List the locks that are held
+      description: |
+        Lists one item for each holder, in the order of the lock tokens. A page can have fewer items than `limit`, or
+        none.
       parameters:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
@@ -976,7 +1012,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: A page; there is more exactly when it has `next`.
+          description: One page. It has `next` if and only if there are more pages.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1006,27 +1042,28 @@ paths:
       - name: path
         in: path
         required: true
-        description: The lock's name, which is the path of a znode without its first `/`.
+        description: 'The name of the lock: a znode path without the leading `/`.'
         schema: {type: string}
         example: jobs/report
     get:
       operationId: lock_get
       x-needs: read
       tags: [locks]
-      summary: Who holds a lock, and who waits for it
+      summary: List the holders of a lock and the waiting clients
       description: |
-        A lock that nobody holds is one, too. Holders and waiters are the children of the znode: those
-        of ZooKeeper's libraries count as well, without a token. At most 1,000 of each are listed.
-        With `wait` the reply comes as soon as somebody comes or goes, as for a znode's children.
+        Also succeeds for a lock that no client holds. The entries in the lock's queue are the children of its znode.
+        Entries created by ZooKeeper client libraries are included, but have no token. The reply lists at most 1,000
+        holders and 1,000 waiting clients. With `wait`, the node replies as soon as an entry is added or removed, as in
+        a long poll for a znode's children.
       parameters:
         - name: raw
           in: query
-          description: The holders' values alone, a line each.
+          description: Returns only the labels of the holders, one per line.
           allowEmptyValue: true
           schema: {$ref: '#/components/schemas/Flag'}
         - name: token
           in: query
-          description: Whether this place still exists, instead of all. `412 lock-lost` when it has ended.
+          description: Returns only the entry with this token, or `412 lock-lost` if that entry has ended.
           schema: {type: integer, minimum: 1}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
@@ -1035,7 +1072,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: The line; with `token` that place.
+          description: The lock's queue. With `token`, only that entry.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1059,7 +1096,7 @@ paths:
               schema: {type: string}
               example: n1
         '204':
-          description: The wait has run out, and nothing has changed.
+          description: Nothing changed within `wait`.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1087,82 +1124,89 @@ paths:
       tags: [locks]
       summary: Take a lock, or wait for it
       description: |
-        Takes a place in the line, which lasts as long as this connection. The reply is made for `read` of
-        a shell: spaces while it waits, then the place's *token* and a line end once the lock is held, then
-        an empty line about every second.
+        Adds an entry to the lock's queue. The entry lasts as long as this connection. The reply is designed for the
+        shell's `read`: spaces while you wait, then the entry's *token* and a line end when you hold the lock, then an
+        empty line about every second.
 
             curl -fsNd "$(hostname)" "$api/locks/jobs/report?timeout=1h" | ( read -r token && ./report </dev/null; exit )
 
-        The token is larger for each holder. It is written only after a majority has confirmed that the place
-        still exists, and from then on the node cuts the connection when nobody confirms it for two thirds of
-        `timeout`, before anybody else can hold. A connection that is cut leaves the place for `timeout`: the
-        same request with the same `Idempotency-Key` goes on with it, at any node. The reply ends properly when
-        the place has ended: there is nothing to come back to.
+        Each holder gets a greater token than the previous one. The node sends the token only after a majority has
+        confirmed that the entry still exists. If the node later gets no confirmation for two thirds of `timeout`, it
+        breaks the connection, before another client can get the lock.
 
-        `X-Zxid` is the number of the place from the beginning. Who no longer wants to wait gives it back with that, as
-        the holder does: `DELETE ?token=`. It says nothing of who holds.
+        If the node breaks the connection, the entry remains for `timeout`. To continue with it, send the same request
+        with the same `Idempotency-Key` to any node. If the reply ends normally, the entry has ended and you cannot
+        continue with it.
 
-        Events instead of text: `waiting`, `held`, `lost` with a `reason`: `freed` (by DELETE, or its znode was
-        deleted), `expired`, `replaced` (another connection came with the same key).
+        The header `X-Zxid` contains the token from the beginning; it does not mean that you hold the lock. To stop
+        waiting or to release the lock, send `DELETE` with `?token=`.
+
+        If you ask for events instead of text, the stream has the events `waiting`, `held` and `lost`. The `reason` of
+        `lost` is one of:
+
+        - `freed`: the entry was removed with DELETE, or its znode was deleted.
+        - `expired`: the entry timed out.
+        - `replaced`: another connection was opened with the same `Idempotency-Key`.
       parameters:
         - name: shared
           in: query
-          description: A reader, who holds together with other readers. Who comes behind a waiting writer waits.
+          description: Takes a read lock, which readers hold together. New readers wait behind a waiting writer.
           allowEmptyValue: true
           schema: {$ref: '#/components/schemas/Flag'}
         - name: slots
           in: query
           description: |
-            A semaphore: so many hold together. All in one line must say the same number, else
-            `409 lock-differs`.
+            Uses the lock as a semaphore for this many holders. All clients of the lock must give the same number,
+            otherwise they get `409 lock-differs`.
           schema: {type: integer, minimum: 1, maximum: 1000}
         - name: wait
           in: query
           description: |
-            No longer than that, then the stream ends without a line. `0s`: at once or `409 lock-held`, and
-            nothing was queued. Without it the place waits for ever.
+            The longest time to wait, at most 1h. After this time, the reply ends without a token. With `0s`, you get
+            either the lock or `409 lock-held` immediately, and do not join the queue. By default there is no limit.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 30s
         - name: timeout
           in: query
           description: |
-            What a place outlives: a silent network, a node that restarts. From 500ms to 24h. Until its token is told it
-            is 10s at most.
+            How long the entry is kept if the network fails or the node restarts: from 500ms to 24h, 10s by default.
+            Until the node has sent the token, at most 10s apply.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 1h
         - name: grace
           in: query
           description: |
-            How long the client may be away after it has closed the connection. 0 without it, 3s with an
-            `Idempotency-Key`, since it comes back then. Once it has renewed by PUT its `timeout` counts instead, whatever
-            becomes of the connection; not with `0s`.
+            How long the entry is kept after the client has closed the connection. The default is `0s`, or `3s` with an
+            `Idempotency-Key`, so that the client can reconnect. After a renewal with PUT, `timeout` applies instead,
+            whatever happens to the connection, unless `grace` is `0s`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 3s
         - name: ttl
           in: query
           description: |
-            For who cannot hold a connection: answered at once, and ended by time, DELETE or never renewed. A change
-            of leader does not begin it anew. Not with `wait`, `timeout` and `grace`.
+            Creates an entry that needs no open connection. The node replies immediately. The entry ends after this time
+            unless you renew it, or earlier with DELETE. A change of leader does not restart the time. Cannot be
+            combined with `wait`, `timeout` or `grace`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 50m
         - name: Accept
           in: header
           description: |
-            `application/x-ndjson` or `text/event-stream` for events instead of text; with `ttl`
-            `application/json`.
+            `application/x-ndjson` or `text/event-stream` selects events instead of text. With `ttl`, `application/json`
+            selects a JSON object.
           schema: {type: string}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody:
         required: false
-        description: What the place shows to others, one line of at most 4,096 bytes.
+        description: A label for other clients to see, such as a host name. One line of at most 4,096 bytes.
         content:
           '*/*':
             schema: {type: string}
             example: n1
       responses:
         '200':
-          description: The place is taken. Without `ttl` the reply goes on.
+          description: The entry was added. Without `ttl`, the reply continues as a stream.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1182,9 +1226,9 @@ paths:
               schema: {$ref: '#/components/schemas/PlaceEvent'}
               example: {event: held, path: /jobs/report, zxid: 60, token: 52}
             text/event-stream:
-              schema: {type: string, description: '`event` is the kind, `data` one JSON object (schema PlaceEvent).'}
+              schema: {type: string, description: '`event` is the event type, and `data` is one JSON object (schema PlaceEvent).'}
         '204':
-          description: The place of this `Idempotency-Key` has ended.
+          description: The entry that was created with this `Idempotency-Key` has ended.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1215,29 +1259,29 @@ paths:
       operationId: lock_put
       x-needs: write
       tags: [locks]
-      summary: Renew a place, or show another value
+      summary: Renew a lock entry, or change its label
       description: |
-        200 proves that the place has its full `timeout`, or `ttl`, from when this was sent. Who holds a connection
-        needs it only for another value.
+        A 200 reply confirms that the entry is valid for its full `timeout` or `ttl`, counted from when you sent the
+        request. A client that keeps its connection open needs this request only to change the label.
       parameters:
         - name: token
           in: query
           required: true
-          description: The place.
+          description: The token of the entry.
           schema: {type: integer, minimum: 1}
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody:
         required: false
-        description: Another value to show; nothing leaves the one it has.
+        description: The new label. An empty body keeps the current one.
         content:
           '*/*':
             schema: {type: string}
             example: n1
       responses:
         '200':
-          description: The place.
+          description: The entry.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1273,19 +1317,20 @@ paths:
       operationId: lock_delete
       x-needs: write
       tags: [locks]
-      summary: Free a lock
-      description: One's own, or one that is stuck; also a place that waits.
+      summary: Release a lock
+      description: |
+        Removes an entry that holds the lock or waits for it. This can be your own entry, or one that is stuck.
       parameters:
         - name: token
           in: query
           required: true
-          description: The place that is to end.
+          description: The token of the entry to remove.
           schema: {type: integer, minimum: 1}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
         '204':
-          description: The place has ended.
+          description: The entry was removed.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1313,32 +1358,32 @@ paths:
       - name: path
         in: path
         required: true
-        description: The group's name, which is the path of a znode without its first `/`.
+        description: 'The name of the group: a znode path without the leading `/`.'
         schema: {type: string}
         example: web
     get:
       operationId: group_get
       x-needs: read
       tags: [locks]
-      summary: Who is there, and at what address
+      summary: List the members of a group
       description: |
-        All ephemeral children of the znode, so what ZooKeeper's libraries have registered is listed as well, and places with a
-        `ttl`. With `wait` the reply comes as soon as somebody comes or goes.
+        Lists the entries with a `ttl` and all ephemeral children of the group's znode. This includes those that
+        ZooKeeper client libraries have registered. With `wait`, the node replies as soon as a member joins or leaves.
       parameters:
         - name: view
           in: query
           description: |
-            `prometheus`: a list for `http_sd_configs`. A value is `host:port`, or a JSON object with `address` (and `port`), whose
-            other members that are texts or numbers become labels.
+            `prometheus` returns a list for `http_sd_configs`. Each member's value must then be `host:port`, or a JSON
+            object with `address` and optionally `port`. The other strings and numbers in the object become labels.
           schema: {type: string, enum: [members, prometheus], default: members}
         - name: raw
           in: query
-          description: The values alone, a line each.
+          description: Returns only the addresses of the members, one per line.
           allowEmptyValue: true
           schema: {$ref: '#/components/schemas/Flag'}
         - name: token
           in: query
-          description: Whether this place still exists, instead of all. `412 lock-lost` when it has ended.
+          description: Returns only the entry with this token, or `412 lock-lost` if that entry has ended.
           schema: {type: integer, minimum: 1}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
@@ -1347,7 +1392,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: The members; with `token` that one.
+          description: The members. With `token`, only that member.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1368,7 +1413,7 @@ paths:
               schema: {type: string}
               example: 10.0.0.7:8080
         '204':
-          description: The wait has run out, and nothing has changed.
+          description: Nothing changed within `wait`.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1394,51 +1439,53 @@ paths:
       operationId: group_post
       x-needs: write
       tags: [locks]
-      summary: Belong to a group as long as this connection
+      summary: Join a group
       description: |
-        As POST on a lock, but everybody holds: the token comes at once, then an empty line about every second.
+        Works like POST on a lock, but members do not wait for each other. The reply starts with the token, followed by
+        an empty line about every second. The entry lasts as long as this connection.
 
             while :; do curl -fsSNd 10.0.0.7:8080 $api/groups/web; sleep 1; done >/dev/null & exec ./server
       parameters:
         - name: timeout
           in: query
           description: |
-            What a place outlives: a silent network, a node that restarts. From 500ms to 24h, 10s without it.
+            How long the entry is kept if the network fails or the node restarts: from 500ms to 24h, 10s by default.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 1h
         - name: grace
           in: query
           description: |
-            How long the client may be away after it has closed the connection. 0 without it, 3s with an
-            `Idempotency-Key`, since it comes back then. Once it has renewed by PUT its `timeout` counts instead, whatever
-            becomes of the connection; not with `0s`.
+            How long the entry is kept after the client has closed the connection. The default is `0s`, or `3s` with an
+            `Idempotency-Key`, so that the client can reconnect. After a renewal with PUT, `timeout` applies instead,
+            whatever happens to the connection, unless `grace` is `0s`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 3s
         - name: ttl
           in: query
           description: |
-            For who cannot hold a connection: answered at once, and ended by time, DELETE or never renewed. A change
-            of leader does not begin it anew. Not with `wait`, `timeout` and `grace`.
+            Creates an entry that needs no open connection. The node replies immediately. The entry ends after this time
+            unless you renew it, or earlier with DELETE. A change of leader does not restart the time. Cannot be
+            combined with `timeout` or `grace`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 50m
         - name: Accept
           in: header
           description: |
-            `application/x-ndjson` or `text/event-stream` for events instead of text; with `ttl`
-            `application/json`.
+            `application/x-ndjson` or `text/event-stream` selects events instead of text. With `ttl`, `application/json`
+            selects a JSON object.
           schema: {type: string}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody:
         required: false
-        description: What is listed, one line of at most 4,096 bytes.
+        description: The value to list for this member, usually its address. One line of at most 4,096 bytes.
         content:
           '*/*':
             schema: {type: string}
             example: 10.0.0.7:8080
       responses:
         '200':
-          description: The place is taken. Without `ttl` the reply goes on.
+          description: The entry was added. Without `ttl`, the reply continues as a stream.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1458,9 +1505,9 @@ paths:
               schema: {$ref: '#/components/schemas/PlaceEvent'}
               example: {event: held, path: /web, zxid: 61, token: 61}
             text/event-stream:
-              schema: {type: string, description: '`event` is the kind, `data` one JSON object (schema PlaceEvent).'}
+              schema: {type: string, description: '`event` is the event type, and `data` is one JSON object (schema PlaceEvent).'}
         '204':
-          description: The place of this `Idempotency-Key` has ended.
+          description: The entry that was created with this `Idempotency-Key` has ended.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1491,29 +1538,29 @@ paths:
       operationId: group_put
       x-needs: write
       tags: [locks]
-      summary: Renew a place, or show another value
+      summary: Renew a group entry, or change its address
       description: |
-        200 proves that the place has its full `timeout`, or `ttl`, from when this was sent. Who holds a connection
-        needs it only for another value.
+        A 200 reply confirms that the entry is valid for its full `timeout` or `ttl`, counted from when you sent the
+        request. A client that keeps its connection open needs this request only to change the address.
       parameters:
         - name: token
           in: query
           required: true
-          description: The place.
+          description: The token of the entry.
           schema: {type: integer, minimum: 1}
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody:
         required: false
-        description: Another value to show; nothing leaves the one it has.
+        description: The new address. An empty body keeps the current one.
         content:
           '*/*':
             schema: {type: string}
             example: n1
       responses:
         '200':
-          description: The place.
+          description: The token of the entry.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1549,19 +1596,19 @@ paths:
       operationId: group_delete
       x-needs: write
       tags: [locks]
-      summary: End somebody's membership
-      description: One's own, or one that is stuck.
+      summary: Remove a member from a group
+      description: Removes your own entry, or one that is stuck.
       parameters:
         - name: token
           in: query
           required: true
-          description: The place that is to end.
+          description: The token of the entry to remove.
           schema: {type: integer, minimum: 1}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
         '204':
-          description: The place has ended.
+          description: The entry was removed.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1589,13 +1636,14 @@ paths:
       operationId: root_history_get
       x-needs: read
       tags: [znodes]
-      summary: What has changed
-      description: As `history_get`, for the path `/`.
+      summary: List the changes in the whole tree
+      description: Works like `history_get`, for the path `/`.
       parameters: &history_parameters
         - name: since
           in: query
           description: |
-            Only changes behind this zxid or `id` of an event, or of this time, with its unit: `ms`, `s`, `m`, `h`.
+            Lists only the changes after this zxid or event `id`. A duration with a unit (`ms`, `s`, `m`, `h`) lists the
+            changes of that recent period.
           schema: {type: string, pattern: '^(([0-9a-f]{8}\.)?[0-9]{1,16}|[0-9]{1,9}(ms|s|m|h))$'}
           example: 24h
         - $ref: '#/components/parameters/Limit'
@@ -1606,7 +1654,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses: &history_responses
         '200':
-          description: A page, newest first; there is more exactly when it has `next`.
+          description: One page, newest change first. It has `next` if and only if there are more pages.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1643,43 +1691,50 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without its first `/`, as for `/v1/znodes/{path}`.
+        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
         schema: {type: string}
         example: config
     get:
       operationId: history_get
       x-needs: read
       tags: [znodes]
-      summary: What has changed at and below a znode
+      summary: List the changes at and below a znode
       description: |
-        Who changed what, and when, newest first; also of a znode that is gone. Where the history is kept (PUT) each change
-        tells the value that it replaced. Elsewhere it reaches back as far as that of the watches, 100,000 zxids or 32 MiB of
-        values. Behind `from` nothing is missing. Without `admin` on `/`, `from` is not before the last change of your user.
+        Shows which user changed what and when, newest first. It also works for a znode that has been deleted. A page
+        has 100 changes unless you give `limit`.
+
+        If the history of the subtree is kept (see PUT), each change includes the value that it replaced. Otherwise the
+        list goes back as far as watches do: 100,000 zxids or 32 MiB of values.
+
+        No change after the zxid `from` is missing. If you do not have `admin` on `/`, `from` is never earlier than the
+        last change to your user.
       parameters: *history_parameters
       responses: *history_responses
     put:
       operationId: history_put
       x-needs: operator
       tags: [znodes]
-      summary: Keep what was there before each change
+      summary: Start keeping the history of a subtree
       description: |
-        From now on the value that a change at or below the znode replaces is kept, which need not exist. So
-        any moment behind `from` can be looked at (`at` of a GET) and gone back to. Of each history the last 10,000
-        changes are kept, or 32 MiB; there can be 8, none inside another. Ephemeral znodes are not kept.
+        From this request on, every change at or below the path stores the value that it replaces. The znode does not
+        have to exist. You can then read the state at any zxid from `from` on (GET with `at`), or revert to it.
+
+        Each history holds the last 10,000 changes or 32 MiB. There can be 8 histories, and they cannot be nested.
+        Ephemeral znodes are not recorded.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: It was kept already.
+          description: The history was already being kept.
           headers: *write_headers
           content: &kept_content
             application/json:
               schema: {$ref: '#/components/schemas/KeptHistory'}
               example: {path: /config, from: 812}
         '201':
-          description: It is kept from now on.
+          description: The history is kept from this zxid on.
           headers: *write_headers
           content: *kept_content
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1705,23 +1760,28 @@ paths:
       operationId: history_post
       x-needs: write
       tags: [znodes]
-      summary: Go back to what was
+      summary: Revert a subtree to an earlier state
       description: |
-        Everything at and below the znode becomes what it was at `at`, in one transaction: what has gone comes back, what has
-        come goes. The way back is kept, too, so it can be gone back on. Ephemeral znodes and locks stay, and so do the znodes
-        above them; one at the path of an old znode is `409`, and nothing happens. A leaf that now ends in another way is deleted
-        and created again. What comes back has the access list that it had; what is there keeps its own. More
-        than one transaction can change is `422 too-many-nodes`: go back in parts.
+        Reverts the znode and everything below it to the state at the zxid `at`, in one transaction. Znodes that were
+        deleted since then are restored, and znodes that were created since then are deleted. The history records the
+        revert too, so you can undo it.
+
+        - Ephemeral znodes, locks and their ancestors are not deleted. If an ephemeral znode or lock entry has the path
+          of a znode to restore, the reply is `409` and nothing changes.
+        - A leaf whose TTL or container flag has changed is deleted and created again.
+        - A restored znode gets its earlier access list. An existing znode keeps its current one.
+        - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Revert smaller subtrees
+          instead.
       parameters:
         - name: at
           in: query
           required: true
-          description: The zxid behind which everything is to be undone.
+          description: The zxid to revert to. All changes after it are undone.
           schema: {type: integer, minimum: 0}
           example: 929
         - name: dry
           in: query
-          description: Tells what would change, and changes nothing.
+          description: Reports what would change, without changing anything.
           allowEmptyValue: true
           schema: {$ref: '#/components/schemas/Flag'}
         - $ref: '#/components/parameters/CurlewSession'
@@ -1729,7 +1789,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: It is as it was, or with `dry` would be.
+          description: The subtree was reverted. With `dry`, the changes that a revert would make.
           headers: *write_headers
           content:
             application/json:
@@ -1758,15 +1818,15 @@ paths:
       operationId: history_delete
       x-needs: operator
       tags: [znodes]
-      summary: Forget what was
-      description: The history is kept no longer, and what was kept goes.
+      summary: Stop keeping the history of a subtree
+      description: Stops recording changes, and deletes the stored history.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
         '204':
-          description: Forgotten.
+          description: The history was deleted.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -1795,8 +1855,9 @@ paths:
       tags: [sessions]
       summary: List the sessions
       description: |
-        In the order in which they were opened: who is there, from where, and what keeps each session.
-        Only the credentials are secret. Who may not read `/` sees his own alone.
+        Lists the sessions in the order in which they were opened, with the name and address of each client and whether
+        the session is bound to a stream. Session credentials are never listed. Without `read` on `/`, you see only your
+        own sessions.
       parameters:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
@@ -1806,7 +1867,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: A page; there is more exactly when it has `next`.
+          description: One page. It has `next` if and only if there are more pages.
           headers: &session_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1846,9 +1907,9 @@ paths:
       tags: [sessions]
       summary: Open a session
       description: |
-        The credential is the only proof of being the holder, and this is the only reply that has it.
-        An Idempotency-Key is refused: who has lost the reply opens another session, and the first
-        one ends by itself.
+        The reply contains the session's credential, which is the only proof that you own the session. You cannot read
+        it again. The node refuses an `Idempotency-Key` here. If you lose the reply, open another session; the first one
+        expires.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/Prefer'
@@ -1897,7 +1958,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: The session.
+        description: The session id.
         schema: {$ref: '#/components/schemas/SessionId'}
         example: '0x1f'
       - $ref: '#/components/parameters/CurlewSession'
@@ -1906,18 +1967,19 @@ paths:
       operationId: session_get
       x-needs: user
       tags: [sessions]
-      summary: What the session owns
+      summary: Get a session and its ephemeral znodes
       description: |
-        With the credential it is the holder who asks, and the session is renewed. Without one it is an
-        operator, who finds out who holds a lock, and needs `read` on `/`; the credential of another session is refused.
+        With the session's credential, the request also renews the session. Without a session credential, you need
+        `read` on `/`; operators use this to find out which client holds a lock. The credential of another session is
+        refused.
       parameters:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
           description: |
-            The session and a page of its ephemeral znodes, in the order of their creation; there is
-            more exactly when it has `next`.
+            The session and one page of its ephemeral znodes, in the order of their creation. The page has `next` if and
+            only if there are more pages.
           headers: *session_headers
           content:
             application/json:
@@ -1948,14 +2010,14 @@ paths:
       operationId: session_put
       x-needs: user
       tags: [sessions]
-      summary: Renew the session, and know that it was renewed
+      summary: Renew a session and get a confirmation
       description: |
-        200 says that the leader has heard of the session and that it still existed afterwards: it
-        has its full timeout, counted from when this request was sent. Other requests renew too, but
-        their replies do not say so.
+        A 200 reply confirms that the leader received the renewal, and that the session still existed afterwards. The
+        session is then valid for its full timeout, counted from when you sent the request. Other requests also renew
+        the session, but their replies do not confirm it.
       responses:
         '200':
-          description: Renewed.
+          description: The session was renewed.
           headers: *session_headers
           content:
             application/json:
@@ -1987,16 +2049,18 @@ paths:
       operationId: session_delete
       x-needs: user
       tags: [sessions]
-      summary: Close the session
+      summary: Close a session
       description: |
-        It goes with all its ephemeral znodes, as one change of one zxid. Without a credential it is an
-        operator (`admin` on `/`, or an open node) who ends it, to free what a client that hangs still holds: its next
-        request is `410 session-expired`, its stream says `expired`, and what its program does until then is its own.
+        Ends the session and deletes all its ephemeral znodes, at one zxid.
+
+        An operator can close a session without its credential, to release what a hanging client holds. This needs
+        `admin` on `/`, or an open node. The client's stream then gets the event `expired`, and its next request gets
+        `410 session-expired`. Until the client notices this, its program keeps running.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '204':
-          description: Closed.
+          description: The session was closed.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -2021,7 +2085,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: The session.
+        description: The session id.
         schema: {$ref: '#/components/schemas/SessionId'}
         example: '0x1f'
       - $ref: '#/components/parameters/CurlewSession'
@@ -2030,28 +2094,32 @@ paths:
       operationId: session_stream_get
       x-needs: user
       tags: [sessions]
-      summary: A session that lasts as long as this connection
+      summary: Bind a session to this connection
       description: |
-        Binds the session to the connection: it lives while the stream is open, without other
-        renewals, and ends when the client leaves, in milliseconds instead of after the timeout. A
-        client leaves by closing or resetting the connection or its half of it, which the kernel does
-        for a process that dies.
+        While this stream is open, the session needs no other renewals. When the client disconnects, the session ends
+        within milliseconds instead of after its timeout. A client disconnects by closing, half-closing or resetting the
+        connection. The kernel does this for a process that dies.
 
-        Events: `bound`, the first; `expired`, the session has ended (its timeout has passed, or
-        somebody closed it); `replaced`, another stream of the session was opened, and what happens
-        to this one matters no longer; `problem`. Behind the last three the stream ends. There are
-        no ids: a stream that is opened again just binds again, on any node.
+        The stream has these events, and ends after any of the last three:
 
-        Only a client that leaves ends the session. When the service ends the stream (it stops, or
-        this node fails), or the network is silent, the timeout runs. The session is renewed while
-        the client's host acknowledges the heartbeats, about one a second, whether or not the process
-        reads them. Behind a proxy the client of the stream is the proxy.
+        - `bound`: the first event.
+        - `expired`: the session timed out or was closed.
+        - `replaced`: another stream was opened for the session. This stream no longer affects the session.
+        - `problem`: the node cannot continue the stream.
+
+        Events have no ids. To bind the session again, open a new stream on any node.
+
+        Only a disconnect by the client ends the session early. If the node stops or fails, or the network fails, the
+        normal timeout applies. The node sends a heartbeat about once a second. It renews the session as long as the
+        client's host acknowledges the heartbeats, even if the process does not read them. If you use a proxy, the proxy
+        counts as the client.
       parameters:
         - name: grace
           in: query
           description: |
-            How long to wait, after the client has left, for another stream of the session, before it
-            ends. The timeout runs meanwhile. 0 without it. With a unit: `ms`, `s`, `m`, `h`.
+            How long to wait for another stream of the session after the client disconnects, before the session ends.
+            The session's timeout keeps running during this time. Give a unit: `ms`, `s`, `m` or `h`. The default is
+            `0s`.
           schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
           example: 500ms
         - $ref: '#/components/parameters/AcceptStream'
@@ -2068,7 +2136,7 @@ paths:
             text/event-stream:
               schema:
                 type: string
-                description: '`event` is the kind, `data` one JSON object (schema SessionEvent).'
+                description: '`event` is the event type, and `data` is one JSON object (schema SessionEvent).'
               example: |
                 retry: 1200
 
@@ -2102,18 +2170,18 @@ paths:
       operationId: whoami_get
       x-needs: anybody
       tags: [access]
-      summary: Who you are taken for, and what you may
+      summary: Show your user and permissions
       description: |
-        Answers whoever shows no credential, too. With `path` it says what is allowed there and which
-        grant decides it. `user` asks for somebody else, which needs `admin` on `/`.
+        Also works without a token. With `path`, the reply shows your permission for that path and the grant that
+        decides it. With `user`, it describes another user, which needs `admin` on `/`.
       parameters:
         - name: path
           in: query
-          description: The znode of which `may` and `because` tell.
+          description: The znode path that `may` and `because` in the reply refer to.
           schema: {$ref: '#/components/schemas/Path'}
         - name: user
           in: query
-          description: Somebody else, as he is with a token that has no grants of its own.
+          description: Describes this user instead of you, as if they used a token that has no grants of its own.
           schema: {$ref: '#/components/schemas/UserName'}
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinZxid'
@@ -2121,7 +2189,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: Who asks.
+          description: The user and their permissions.
           headers: *session_headers
           content:
             application/json:
@@ -2146,8 +2214,8 @@ paths:
       operationId: root_acl_get
       x-needs: read
       tags: [access]
-      summary: The access list of the root znode
-      description: As `acl_get`, for the path `/`.
+      summary: Get the access list of the root znode
+      description: Works like `acl_get`, for the path `/`.
       parameters: &acl_get_parameters
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinZxid'
@@ -2155,7 +2223,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses: &acl_get_responses
         '200':
-          description: The list, and how often it was set.
+          description: The access list and its version.
           headers: *session_headers
           content: &acl_content
             application/json:
@@ -2179,18 +2247,18 @@ paths:
       x-needs: write
       tags: [access]
       summary: Set the access list of the root znode
-      description: As `acl_put`, for the path `/`.
+      description: Works like `acl_put`, for the path `/`.
       parameters: &acl_put_parameters
         - name: version
           in: query
-          description: Only if the list is at this `aversion`.
+          description: Sets the list only if its `aversion` has this value.
           schema: {type: integer, minimum: -1, maximum: 2147483647}
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/CurlewLock'
         - $ref: '#/components/parameters/Prefer'
       requestBody: &acl_body
-        description: The whole list.
+        description: The complete new access list.
         required: true
         content:
           application/json:
@@ -2198,7 +2266,7 @@ paths:
             example: {acl: ['sasl:web:cdrwa', 'world:anyone:r']}
       responses: &acl_put_responses
         '200':
-          description: The list as it is kept.
+          description: The access list as it was stored.
           headers: *write_headers
           content: *acl_content
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -2225,17 +2293,17 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without its first `/`, as for `/v1/znodes/{path}`.
+        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
         schema: {type: string}
         example: web/a
     get:
       operationId: acl_get
       x-needs: read
       tags: [access]
-      summary: The access list of a znode
+      summary: Get the access list of a znode
       description: |
-        What ZooKeeper calls its ACL. It is for who may read the znode or set the list; who may not set it sees of a `digest`
-        no more than the name.
+        ZooKeeper calls this list the ACL. You need permission to read the znode or to set the list. If you may not set
+        the list, `digest` entries show only the name.
       parameters: *acl_get_parameters
       responses: *acl_get_responses
     put:
@@ -2244,8 +2312,9 @@ paths:
       tags: [access]
       summary: Set the access list of a znode
       description: |
-        Needs `a` in the list that it has, or a grant of `admin`. It counts from the reply on, also for what was there before:
-        values, lists, streams and histories. It holds for this znode alone, not for those below it, and no watch tells of it.
+        Needs the permission `a` in the current list, or an `admin` grant. The new list is in force from the reply on.
+        It also protects earlier data, in values, listings, streams and histories. It applies only to this znode, not to
+        its descendants. Watches do not report the change.
       parameters: *acl_put_parameters
       requestBody: *acl_body
       responses: *acl_put_responses
@@ -2255,20 +2324,24 @@ paths:
       operationId: login_post
       x-needs: anybody
       tags: [access]
-      summary: Let a browser keep a token
+      summary: Store a token in a browser cookie
       description: |
-        Sets a cookie with the token of `Authorization`, for twelve hours: pages of this origin then need no
-        header, which EventSource cannot send. Scripts cannot read it. It counts for a change only with the `Origin` of the
-        service itself or of one that the operator named, and for nothing that a page of another site asks. A 401 deletes it.
+        Sets a cookie that contains the token from `Authorization` and lasts twelve hours. Pages of this origin then do
+        not need the header, which EventSource cannot send. Scripts cannot read the cookie.
+
+        For writes, the node accepts the cookie only if `Origin` is the node's own or is listed in `--cors-origin`. It
+        never accepts the cookie in a request from a page of another site. A 401 reply deletes the cookie.
       responses: &login_responses
         '204':
-          description: Done.
+          description: The cookie was set (POST) or deleted (DELETE).
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
             X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
             Set-Cookie:
-              description: '`curlew_` and a part of the cluster''s id; with `__Host-` in front over TLS.'
+              description: |
+                The name of the cookie is `curlew_` followed by part of the cluster id. Over TLS, it has the prefix
+                `__Host-`.
               required: true
               schema: {type: string}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -2287,8 +2360,8 @@ paths:
       operationId: login_delete
       x-needs: anybody
       tags: [access]
-      summary: Make the browser forget the token
-      description: The token itself stays good; `DELETE /v1/tokens/{id}` ends it.
+      summary: Delete the browser cookie
+      description: The token stays valid. To revoke it, use `DELETE /v1/tokens/{id}`.
       responses: *login_responses
 
   /v1/users:
@@ -2306,7 +2379,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: A page, in the order of their names; there is more exactly when it has `next`.
+          description: One page, sorted by name. It has `next` if and only if there are more pages.
           headers: *session_headers
           content:
             application/json:
@@ -2332,8 +2405,8 @@ paths:
       operationId: quotas_get
       x-needs: user
       tags: [access]
-      summary: All quotas
-      description: Those whose path one may read.
+      summary: List the quotas
+      description: Lists only the quotas whose paths you may read.
       parameters:
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
@@ -2343,7 +2416,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: A page, in the order of their paths; there is more exactly when it has `next`.
+          description: One page, sorted by path. It has `next` if and only if there are more pages.
           headers: *session_headers
           content:
             application/json:
@@ -2368,7 +2441,7 @@ paths:
       - name: path
         in: path
         required: true
-        description: The znode path without its first `/`, as for `/v1/znodes/{path}`.
+        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
         schema: {type: string}
         example: web
       - $ref: '#/components/parameters/CurlewSession'
@@ -2377,14 +2450,16 @@ paths:
       operationId: quota_get
       x-needs: read
       tags: [access]
-      summary: The quota that covers a path
-      description: Its own, or that of the znode above it that has one. That needs `read` there, since it tells how much all have.
+      summary: Get the quota that covers a path
+      description: |
+        Returns the quota of this znode, or of the ancestor that has one. You need `read` for the quota's own path,
+        because the reply shows the usage of that whole subtree.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinZxid'
       responses:
         '200':
-          description: The quota, and how much there is.
+          description: The quota and the current usage.
           headers: *write_headers
           content: &quota_content
             application/json:
@@ -2406,11 +2481,15 @@ paths:
       operationId: quota_put
       x-needs: operator
       tags: [access]
-      summary: Limit what there is at and below a znode
+      summary: Set the quota of a subtree
       description: |
-        From now on what would make it more than that is `403 quota-exceeded`, whoever asks. What makes it less is never refused.
-        The znode must exist, and counts itself; of bytes only values do. A large subtree is counted first, some seconds for a
-        million znodes; until then nothing is refused. There can be 1,000 quotas, none on `/`, of `/zookeeper` or inside another.
+        A write that would exceed the quota gets `403 quota-exceeded`, for every user. A write that reduces the usage is
+        never refused. The znode must exist, and it counts towards its own quota. Only values count as bytes.
+
+        The cluster first counts the existing subtree, which takes a few seconds for a million znodes. Until then, no
+        write is refused.
+
+        There can be 1,000 quotas. They cannot be nested, and cannot be set on `/` or in `/zookeeper`.
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       requestBody:
@@ -2421,11 +2500,11 @@ paths:
             example: {max_nodes: 10000, max_bytes: 50000000}
       responses:
         '200':
-          description: The limits are others.
+          description: The limits of the existing quota were changed.
           headers: *write_headers
           content: *quota_content
         '201':
-          description: There is a quota from now on.
+          description: The quota was created.
           headers: *write_headers
           content: *quota_content
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -2451,12 +2530,12 @@ paths:
       operationId: quota_delete
       x-needs: operator
       tags: [access]
-      summary: Lift a quota
+      summary: Remove a quota
       parameters:
         - $ref: '#/components/parameters/IdempotencyKey'
       responses:
         '204':
-          description: It is lifted.
+          description: The quota was removed.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -2482,7 +2561,7 @@ paths:
       - name: name
         in: path
         required: true
-        description: The user's name.
+        description: The name of the user.
         schema: {$ref: '#/components/schemas/UserName'}
         example: web
       - $ref: '#/components/parameters/CurlewSession'
@@ -2491,8 +2570,8 @@ paths:
       operationId: user_get
       x-needs: user
       tags: [access]
-      summary: One user
-      description: Everybody may read himself, others need `admin` on `/`.
+      summary: Get a user
+      description: Every user may read their own record. To read another user, you need `admin` on `/`.
       parameters:
         - $ref: '#/components/parameters/Consistency'
         - $ref: '#/components/parameters/MinZxid'
@@ -2514,7 +2593,7 @@ paths:
               schema: {$ref: '#/components/schemas/User'}
               example: {user: web, grants: {/web: write}, ctime: 1763800000000, mtime: 1763800000000, tokens: 1}
         '304':
-          description: The entity tag in `If-None-Match` is still true.
+          description: 'Not modified: the entity tag matches `If-None-Match`.'
           headers: *user_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -2533,17 +2612,20 @@ paths:
       operationId: user_put
       x-needs: admin
       tags: [access]
-      summary: Make or replace a user
+      summary: Create or replace a user
       description: |
-        The body is the whole user: a grant, certificate or limit that it lacks is taken away. A new one gets a token, which
-        only this reply has; or the text of your own that the body gives, and then the request may be repeated. The user
-        `anonymous` is who shows no credential to a closed node, and has no tokens. An Idempotency-Key is refused, as
-        wherever a secret is answered.
+        The body replaces the whole user: any grant, certificate or rate limit that it omits is removed.
+
+        A new user gets a token, which appears only in this reply. You can supply your own `token` in the body instead;
+        then you can safely repeat the request. The node refuses an `Idempotency-Key` here, as in every request whose
+        reply contains a secret.
+
+        On a closed node, clients without a credential act as the user `anonymous`. This user has no tokens.
       parameters:
         - $ref: '#/components/parameters/IfMatchUser'
         - $ref: '#/components/parameters/IfNoneMatchWrite'
       requestBody:
-        description: What he may. Without `grants` it is nothing.
+        description: The user's settings. Without `grants`, the user has no permissions.
         required: true
         content:
           application/json:
@@ -2551,14 +2633,14 @@ paths:
             example: {grants: {/web: write, /shared: read}}
       responses:
         '200':
-          description: He existed, and is now as the body says.
+          description: The existing user was replaced.
           headers: *user_headers
           content: &user_content
             application/json:
               schema: {$ref: '#/components/schemas/MadeUser'}
               example: {user: web, grants: {/web: write}, token: clw_5b0cd1a1f0c3d9e5a7b2c4d6e8f01234}
         '201':
-          description: The user was made.
+          description: The user was created.
           headers: *user_headers
           content: *user_content
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -2585,14 +2667,14 @@ paths:
       tags: [access]
       summary: Delete a user
       description: |
-        His tokens end at once: no write, no linearizable read and no event follows. His sessions end by
-        their timeouts.
+        The user's tokens are revoked immediately: they allow no further write, linearizable read or event. The user's
+        sessions end after their timeouts.
       parameters:
         - $ref: '#/components/parameters/IfMatchUser'
         - $ref: '#/components/parameters/IdempotencyKey'
       responses: &access_delete_responses
         '204':
-          description: Deleted.
+          description: The user or token was deleted.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -2619,7 +2701,7 @@ paths:
       x-needs: user
       tags: [access]
       summary: List a user's tokens
-      description: All of them, without their texts, which the service does not have.
+      description: Lists all tokens of the user, without their secret texts, which the cluster does not store.
       parameters:
         - $ref: '#/components/parameters/WhoseTokens'
         - $ref: '#/components/parameters/Consistency'
@@ -2628,7 +2710,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses:
         '200':
-          description: The tokens, in the order in which they were made.
+          description: The tokens, in the order of their creation.
           headers: *session_headers
           content:
             application/json:
@@ -2653,18 +2735,21 @@ paths:
       operationId: tokens_post
       x-needs: user
       tags: [access]
-      summary: Make a token
+      summary: Create a token
       description: |
-        For yourself, or with `admin` on `/` for anybody. Who has less than that makes tokens that end: no
-        later than the one he used, and with it; they can do no more than that one, and make no others. So who
-        has stolen a token leaves nothing behind.
+        Creates a token for yourself or, with `admin` on `/`, for any user.
 
-        An Idempotency-Key is refused; with a `token` of your own the request may be repeated.
+        Without `admin` on `/`, the new token must expire, and it depends on the token that you create it with. It
+        expires no later than that token, is revoked with it, and has no more permissions. It cannot create further
+        tokens. If such a user's token is stolen, revoking it therefore also revokes every token that was created with
+        it.
+
+        The node refuses an `Idempotency-Key` here. If you supply your own `token`, you can safely repeat the request.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/Prefer'
       requestBody:
-        description: What the token is for.
+        description: The settings of the new token.
         required: true
         content:
           application/json:
@@ -2672,7 +2757,7 @@ paths:
             example: {label: build 42, ttl_ms: 900000, grants: {/web/b42: write}}
       responses:
         '200':
-          description: This text is that user's token already, and stays as it is. The reply tells how that is.
+          description: The user already has a token with this text. It is unchanged, and the reply shows its settings.
           headers: *v1_headers
           content: &token_content
             application/json:
@@ -2685,7 +2770,7 @@ paths:
                 expires: 1763800900000
                 grants: {/web/b42: write}
         '201':
-          description: The token was made.
+          description: The token was created.
           headers: *v1_headers
           content: *token_content
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -2711,15 +2796,17 @@ paths:
       operationId: token_delete
       x-needs: user
       tags: [access]
-      summary: End a token
+      summary: Revoke a token
       description: |
-        Behind the reply no write and no linearizable read with it succeeds anywhere, nor with those that were
-        made with it. Streams that were opened with it end within seconds.
+        After the reply, no write or linearizable read with this token succeeds on any node. Streams that were opened
+        with it end within seconds.
+
+        Tokens that were created with it are revoked too, unless it had `admin` on `/` when it created them.
       parameters:
         - name: id
           in: path
           required: true
-          description: The token; its text is not needed.
+          description: The id of the token, not its secret text.
           schema: {$ref: '#/components/schemas/SessionId'}
           example: '0x2f'
         - $ref: '#/components/parameters/WhoseTokens'
@@ -2734,13 +2821,14 @@ paths:
       x-needs: read
       tags: [znodes]
       summary: Read the root znode
-      description: As `znode_get`, for the path `/`.
+      description: Works like `znode_get`, for the path `/`.
       parameters: &poll_parameters
         - name: at
           in: query
           description: |
-            The znode as it was behind this zxid, where the history is kept (`PUT /v1/history/{path}`); else `410 history-gone`.
-            Only of one znode, and not with `wait`.
+            Reads the znode as it was at this zxid, including the change with this zxid. The history must be kept
+            (`PUT /v1/history/{path}`), otherwise the reply is `410 history-gone`. Works only for a single znode, and
+            not with `wait`.
           schema: {type: integer, minimum: 0}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
@@ -2761,8 +2849,8 @@ paths:
       responses: &read_responses
         '200':
           description: |
-            The znode, in the view that was asked for. `view=children` and `view=tree` answer one
-            page: there is more exactly when the reply has `next`.
+            The znode in the requested view. `view=children` and `view=tree` return one page, which has `next` if and
+            only if there are more pages.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -2783,7 +2871,7 @@ paths:
                   - $ref: '#/components/schemas/TreePage'
               examples:
                 data:
-                  summary: The value (the default view)
+                  summary: The value and the stat (the default view)
                   value:
                     path: /a
                     data: hello
@@ -2821,14 +2909,14 @@ paths:
                 type: string
                 format: binary
                 description: |
-                  With `raw` or `Accept: application/octet-stream`: exactly the value. The reply also
-                  carries `X-Content-Type-Options: nosniff` and `Content-Security-Policy: sandbox`.
+                  The bytes of the value, if you send `raw` or `Accept: application/octet-stream`. The reply also has
+                  the headers `X-Content-Type-Options: nosniff` and `Content-Security-Policy: sandbox`.
         '204':
           description: |
-            Only with `wait`. Nothing has changed up to `X-Zxid`. It comes early when the server stops.
+            Only with `wait`: nothing has changed up to `X-Zxid`. If the node stops, it sends this reply early.
           headers: *v1_headers
         '304':
-          description: The entity tag in `If-None-Match` is still true.
+          description: 'Not modified: the entity tag matches `If-None-Match`.'
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -2853,8 +2941,8 @@ paths:
       operationId: root_znode_head
       x-needs: read
       tags: [znodes]
-      summary: The stat of the root znode, in headers
-      description: As `znode_head`, for the path `/`.
+      summary: Get the stat of the root znode in headers
+      description: Works like `znode_head`, for the path `/`.
       parameters: &read_parameters
         - $ref: '#/components/parameters/View'
         - $ref: '#/components/parameters/Raw'
@@ -2871,7 +2959,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses: &head_responses
         '200':
-          description: The headers of the same GET, without the body.
+          description: The headers that GET would return, without the body.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -2882,26 +2970,26 @@ paths:
             ETag: {$ref: '#/components/headers/ETag'}
             Curlew-Stat: {$ref: '#/components/headers/Curlew-Stat'}
             X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
-        '304': {description: The entity tag in `If-None-Match` is still true.}
-        '400': {description: As for GET, without the body.}
-        '401': {description: As for GET, without the body.}
-        '403': {description: As for GET, without the body.}
+        '304': {description: 'Not modified: the entity tag matches `If-None-Match`.'}
+        '400': {description: 'The same error as for GET, without the body.'}
+        '401': {description: 'The same error as for GET, without the body.'}
+        '403': {description: 'The same error as for GET, without the body.'}
         '404': {description: The znode does not exist.}
         '408': {description: The request did not arrive in time.}
-        '410': {description: As for GET, without the body.}
-        '412': {description: As for GET, without the body.}
-        '414': {description: As for GET, without the body.}
-        '421': {description: As for GET, without the body.}
-        '429': {description: As for GET, without the body.}
-        '431': {description: As for GET, without the body.}
-        '500': {description: As for GET, without the body.}
-        '503': {description: As for GET, without the body.}
+        '410': {description: 'The same error as for GET, without the body.'}
+        '412': {description: 'The same error as for GET, without the body.'}
+        '414': {description: 'The same error as for GET, without the body.'}
+        '421': {description: 'The same error as for GET, without the body.'}
+        '429': {description: 'The same error as for GET, without the body.'}
+        '431': {description: 'The same error as for GET, without the body.'}
+        '500': {description: 'The same error as for GET, without the body.'}
+        '503': {description: 'The same error as for GET, without the body.'}
     put:
       operationId: root_znode_put
       x-needs: write
       tags: [znodes]
       summary: Set the value of the root znode
-      description: As `znode_put`, for the path `/`.
+      description: Works like `znode_put`, for the path `/`.
       parameters: &put_parameters
         - $ref: '#/components/parameters/Parents'
         - $ref: '#/components/parameters/Version'
@@ -2912,7 +3000,7 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody: &value_body
-        description: The value, byte for byte; 1,000,000 bytes at most unless the operator set another limit.
+        description: The value, byte for byte. The default limit is 1,000,000 bytes (`--max-body-bytes`).
         required: true
         content:
           '*/*':
@@ -2920,7 +3008,7 @@ paths:
             example: hello
       responses: &put_responses
         '200':
-          description: The znode existed and has the new value.
+          description: The value of the existing znode was set.
           headers: &set_headers
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -2971,16 +3059,16 @@ paths:
       x-needs: write
       tags: [znodes]
       summary: Change the value of the root znode
-      description: As `znode_patch`, for the path `/`.
+      description: Works like `znode_patch`, for the path `/`.
       parameters: &patch_parameters
         - name: add
           in: query
           description: |
-            Adds to a number: the value is a whole number from -2^53 + 1 to 2^53 - 1 in decimal, or nothing.
+            Adds this number to the value. The value must be empty, or a decimal integer from -2^53 + 1 to 2^53 - 1.
           schema: {type: integer, minimum: -9007199254740991, maximum: 9007199254740991}
         - name: raw
           in: query
-          description: With `add`, answers the new number alone, as a line of text.
+          description: With `add`, returns only the new number, as a line of text.
           allowEmptyValue: true
           schema: {$ref: '#/components/schemas/Flag'}
         - $ref: '#/components/parameters/Parents'
@@ -2992,7 +3080,7 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody: &patch_body
-        description: A JSON Merge Patch (RFC 7396), which is an object; nothing with `add`.
+        description: A JSON Merge Patch (RFC 7396), which must be an object. With `add`, send no body.
         required: false
         content:
           application/merge-patch+json:
@@ -3000,7 +3088,7 @@ paths:
             example: {pool: {max: 20, old: null}}
       responses: &patch_responses
         '200':
-          description: The znode existed and has the new value.
+          description: The value of the existing znode was set.
           headers: *set_headers
           content: &patch_content
             application/json:
@@ -3036,9 +3124,9 @@ paths:
       operationId: root_znode_post
       x-needs: write
       tags: [znodes]
-      summary: Create a numbered child of the root znode
+      summary: Create a sequential child of the root znode
       description: |
-        As `znode_post`, for the path `/`. Without `sequential` this is always `409 node-exists`.
+        Works like `znode_post`, for the path `/`. Without `sequential`, the reply is always `409 node-exists`.
       parameters: &post_parameters
         - $ref: '#/components/parameters/Sequential'
         - $ref: '#/components/parameters/Ephemeral'
@@ -3050,7 +3138,7 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       requestBody: &optional_value_body
-        description: The value, byte for byte. Without a body the znode is empty.
+        description: The value, byte for byte. Without a body, the value is empty.
         required: false
         content:
           '*/*':
@@ -3084,8 +3172,8 @@ paths:
       operationId: root_znode_delete
       x-needs: write
       tags: [znodes]
-      summary: Refused, because the root cannot be deleted
-      description: As `znode_delete`, for the path `/`, which is always `400 bad-arguments`.
+      summary: Delete the root znode (always refused)
+      description: 'The root cannot be deleted: `znode_delete` for the path `/` always returns `400 bad-arguments`.'
       parameters: &delete_parameters
         - $ref: '#/components/parameters/Version'
         - $ref: '#/components/parameters/Recursive'
@@ -3097,14 +3185,14 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses: &delete_responses
         '200':
-          description: With `limit`, how many znodes were deleted and whether some are left.
+          description: 'Only with `limit`: the number of deleted znodes, and whether any remain.'
           headers: *write_headers
           content:
             application/json:
               schema: {$ref: '#/components/schemas/DeleteReply'}
               example: {deleted: 1000, more: true}
         '204':
-          description: Deleted.
+          description: The znode or subtree was deleted.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -3132,8 +3220,8 @@ paths:
         in: path
         required: true
         description: |
-          The znode path without its first `/`. It spans the rest of the URL, slashes included;
-          each component is percent-decoded on its own.
+          The znode path without the leading `/`. It is the whole rest of the URL path, including slashes. Each
+          component is percent-decoded separately.
         schema: {type: string}
         example: app/config
     get:
@@ -3142,42 +3230,42 @@ paths:
       tags: [znodes]
       summary: Read a znode, its children or its subtree
       description: |
-        The default view is the value and the stat. The value is text when its bytes are valid
-        UTF-8, else base64 (see `encoding`).
+        The default view returns the value and the stat. The value is text if it is valid UTF-8, otherwise base64 (see
+        `encoding`). An invalid path is treated as a znode that does not exist.
 
-        Children come in byte order of their names, the subtree parents first. A list ends where a
-        page has no `next`; a page can be shorter than `limit`. Each page is true at its own
-        `X-Zxid`; pages can differ.
+        Children are sorted by the bytes of their names. In a subtree, parents come before their children. A page can
+        have fewer items than `limit`; the list ends with the first page that has no `next`. Each page shows the state
+        at its own `X-Zxid`, so the data can change between pages.
 
-        A read is linearizable: it sees every write that was acknowledged before it began. A znode
-        with an illegal path does not exist.
+        By default a read is linearizable: it sees every write that was acknowledged before the read began.
 
-        **Long poll.** With `wait` the reply comes as soon as the znode differs from what was true at
-        `since`, and is what the GET without `wait` would be (404 once it is gone). The data view,
-        `raw` and `view=stat` are woken when the znode is created, set or deleted, `view=children` by
-        its list of children. A wait that runs out is 204, or 304 where `If-None-Match` applies, with
-        the `X-Zxid` to go on from.
+        **Long poll.** With `wait`, the node replies as soon as the znode has changed after `since`. The reply is the
+        same as without `wait`, so it is 404 if the znode was deleted. The default view, `raw` and `view=stat` wait
+        until the znode is created, set or deleted. `view=children` waits until the list of children changes. If nothing
+        changes in time, the reply is 204, or 304 if `If-None-Match` matches. Use its `X-Zxid` as `since` in the next
+        request.
       parameters: *poll_parameters
       responses: *read_responses
     head:
       operationId: znode_head
       x-needs: read
       tags: [znodes]
-      summary: The stat of a znode, in headers
-      description: The stat is in `Curlew-Stat`, the version for preconditions in `ETag`.
+      summary: Get the stat of a znode in headers
+      description: '`Curlew-Stat` contains the stat, and `ETag` contains the entity tag for conditional requests.'
       parameters: *read_parameters
       responses: *head_responses
     put:
       operationId: znode_put
       x-needs: write
       tags: [znodes]
-      summary: Set a value, or create the znode if it is absent
+      summary: Set the value of a znode, or create the znode
       description: |
-        A PUT without Content-Length and Transfer-Encoding is `411 length-required`, so that a
-        forgotten body cannot empty a value.
+        A PUT with neither Content-Length nor Transfer-Encoding gets `411 length-required`, so that a forgotten body
+        cannot erase a value.
 
-        To change only what you have read, send `If-Match` with its entity tag or `version` with its
-        version. To create only, send `If-None-Match: *`; to set only, `If-Match: *`.
+        To write only if the value has not changed since you read it, send its entity tag in `If-Match` or its version
+        in `version`. To create but never overwrite, send `If-None-Match: *`. To overwrite but never create, send
+        `If-Match: *`.
       parameters: *put_parameters
       requestBody: *value_body
       responses: *put_responses
@@ -3185,18 +3273,20 @@ paths:
       operationId: znode_patch
       x-needs: write
       tags: [znodes]
-      summary: Add to a number, or change members of a JSON value
+      summary: Add to a number, or change part of a JSON value
       description: |
-        With `add` the value is a number to which that is added, at once for all who do so: `?add=1&raw`
-        answers the next number, `?add=100` reserves a block of them, of which the answer is the last.
+        With `add`, the node atomically adds to the number in the znode. `?add=1&raw` returns the next number.
+        `?add=100` reserves a block of 100 numbers and returns the last one.
 
-        Without `add` the body is merged into a JSON value (RFC 7396): members that are null go, others
-        are set, objects are merged. Nobody's change is lost: if somebody else writes meanwhile, it is
-        merged into his value.
+        Without `add`, the node merges the body into the znode's JSON value (RFC 7396). Members that are null are
+        removed, objects are merged, and other members are set. No update is lost: if another client writes at the same
+        time, the patch is merged into that client's value.
 
-        An absent znode is created, as by PUT. `422 wrong-value` if the value is none that could be
-        changed so. With an `Idempotency-Key` it happens at most once, and a retry gets the same number;
-        what is refused is tried anew when it is sent again.
+        If the znode does not exist, it is created, as with PUT. If its value cannot be changed in the requested way,
+        the reply is `422 wrong-value`.
+
+        With an `Idempotency-Key`, the change is applied at most once, and a retry returns the same number. If the
+        request was refused, a retry executes it again.
       parameters: *patch_parameters
       requestBody: *patch_body
       responses: *patch_responses
@@ -3206,9 +3296,9 @@ paths:
       tags: [znodes]
       summary: Create a znode
       description: |
-        Fails with `409 node-exists` if the znode exists. With `sequential` the server appends the
-        next number below the parent, ten digits, to the path; then the path may end with `/`:
-        `POST /v1/znodes/queue/?sequential` makes `/queue/0000000000`.
+        Fails with `409 node-exists` if the znode exists. With `sequential`, the node appends the parent's next sequence
+        number to the path, as ten digits. The path may then end with `/`: `POST /v1/znodes/queue/?sequential` creates
+        `/queue/0000000000`.
       parameters: *post_parameters
       requestBody: *optional_value_body
       responses: *post_responses
@@ -3218,10 +3308,12 @@ paths:
       tags: [znodes]
       summary: Delete a znode or its subtree
       description: |
-        A znode with children is `409 not-empty`, unless `recursive` is given: then the subtree is
-        deleted in one transaction. A subtree of more znodes than the server's limit, each 16 KiB of a
-        value counted as one more, is `422 too-many-nodes`, and nothing is deleted; with `limit` up to
-        as many are deleted, leaves first, and the reply tells whether to go on.
+        Deleting a znode that has children fails with `409 not-empty`. With `recursive`, the node deletes the whole
+        subtree in one transaction.
+
+        If the subtree has more znodes than `--max-transaction-nodes` allows, the reply is `422 too-many-nodes` and
+        nothing is deleted. Every 16 KiB of a value counts as one more znode. With `limit`, the node deletes up to that
+        many znodes, leaves first, and the reply says whether any remain.
       parameters: *delete_parameters
       responses: *delete_responses
 
@@ -3230,165 +3322,171 @@ components:
     View:
       name: view
       in: query
-      description: What to read.
+      description: Selects what to read.
       schema: {type: string, enum: [data, stat, children, tree], default: data}
     Raw:
       name: raw
       in: query
-      description: Answers exactly the bytes of the value. Only with the data view.
+      description: Returns only the bytes of the value. Only with `view=data`, the default.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Encoding:
       name: encoding
       in: query
-      description: '`base64` makes the reply carry the value in base64 even where it is text.'
+      description: '`base64` returns the value in base64, even if it is text.'
       schema: {type: string, enum: [base64, utf8]}
     Detail:
       name: detail
       in: query
       description: |
-        What to tell about each znode, beyond its name. Only with `view=children` and `view=tree`, which tells
-        the stat anyway; with `data` a tree is an export, see `ExportedNode`.
+        Adds the stat, or the stat and the value, to each listed znode. Only with `view=children` and `view=tree`. A
+        tree always includes the stat. A tree with `detail=data` is an export; see `ExportedNode`.
       schema: {type: string, enum: [stat, data]}
     Depth:
       name: depth
       in: query
-      description: How many levels below the znode to list. Only with `view=tree`; no bound without it.
+      description: The number of levels to list below the znode. Only with `view=tree`. By default there is no limit.
       schema: {type: integer, minimum: 0}
     Limit:
       name: limit
       in: query
       description: |
-        Items of one page; of a znode only with `view=children` and `view=tree`, and not of JSON lines. The
-        operator can lower the maximum.
+        The maximum number of items on a page. For znodes, it works only with `view=children` and `view=tree`, and not
+        with JSON lines. For histories, the default is 100. The operator can lower the maximum (`--max-list-items`).
       schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}
     Match:
       name: match
       in: query
       description: |
-        Only znodes whose name, the last component, matches: `*` stands for any text, `?` for one character. With
-        `view=children` what stands before them is sought and costs nothing. A page also ends when many names were
-        compared, so it can be empty and have `next`. Only with `view=children` and `view=tree`, not of JSON lines.
+        Lists only znodes whose name (the last path component) matches this pattern. `*` matches any text, and `?`
+        matches one character. With `view=children`, the node seeks directly to the text before the first wildcard, so a
+        fixed prefix is cheap. A page also ends after many names have been compared, so it can be empty and still have
+        `next`. Only with `view=children` and `view=tree`, and not with JSON lines.
       schema: {type: string, pattern: '^[^/]+$', maxLength: 500}
       example: job-*
     Cursor:
       name: cursor
       in: query
-      description: '`next` of the page before. It stays good when the znode it stands for is deleted.'
+      description: The `next` of the previous page. It stays valid even if the znode that it points to is deleted.
       schema: {type: string}
     Consistency:
       name: consistency
       in: query
       description: |
-        `linearizable` sees every write that was acknowledged before the request, through whatever
-        node. In a cluster this node asks the leader first and waits for the answer, as long as
-        `Prefer` allows, then `503 no-leader`. `local` answers from what this node has, without
-        asking others, also while there is no leader; `X-Staleness-Ms` tells how old that can be.
+        `linearizable` sees every write that was acknowledged before the request, through any node. In a cluster, the
+        node first asks the leader. It waits as long as `Prefer` allows, and then returns `503 no-leader`.
+
+        `local` reads this node's state without asking other nodes, and works even without a leader. `X-Staleness-Ms`
+        says how old that state can be.
       schema: {type: string, enum: [linearizable, local], default: linearizable}
     MinZxid:
       name: min_zxid
       in: query
       description: |
-        Answers only from a state that is at this zxid or later. With `consistency=local` the node
-        waits until it is, as long as `Prefer` allows, then `503 behind`. A linearizable read (and
-        any in a cluster of one) knows what the cluster has reached: a position beyond that is
-        `412 future-position` at once.
+        Reads only from a state at this zxid or later. With `consistency=local`, the node waits for this zxid as long as
+        `Prefer` allows, and then returns `503 behind`. For a linearizable read, and for any read in a cluster of one,
+        the node knows the cluster's latest zxid. A greater zxid then gets `412 future-position` immediately.
       schema: {type: integer, minimum: 0}
     Wait:
       name: wait
       in: query
       description: |
-        Waits for a change, for so long: a duration with its unit (`500ms`, `30s`, `5m`), at most an
-        hour. Not with `view=tree`, `detail` or `cursor`.
+        Waits up to this long for a change. Give a duration with a unit (`500ms`, `30s`, `5m`), at most one hour. Cannot
+        be combined with `view=tree`, `detail` or `cursor`.
       schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
     Since:
       name: since
       in: query
       description: |
-        A zxid, or the `id` of an event: what came behind it is new. For a long poll the default is
-        now, and a position that the cluster has not reached is `412 future-position`. A stream goes
-        on behind it; where that is not possible it begins with `reset`. A stream also takes a time to go back,
-        with its unit: `ms`, `s`, `m`, `h`; its first `bookmark` tells whether the history is `complete` since then.
+        A zxid or the `id` of an event. Only changes after this position are reported.
+
+        For a long poll, the default is the current position. A position that the cluster has not reached gets
+        `412 future-position`.
+
+        A stream resumes after the position, or starts with `reset` if it cannot. A stream also accepts a duration with
+        a unit (`ms`, `s`, `m`, `h`), and then starts that far in the past. `complete` in its first `bookmark` says
+        whether the history goes back that far.
       schema: {type: string, pattern: '^(([0-9a-f]{8}\.)?[0-9]{1,16}|[0-9]{1,9}(ms|s|m|h))$'}
     WatchRecursive:
       name: recursive
       in: query
-      description: |
-        Also everything below the paths. Such a stream has no `children` events.
+      description: Also watches everything below the paths. A recursive stream has no `children` events.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Initial:
       name: initial
       in: query
-      description: Begins with a `snapshot` of every znode that exists.
+      description: Starts the stream with a `snapshot` event for every existing znode.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     WithData:
       name: data
       in: query
-      description: Events carry the value which that change wrote.
+      description: Includes in each event the value that the change wrote.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Sample:
       name: sample
       in: query
       description: |
-        At most so many events a second, for people to read; `skipped` tells how many were left out. Such a stream has
-        no `reset` and no snapshot: where changes are missing it says `skipped` with the `reason`. Not with `initial`.
+        Sends at most this many events per second, for people to read. A `skipped` event reports how many were left out.
+        A sampled stream has no `reset` and no snapshots: if changes are missing, it sends `skipped` with a `reason`.
+        Cannot be combined with `initial`.
       schema: {type: integer, minimum: 1, maximum: 1000}
     LastEventId:
       name: Last-Event-ID
       in: header
-      description: What browsers send when they connect again; before `since` and `initial`.
+      description: |
+        The `id` of the last event received, which browsers send when they reconnect. Overrides `since` and `initial`.
       schema: {type: string}
     AcceptStream:
       name: Accept
       in: header
-      description: '`application/x-ndjson` asks for one JSON object per line.'
+      description: '`application/x-ndjson` selects one JSON object per line.'
       schema: {type: string}
     Parents:
       name: parents
       in: query
-      description: Creates missing ancestors too, empty, in the same transaction.
+      description: Also creates missing ancestors, with empty values, in the same transaction.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Sequential:
       name: sequential
       in: query
       description: |
-        Appends the parent's next number, ten digits, to the path. A number whose name exists already is
-        passed over.
+        Appends the parent's next sequence number to the path, as ten digits. A number is skipped if the resulting name
+        already exists.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Ephemeral:
       name: ephemeral
       in: query
       description: |
-        The znode ends with the session of `Curlew-Session`, which is required then. It cannot have
-        children. Who refreshes it with a PUT sends `If-Match: *`, or the PUT brings back one that
-        has gone as a persistent znode.
+        Creates a znode that is deleted when the session ends. Requires `Curlew-Session`. The znode cannot have
+        children. When you update it with PUT, send `If-Match: *`. Otherwise, if the znode has been deleted, the PUT
+        creates it again as a persistent znode.
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Container:
       name: container
       in: query
       description: |
-        The znode is deleted some time after it has lost its last child, a minute unless the operator set
-        another.
+        Creates a znode that is deleted some time after its last child is deleted. The default is one minute
+        (`--container-retention`).
       allowEmptyValue: true
       schema: {$ref: '#/components/schemas/Flag'}
     Ttl:
       name: ttl
       in: query
       description: |
-        A time, such as `30s`: the znode is deleted when it has no children and was not set for so
-        long. Units are `ms`, `s`, `m`, `h`.
+        Creates a znode that is deleted when it has no children and its value has not been set for this long. Give a
+        duration with a unit (`ms`, `s`, `m`, `h`), such as `30s`.
       schema: {type: string, pattern: '^[0-9]+(ms|s|m|h)$'}
       example: 30s
     Version:
       name: version
       in: query
-      description: The version that the znode must have; -1 is any. The znode must exist.
+      description: The version that the znode must have; -1 matches any version. The znode must exist.
       schema: {type: integer, minimum: -2147483648, maximum: 2147483647}
     Recursive:
       name: recursive
@@ -3400,78 +3498,79 @@ components:
       name: limit
       in: query
       description: |
-        Only with `recursive`: deletes at most so many znodes, leaves first, and answers 200 with
-        what is left to do.
+        Only with `recursive`. Deletes at most this many znodes, leaves first. The reply is 200 and says whether any
+        remain.
       schema: {type: integer, minimum: 1, maximum: 10000}
     Accept:
       name: Accept
       in: header
-      description: '`application/octet-stream` is the same as `raw`.'
+      description: '`application/octet-stream` has the same effect as `raw`.'
       schema: {type: string}
     IfNoneMatchRead:
       name: If-None-Match
       in: header
-      description: Answers 304 while the entity tag of what is read is one of these.
+      description: Returns 304 if the current entity tag is one of these.
       schema: {type: string}
       example: '"41.41.0"'
     IfNoneMatchWrite:
       name: If-None-Match
       in: header
-      description: '`*`: the znode must not exist.'
+      description: '`*` requires that the znode or user does not exist.'
       schema: {type: string, const: '*'}
     IfMatch:
       name: If-Match
       in: header
       description: |
-        `*`: the znode must exist. Else entity tags of which one must be the znode's; what follows
-        the first dot of a tag is not compared, so that tags of every view of the value work.
+        `*` requires that the znode exists. Otherwise give a list of entity tags, one of which must match the znode.
+        Only the part of a tag before the first dot is compared, so you can use the tag from any view of the value.
       schema: {type: string}
       example: '"41"'
     CurlewSession:
       name: Curlew-Session
       in: header
       description: |
-        The `credential` of a session. Any request with it renews the session. Writes and
-        linearizable reads of a session that has ended are `410 session-expired`.
+        The `credential` of a session. Any request with this header renews the session. If the session has ended, writes
+        and linearizable reads get `410 session-expired`.
       schema: {type: string, pattern: '^0x[1-9a-f][0-9a-f]{0,15}\.[0-9a-f]{32}$'}
       example: 0x1f.43332251a141ee1d4d65ebda60c73725
     CurlewLock:
       name: Curlew-Lock
       in: header
       description: |
-        The token of a place, or up to 8 with commas: the write is applied only while all of them exist, else
-        `412 lock-lost`. Checked when it is executed, so nothing is applied behind the end of a lock.
+        Up to 8 lock tokens, separated by commas. The write is applied only if all these entries still exist, otherwise
+        it gets `412 lock-lost`. The check happens when the write is executed, so no write is applied after the lock has
+        ended.
       schema: {type: string, pattern: '^[0-9]{1,16}( *, *[0-9]{1,16}){0,7}$'}
       example: '52'
     IfMatchUser:
       name: If-Match
       in: header
-      description: '`*`: the user must exist. Else entity tags of which one must be his.'
+      description: |
+        `*` requires that the user exists. Otherwise give a list of entity tags, one of which must match the user.
       schema: {type: string}
       example: '"41"'
     WhoseTokens:
       name: user
       in: query
-      description: Whose token; without it your own. Others' need `admin` on `/`.
+      description: The owner of the tokens; by default, you. For another user, you need `admin` on `/`.
       schema: {$ref: '#/components/schemas/UserName'}
     IdempotencyKey:
       name: Idempotency-Key
       in: header
       description: |
-        Any text of up to 255 bytes that names this mutation, bare or quoted. The first outcome that
-        the log decided (2xx, 404, 409, 412) is kept for ten minutes, and given again to every
-        request with the same key, with `Idempotency-Replayed: true`. The same key with another
-        request is `422 key-reused`.
+        Any text of up to 255 bytes, with or without quotes, that identifies this write. The cluster stores the first
+        committed result (2xx, 404, 409, 412) for ten minutes. A retry with the same key gets that result, with
+        `Idempotency-Replayed: true`. The errors `lock-held`, `lock-differs` and `quorum-at-risk` are not stored. A
+        different request with the same key gets `422 key-reused`.
       schema: {type: string, minLength: 1, maxLength: 257}
       example: '"8e03978e-40d5-43dd-bc93-6894a57f9324"'
     Prefer:
       name: Prefer
       in: header
       description: |
-        `wait=N` is how many seconds the server may hold the request, a read or a write: while there
-        is no leader, until the write is decided, or until this node has reached `min_zxid`. The
-        operator sets the default (10 s) and the most (60 s). It is measured in tenths of a
-        second.
+        `wait=N` sets how many seconds the node may hold a read or write: while there is no leader, until the write is
+        committed, or until the node has reached `min_zxid`. The default is 10 s (`--wait-default`), and the maximum is
+        60 s (`--wait-max`). The node measures this time in tenths of a second.
       schema: {type: string}
       example: wait=5
 
@@ -3479,80 +3578,87 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A token.
+      description: A user's token, or a root token.
     basic:
       type: http
       scheme: basic
-      description: 'The same with the name of its user: `curl -u web:TOKEN`. For a root token it is `root`.'
+      description: The user name and the token, as in `curl -u web:TOKEN`. For a root token, the user name is `root`.
 
   headers:
     WWW-Authenticate:
-      description: '`Bearer`. `Basic` is taken as well, and not offered, since browsers would keep it and send it by themselves.'
+      description: |
+        Always `Bearer`. The node also accepts `Basic`, but does not offer it, because browsers would store the token
+        and send it automatically.
       required: true
       schema: {type: string, const: Bearer}
     X-Zxid:
-      description: A write's own zxid, or that of the state that the reply was read from.
+      description: The zxid of the write, or of the state that was read.
       required: true
       schema: {type: integer, minimum: 0}
     X-Node:
-      description: The number of the node that answered; 0 while it joins a cluster and has none yet.
+      description: |
+        The number of the node that replied. It is 0 while the node is joining a cluster and has no number yet.
       required: true
       schema: {type: integer, minimum: 0}
     X-Request-Id:
-      description: Names this request in the server's log; different for every request.
+      description: A unique id that identifies this request in the node's log.
       required: true
       schema: {type: string, minLength: 1}
     Server-Timing:
       description: |
-        Where the time of a request went that had to wait, in milliseconds (W3C Server Timing; browsers show
-        it). Of a write: `queue` until it was proposed or sent to the leader, `commit` until it was decided
-        and durable on this node, `execute` until it was executed. Of a linearizable read: `barrier`.
+        For a request that had to wait, the duration of each phase in milliseconds. Browsers display this header (W3C
+        Server Timing).
+
+        - `queue`: until a write was proposed or sent to the leader.
+        - `commit`: until the write was committed and durable on this node.
+        - `execute`: until the write was executed.
+        - `barrier`: the wait of a linearizable read.
       schema: {type: string, pattern: '^[a-z]+;dur=[0-9]+\.[0-9]{3}(, [a-z]+;dur=[0-9]+\.[0-9]{3})*$'}
     X-Staleness-Ms:
       description: |
-        At most so old is the answer: every write that was acknowledged longer ago is in it. Only on
-        reads with `consistency=local`, and only when it is known: a node that has not been in touch
-        with a leader since its start does not know it. Always 0 in a cluster of one.
+        The maximum age of the data: the reply reflects every write that was acknowledged longer ago than this. Sent
+        only for reads with `consistency=local`. It is absent if the node has had no contact with a leader since it
+        started. In a cluster of one, it is always 0.
       schema: {type: integer, minimum: 0}
     Cache-Control:
       description: |
-        `no-cache`: a cache must ask before it uses a stored reply. `no-store` for streams and
-        sessions.
+        `no-cache`: a cache must revalidate a stored reply before using it. Streams and sessions have `no-store`.
       required: true
       schema: {type: string}
     Vary:
-      description: The request headers on which a reply may depend.
+      description: The request headers that can affect the reply.
       required: true
       schema: {type: string}
     ETag:
       description: |
-        Changes whenever what was read changes: `"<mzxid>"` for raw, `"<mzxid>.<pzxid>.<aversion>"`
-        for JSON and stat, `"c<pzxid>"` for children without detail. Trees and children with
-        detail have none. On a write it is the tag that the znode has now, for the next `If-Match`.
+        Changes whenever the data that was read changes. It is `"<mzxid>"` for `raw`, `"<mzxid>.<pzxid>.<aversion>"` for
+        the JSON value and the stat, and `"c<pzxid>"` for children without `detail`. Trees, and children with `detail`,
+        have no tag. After a write, it is the znode's new tag, for use in the next `If-Match`.
       schema: {type: string, pattern: '^"(c?[0-9]+|[0-9]+\.[0-9]+\.-?[0-9]+)"$'}
     Location:
       description: |
-        What was created, relative to the URL of the request (RFC 3986, section 5): `job-0000000007` for a POST to
-        `/v1/znodes/queue/job-`.
+        The URL of the created resource, relative to the URL of the request (RFC 3986, section 5). For example, a POST
+        to `/v1/znodes/queue/job-` can return `job-0000000007`.
       schema: {type: string, pattern: '^(znodes/|sessions/)?[^/:]+$'}
     Curlew-Stat:
       description: |
-        On HEAD and raw: the stat as an RFC 8941 dictionary with the keys of the JSON form in lower
-        case, as that RFC demands: `czxid=4, ..., datalength=5, numchildren=0`.
+        Sent for HEAD and `raw`: the stat as an RFC 8941 dictionary. The keys are those of the JSON form, in lower case
+        as that RFC requires: `czxid=4, ..., datalength=5, numchildren=0`.
       schema: {type: string}
     Idempotency-Replayed:
-      description: '`true` when this is the kept outcome of an earlier request with the same key.'
+      description: '`true` if this reply is the stored result of an earlier request with the same `Idempotency-Key`.'
       schema: {type: string, const: 'true'}
     Retry-After:
-      description: Seconds after which to try again.
+      description: The number of seconds to wait before you retry.
       required: true
       schema: {type: integer, minimum: 0}
 
   responses:
     BadRequest:
       description: |
-        `bad-request`, `bad-path`, `bad-query`, `bad-header`, `bad-json`, `bad-arguments`, `invalid-acl`: the
-        request is wrong in itself. `session-required`: an ephemeral needs an owner.
+        - `bad-request`, `bad-path`, `bad-query`, `bad-header`, `bad-json`, `bad-arguments`, `invalid-acl`: the request
+          is invalid.
+        - `session-required`: an ephemeral znode needs a session.
       headers: &problem_headers
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}
@@ -3563,8 +3669,8 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
     Unauthenticated:
       description: |
-        `unauthenticated`: the credential is wrong, or has ended; or there is none and one may help. Nothing was
-        looked at.
+        `unauthenticated`: the credential is invalid, expired or revoked, or the request has none and needs one. The
+        node did not read or change anything.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}
@@ -3573,48 +3679,55 @@ components:
       content: *problem_content
     Forbidden:
       description: |
-        `cross-origin`: a page of another origin asks. `no-auth`: the grants of who asks do not suffice, which
-        `user`, `has` and `needs` tell, or an access list does not permit it, or the znode is below `/zookeeper`.
-        `quota-exceeded`: there would be more than the quota of the subtree allows. `session-denied`: the credential is not
-        that of the session, or the session is another user's. `tls-required`: the node has a certificate, and was asked in
-        clear from another machine.
+        - `cross-origin`: the request comes from a web page of an origin that is not allowed.
+        - `no-auth`: your grants are not sufficient (see `user`, `has` and `needs`), an access list denies the request,
+          or the znode is in the read-only subtree `/zookeeper`.
+        - `quota-exceeded`: the write would exceed the quota of the subtree.
+        - `session-denied`: the credential does not match the session, or the session belongs to another user.
+        - `tls-required`: the node has a certificate, and the request came from another machine without TLS.
       headers: *problem_headers
       content: *problem_content
     NotFound:
       description: |
-        `no-node`: the znode, or the parent of one to be created, does not exist. `not-found`: no such resource, user,
-        token or quota. `no-member`: no such member.
+        - `no-node`: the znode does not exist, or the parent of the znode to create does not exist.
+        - `not-found`: the resource, user, token or quota does not exist.
+        - `no-member`: the cluster has no such member.
       headers: *problem_headers
       content: *problem_content
     MethodNotAllowed:
-      description: '`method-not-allowed`: `Allow` names the methods that there are.'
+      description: '`method-not-allowed`: the resource does not support this method. `Allow` lists the supported ones.'
       headers: *problem_headers
       content: *problem_content
     RequestTimeout:
-      description: '`request-timeout`: the request did not arrive in time. The connection is closed.'
+      description: '`request-timeout`: the request did not arrive in time. The node closes the connection.'
       headers: *problem_headers
       content: *problem_content
     Conflict:
       description: |
-        Of znodes `node-exists`, `not-empty`, `no-children-for-ephemerals`. Of locks `lock-held`, `lock-differs`. Of users and
-        tokens `credential-taken`: another user has this text or certificate; `access-full`: there are 10,000 users, or 1,000
-        tokens of this one. Of members `member-exists`, `last-voter`, `quorum-at-risk`, `no-peer-address`, and `not-level`: it
-        cannot lead now.
+        - Znodes: `node-exists`, `not-empty`, `no-children-for-ephemerals`.
+        - Locks: `lock-held`, `lock-differs`.
+        - Users and tokens: `credential-taken` (another user has this token or certificate), `access-full` (the limit of
+          10,000 users, or of 1,000 tokens for this user, is reached).
+        - Cluster members: `member-exists`, `last-voter`, `quorum-at-risk`, `no-peer-address`, `not-level` (the member
+          cannot lead, because it is a spare or is not caught up).
       headers: *problem_headers
       content: *problem_content
     Gone:
-      description: '`session-expired`: the session of `Curlew-Session` has ended, and nothing happened. `history-gone`: what was then is not kept.'
+      description: |
+        - `session-expired`: the session in `Curlew-Session` has ended. Nothing was applied.
+        - `history-gone`: the history does not go back that far.
       headers: *problem_headers
       content: *problem_content
     LengthRequired:
-      description: '`length-required`: a PUT without a body.'
+      description: '`length-required`: the PUT has no body, not even an empty one.'
       headers: *problem_headers
       content: *problem_content
     PreconditionFailed:
       description: |
-        `bad-version`, `precondition-failed`: `current` has the version and the entity tag that the
-        znode has. `future-position`: `min_zxid` lies beyond anything the cluster has reached.
-        `lock-lost`: a place of a lock has ended.
+        - `bad-version`, `precondition-failed`: a condition of the request is not met. `current` contains the znode's
+          current version and entity tag.
+        - `future-position`: the cluster has not reached `min_zxid` or `since`.
+        - `lock-lost`: the lock entry has ended.
       headers: *problem_headers
       content:
         application/problem+json:
@@ -3632,29 +3745,34 @@ components:
             zxid: 52
             request_id: 1-3f2a-77
     BodyTooLarge:
-      description: '`body-too-large`: the detail names the limit.'
+      description: '`body-too-large`: the request body is too large. `detail` states the limit.'
       headers: *problem_headers
       content: *problem_content
     UriTooLong:
-      description: '`uri-too-long`: the detail names the limit.'
+      description: '`uri-too-long`: the URL is too long. `detail` states the limit.'
       headers: *problem_headers
       content: *problem_content
     UnsupportedEncoding:
-      description: '`unsupported-encoding`: the request has a Content-Encoding.'
+      description: '`unsupported-encoding`: the request has a Content-Encoding, which the node does not support.'
       headers: *problem_headers
       content: *problem_content
     Misdirected:
-      description: '`misdirected`: `Host` is not a name of this server.'
+      description: '`misdirected`: `Host` is not a name of this node.'
       headers: *problem_headers
       content: *problem_content
     Unprocessable:
-      description: '`key-reused`, `too-many-nodes`, `wrong-value`.'
+      description: |
+        - `key-reused`: the `Idempotency-Key` was used for a different request.
+        - `too-many-nodes`: the request involves too many znodes.
+        - `wrong-value`: the znode's value cannot be changed in the requested way.
       headers: *problem_headers
       content: *problem_content
     TooManyRequests:
       description: |
-        `keys-full`: as many outcomes are kept as the operator allows; `sessions-full`: there are 1,000,000 sessions;
-        `too-many-requests`: this address has too many connections; `rate-limited`: the user makes more requests than he may.
+        - `keys-full`: the limit on stored `Idempotency-Key` results is reached (`--key-capacity`).
+        - `sessions-full`: the limit of 1,000,000 sessions is reached.
+        - `too-many-requests`: this client address has too many connections.
+        - `rate-limited`: the user has exceeded their request rate.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}
@@ -3663,18 +3781,18 @@ components:
         Retry-After: {$ref: '#/components/headers/Retry-After'}
       content: *problem_content
     HeadersTooLarge:
-      description: '`headers-too-large`: the detail names the limit.'
+      description: '`headers-too-large`: the request headers are too large. `detail` states the limit.'
       headers: *problem_headers
       content: *problem_content
     Internal:
-      description: '`internal`, `io`, `corrupt`: the server failed; its log tells more.'
+      description: '`internal`, `io`, `corrupt`: the node failed. See its log for details.'
       headers: *problem_headers
       content: *problem_content
     Unavailable:
       description: |
-        `starting`, `draining`, `no-leader`, `behind`, `overloaded`: nothing happened; try again, or
-        another node. A linearizable read is `no-leader` when nobody has confirmed it in time, a
-        local one `behind` when this node has not reached `min_zxid` in time.
+        `starting`, `draining`, `no-leader`, `behind`, `overloaded`: nothing was applied. Retry, on this node or another
+        one. A linearizable read gets `no-leader` if no leader confirmed it in time. A local read gets `behind` if this
+        node did not reach `min_zxid` in time.
       headers:
         X-Zxid: {$ref: '#/components/headers/X-Zxid'}
         X-Node: {$ref: '#/components/headers/X-Node'}
@@ -3684,23 +3802,23 @@ components:
       content: *problem_content
     OutcomeUnknown:
       description: |
-        `outcome-unknown`: the mutation may have happened or may still happen. Send it again with
-        the same `Idempotency-Key` to learn which.
+        `outcome-unknown`: the write may have been applied, or may still be applied. To find out, send it again with the
+        same `Idempotency-Key`.
       headers: *problem_headers
       content: *problem_content
     DiskFull:
-      description: '`disk-full`: only reads and deletes are served until there is room again.'
+      description: '`disk-full`: the node serves only reads and deletes until there is enough free disk space.'
       headers: *problem_headers
       content: *problem_content
 
   schemas:
     Flag:
       type: string
-      description: On when bare, empty, `1` or `true`; off when `0` or `false`; in any case.
+      description: On if it has no value, an empty value, `1` or `true`. Off with `0` or `false`. Not case-sensitive.
       enum: ['', '1', 'true', '0', 'false']
     Zxid:
       type: integer
-      description: The number of a change; below 2^53.
+      description: The number of a change, less than 2^53.
       minimum: 0
       maximum: 9007199254740991
     Path:
@@ -3709,52 +3827,52 @@ components:
       pattern: '^/'
     Stat:
       type: object
-      description: What the service knows about a znode beside its value.
+      description: The metadata of a znode.
       required: [czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, ephemeralOwner, dataLength, numChildren]
       properties:
-        czxid: {$ref: '#/components/schemas/Zxid', description: The change that created it.}
-        mzxid: {$ref: '#/components/schemas/Zxid', description: The change that last set its value.}
-        pzxid: {$ref: '#/components/schemas/Zxid', description: The change that last created or deleted a child.}
-        ctime: {type: integer, description: 'When it was created, in ms since 1970.', minimum: 0}
-        mtime: {type: integer, description: 'When its value was last set, in ms since 1970.', minimum: 0}
-        version: {type: integer, description: How often its value was set since it was created.}
-        cversion: {type: integer, description: How many children were created and deleted.}
-        aversion: {type: integer, description: How often its access list was set.}
-        ephemeralOwner: {type: [string, 'null'], description: The session that it ends with; null for the others.}
-        dataLength: {type: integer, description: Bytes of the value., minimum: 0}
-        numChildren: {type: integer, description: Children that it has., minimum: 0}
+        czxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the change that created the znode.}
+        mzxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the change that last set the value.}
+        pzxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the change that last created or deleted a child.}
+        ctime: {type: integer, description: 'When the znode was created, in milliseconds since 1970.', minimum: 0}
+        mtime: {type: integer, description: 'When the value was last set, in milliseconds since 1970.', minimum: 0}
+        version: {type: integer, description: The number of times the value was set since the znode was created.}
+        cversion: {type: integer, description: The number of times a child was created or deleted.}
+        aversion: {type: integer, description: The number of times the access list was set.}
+        ephemeralOwner: {type: [string, 'null'], description: The session that owns an ephemeral znode. Null for other znodes.}
+        dataLength: {type: integer, description: The length of the value in bytes., minimum: 0}
+        numChildren: {type: integer, description: The number of children., minimum: 0}
     Data:
       type: [string, 'null']
-      description: The value, as `encoding` says; null for a znode made without one.
+      description: The value, encoded as `encoding` says. Null for a znode that was created without a value.
     DataEncoding:
       type: string
       enum: [utf8, base64]
-      description: How `data` stands for the bytes of the value.
+      description: How the bytes of the value are encoded in `data`.
     Event:
       type: object
       description: |
-        An event of a stream. `id` only in JSON lines; `type` to `request_id` are the members of a
-        problem, in `problem`.
+        An event of a watch stream. `id` appears only in JSON lines. The members from `type` to `request_id` appear only
+        in `problem` events; see `Problem`.
       required: [event]
       properties:
-        event: {type: string, description: The kind., examples: [changed]}
+        event: {type: string, description: The event type., examples: [changed]}
         path: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        time: {type: integer, description: 'Of a change: when it happened, in ms since 1970.', minimum: 0}
-        user: {type: string, description: 'Of a change: who made it, if he has shown who he is.'}
+        time: {type: integer, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
+        user: {type: string, description: 'The user who made the change, if the client was authenticated.'}
         stat: {$ref: '#/components/schemas/Stat'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
-        data_omitted: {type: boolean, description: The value is no longer known or was too much to send.}
-        ephemeral: {const: true, description: 'Of a `snapshot` with `data`, like the next four: it ends with its session.'}
+        data_omitted: {type: boolean, description: 'The value is left out, because it has been overwritten or the node is short of memory.'}
+        ephemeral: {const: true, description: The znode ends with its session. This member and the next four appear only in a `snapshot` with `data`.}
         container: {const: true}
         ttl_ms: {type: integer, minimum: 1}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
         acl: {$ref: '#/components/schemas/Acl'}
-        count: {type: integer, description: 'Events that were `skipped`; absent when nobody knows.', minimum: 1}
-        complete: {type: boolean, description: Whether all changes since the time that was asked for follow.}
-        reason: {type: string, description: Why there is a reset., enum: [history, cluster, future, access]}
-        id: {type: string, description: The position behind this event.}
+        count: {type: integer, description: 'In `skipped`, the number of events that were left out. Absent if the number is unknown.', minimum: 1}
+        complete: {type: boolean, description: Whether the stream contains all changes of the period requested with `since`.}
+        reason: {type: string, description: The reason for a reset., enum: [history, cluster, future, access]}
+        id: {type: string, description: The position after this event.}
         type: {type: string}
         title: {type: string}
         status: {type: integer}
@@ -3779,7 +3897,7 @@ components:
         stat: {$ref: '#/components/schemas/Stat'}
     ListedNode:
       type: object
-      description: A znode in a list; `data` and `encoding` only with `detail=data`.
+      description: A znode in a list. `data` and `encoding` appear only with `detail=data`.
       required: [path, stat]
       properties:
         path: {$ref: '#/components/schemas/Path'}
@@ -3788,7 +3906,7 @@ components:
         stat: {$ref: '#/components/schemas/Stat'}
     Next:
       type: string
-      description: The `cursor` of the next page. Absent on the last page, and only there.
+      description: The `cursor` for the next page. Every page except the last has one.
       minLength: 1
     ChildrenPage:
       type: object
@@ -3797,16 +3915,16 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         children:
           type: array
-          description: Names (last components) in byte order.
+          description: The names (last path components) of the children, in byte order.
           items: {type: string, minLength: 1}
         nodes:
           type: array
-          description: Only with `detail`; the same znodes in the same order.
+          description: Only with `detail`. The same children, in the same order.
           items:
             anyOf:
               - $ref: '#/components/schemas/ListedNode'
               - $ref: '#/components/schemas/DeniedNode'
-        stat: {$ref: '#/components/schemas/Stat', description: Of the znode itself.}
+        stat: {$ref: '#/components/schemas/Stat', description: The stat of the parent znode.}
         next: {$ref: '#/components/schemas/Next'}
     TreePage:
       type: object
@@ -3815,7 +3933,8 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         nodes:
           type: array
-          description: The znode itself first, every parent before its children, siblings in byte order.
+          description: |
+            The requested znode comes first. Parents come before their children, and siblings are in byte order.
           items:
             anyOf:
               - $ref: '#/components/schemas/ListedNode'
@@ -3824,42 +3943,47 @@ components:
         next: {$ref: '#/components/schemas/Next'}
     UserName:
       type: string
-      description: '`root` is no user, but who shows the root token of a node.'
+      description: |
+        A user name. `root` is not a stored user: it is the name for a client that sends a node's root token.
       pattern: '^[a-z0-9][a-z0-9._-]{0,63}$'
     Level:
       type: string
       description: |
-        `write` is what any client of ZooKeeper may, `admin` what its super may. `admin` on `/` is for users, tokens and
-        members, too.
+        A permission level. `write` allows what any ZooKeeper client may do, and `admin` allows what ZooKeeper's
+        superuser may do. `admin` on `/` also allows managing users, tokens and cluster members.
       enum: [none, read, write, admin]
     Grants:
       type: object
       description: |
-        The longest path that covers a znode decides, by whole components: `/web` covers `/web/a`, not
-        `/website`. Where none does it is `none`. `/zookeeper` is readable for every user.
+        Maps paths to permission levels. The longest path that covers a znode decides. Paths match by whole components:
+        `/web` covers `/web/a`, but not `/website`. If no path covers a znode, the level is `none`. Every user may read
+        `/zookeeper`.
       maxProperties: 64
       additionalProperties: {$ref: '#/components/schemas/Level'}
     TokenText:
       type: string
       description: |
-        `clw_` and 32 hexadecimal digits; or a text of your own, 32 to 200 letters, digits and `-._~+/=`, at
-        least ten of them different.
+        The secret text of a token. A generated token is `clw_` followed by 32 hexadecimal digits. A token that you
+        supply must have 32 to 200 characters from letters, digits and `-._~+/=`, with at least ten different
+        characters.
       pattern: '^[A-Za-z0-9._~+/=-]{32,200}$'
     Identity:
       type: object
       required: [user, grants, token, access]
       properties:
-        user: {type: [string, 'null'], description: 'Null at an open node for who shows no credential.'}
+        user: {type: [string, 'null'], description: The user name. Null for a client without a credential on an open node.}
         grants: {$ref: '#/components/schemas/Grants'}
-        token: {type: [string, 'null'], description: The id of the token that was shown.}
-        access: {enum: [open, closed], description: 'Open: this node lets everybody write who shows no credential.'}
-        path: {$ref: '#/components/schemas/Path', description: 'This and the next two only with `path`.'}
+        token: {type: [string, 'null'], description: The id of the token that the client sent.}
+        access: {enum: [open, closed], description: '`open` means that this node lets clients write without a credential.'}
+        path: {$ref: '#/components/schemas/Path', description: This member and the next two appear only if the request has `path`.}
         may: {$ref: '#/components/schemas/Level'}
-        because: {type: [string, 'null'], description: The path of the grant that decides; null where none does.}
+        because: {type: [string, 'null'], description: The path of the grant that decides. Null if no grant covers the path.}
         acl:
           type: string
           pattern: '^c?d?r?w?a?$'
-          description: What the access list of that znode gives besides, if it exists and you may know it.
+          description: |
+            The permissions from the znode's access list, which apply together with the grants. Present only if the
+            znode exists and your grants let you read it.
     User:
       type: object
       required: [user, grants, ctime, mtime, tokens]
@@ -3868,9 +3992,9 @@ components:
         grants: {$ref: '#/components/schemas/Grants'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
-        ctime: {type: integer, description: 'When he was made, in milliseconds since 1970.'}
-        mtime: {type: integer, description: When he was changed last.}
-        tokens: {type: integer, minimum: 0, description: How many he has.}
+        ctime: {type: integer, description: 'When the user was created, in milliseconds since 1970.'}
+        mtime: {type: integer, description: 'When the user was last changed, in milliseconds since 1970.'}
+        tokens: {type: integer, minimum: 0, description: The number of tokens that the user has.}
     UsersPage:
       type: object
       required: [users]
@@ -3881,25 +4005,26 @@ components:
       type: string
       maxLength: 500
       description: |
-        The whole subject of a TLS certificate, as in RFC 4514. Who shows such a certificate, where the node
-        has an authority for clients, and no token, is this user.
+        The complete subject of a TLS certificate, in RFC 4514 format. A client that presents such a certificate and
+        sends no token is authenticated as this user. The node must have a certificate authority for clients
+        (`--tls-authority`).
       examples: ['CN=web,O=Shop']
     NewQuota:
       type: object
       minProperties: 1
       properties:
-        max_nodes: {type: integer, minimum: 0, description: 'Znodes, the one at the path included. Without it any number.'}
-        max_bytes: {type: integer, minimum: 0, description: 'Bytes of their values. Without it any number.'}
+        max_nodes: {type: integer, minimum: 0, description: 'The maximum number of znodes, including the one at the path. By default there is no limit.'}
+        max_bytes: {type: integer, minimum: 0, description: 'The maximum total size of the values, in bytes. By default there is no limit.'}
     Quota:
       type: object
       required: [path, max_nodes, max_bytes, nodes, bytes, counting]
       properties:
-        path: {$ref: '#/components/schemas/Path', description: The znode that has it.}
+        path: {$ref: '#/components/schemas/Path', description: The znode that the quota is set on.}
         max_nodes: {type: [integer, 'null'], minimum: 0}
         max_bytes: {type: [integer, 'null'], minimum: 0}
-        nodes: {type: integer, minimum: 0, description: How many znodes there are.}
-        bytes: {type: integer, minimum: 0, description: How many bytes their values have.}
-        counting: {type: boolean, description: 'Not all of them are counted yet, and nothing is refused.'}
+        nodes: {type: integer, minimum: 0, description: The current number of znodes.}
+        bytes: {type: integer, minimum: 0, description: 'The current total size of the values, in bytes.'}
+        counting: {type: boolean, description: True while the subtree is still being counted. No write is refused during this time.}
     QuotasPage:
       type: object
       required: [quotas]
@@ -3911,13 +4036,13 @@ components:
       minimum: 1
       maximum: 1000000
       description: |
-        How many requests each node takes of the user in a second; above: 429 `rate-limited`. Without it any number. What keeps or
-        ends a session or a lock is not counted.
+        The number of requests per second that each node accepts from the user. Further requests get `429 rate-limited`.
+        By default there is no limit. Requests that renew or end a session or a lock are not counted.
     NewUser:
       type: object
       properties:
         grants: {$ref: '#/components/schemas/Grants'}
-        token: {$ref: '#/components/schemas/TokenText', description: 'A token of your own text, which he has or gets.'}
+        token: {$ref: '#/components/schemas/TokenText', description: 'A token text that you supply. It is added to the user''s tokens, unless the user already has it.'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
     MadeUser:
@@ -3928,28 +4053,28 @@ components:
         grants: {$ref: '#/components/schemas/Grants'}
         certificate: {$ref: '#/components/schemas/Subject'}
         requests_per_s: {$ref: '#/components/schemas/Rate'}
-        token: {$ref: '#/components/schemas/TokenText', description: 'Of a new user, unless the body gave one. It cannot be read again.'}
+        token: {$ref: '#/components/schemas/TokenText', description: The generated token of a new user. Absent if the request supplied one. You cannot read it again.}
     NewToken:
       type: object
       properties:
-        user: {$ref: '#/components/schemas/UserName', description: Whose; without it your own.}
-        label: {type: string, maxLength: 200, description: For people. At most 200 bytes.}
-        ttl_ms: {type: integer, minimum: 1, maximum: 315360000000, description: 'How long it is good. Required without `admin` on `/`; without it the token has no end.'}
-        grants: {$ref: '#/components/schemas/Grants', description: 'What it may at most. Without it, all that its user may.'}
+        user: {$ref: '#/components/schemas/UserName', description: 'The owner of the token; by default, you.'}
+        label: {type: string, maxLength: 200, description: 'A description for people, at most 200 bytes.'}
+        ttl_ms: {type: integer, minimum: 1, maximum: 315360000000, description: 'How long the token is valid. Required unless you have `admin` on `/`. If you omit it, the token does not expire.'}
+        grants: {$ref: '#/components/schemas/Grants', description: Limits the token to these grants. By default it has all permissions of its user.}
         token: {$ref: '#/components/schemas/TokenText'}
     MadeToken:
       type: object
       required: [id, user, label, expires]
       properties:
         id: {$ref: '#/components/schemas/SessionId'}
-        token: {$ref: '#/components/schemas/TokenText', description: 'Unless the body gave one. It cannot be read again.'}
+        token: {$ref: '#/components/schemas/TokenText', description: The generated token. Absent if the request supplied one. You cannot read it again.}
         user: {$ref: '#/components/schemas/UserName'}
         label: {type: string}
         expires: {$ref: '#/components/schemas/Expires'}
-        grants: {$ref: '#/components/schemas/Grants', description: What it may at most. Absent if that is all that its user may.}
+        grants: {$ref: '#/components/schemas/Grants', description: The grants that the token is limited to. Absent if it has all permissions of its user.}
     Expires:
       type: [integer, 'null']
-      description: When it ends, in milliseconds since 1970; null if it does not.
+      description: When the token expires, in milliseconds since 1970. Null if it does not expire.
     Tokens:
       type: object
       required: [tokens]
@@ -3963,12 +4088,14 @@ components:
               id: {$ref: '#/components/schemas/SessionId'}
               user: {$ref: '#/components/schemas/UserName'}
               label: {type: string}
-              ctime: {type: integer, description: 'When it was made, in milliseconds since 1970.'}
+              ctime: {type: integer, description: 'When the token was created, in milliseconds since 1970.'}
               expires: {$ref: '#/components/schemas/Expires'}
-              grants: {$ref: '#/components/schemas/Grants', description: What it may at most. Absent if that is all that its user may.}
+              grants: {$ref: '#/components/schemas/Grants', description: The grants that the token is limited to. Absent if it has all permissions of its user.}
     DeniedNode:
       type: object
-      description: A znode that you may not read. If a grant says so, nothing below it follows; an access list is that of one znode.
+      description: |
+        A znode that you may not read. If a grant denies access, its descendants are not listed. An access list hides
+        only the znode itself.
       required: [path, denied]
       properties:
         path: {$ref: '#/components/schemas/Path'}
@@ -3977,15 +4104,25 @@ components:
       type: array
       minItems: 1
       description: |
-        Who may do what with one znode, besides the grants, which must allow it too. Entries only give; without a list everybody
-        may do everything. An entry is `scheme:id:permissions`.
+        The access list of one znode. A request must be allowed by both the grants and this list. Entries only add
+        permissions; a znode without a list has no restriction other than the grants. Each entry has the form
+        `scheme:id:permissions`.
 
-        Schemes: `world:anyone`; `sasl:NAME`, a user; `ip:ADDRESS` or `ip:ADDRESS/BITS`; `x509:SUBJECT`, of the certificate by which a
-        user is known; `digest:NAME:HASH`, a password of ZooKeeper's clients. `auth:` stands for all that who asks has shown of
-        himself, and is kept as that.
+        Schemes:
 
-        Permissions: `r` its value and the names of its children, `w` to set it, `c` and `d` to create and delete children, `a` to
-        set the list.
+        - `world:anyone`: every client.
+        - `sasl:NAME`: a user.
+        - `ip:ADDRESS` or `ip:ADDRESS/BITS`: a client address or network.
+        - `x509:SUBJECT`: a user who is authenticated by the certificate with this subject.
+        - `digest:NAME:HASH`: a ZooKeeper client with this password.
+        - `auth:`: all identities that you have authenticated with. The stored list contains these identities instead.
+
+        Permissions:
+
+        - `r`: read the value and the names of the children.
+        - `w`: set the value.
+        - `c`, `d`: create and delete children.
+        - `a`: set the access list.
       items: {type: string, pattern: '^[a-z0-9]+:.*:[cdrwa]*$'}
     NewAcl:
       type: object
@@ -3999,25 +4136,29 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         acl: {$ref: '#/components/schemas/Acl'}
-        aversion: {type: integer, description: 'How often it was set; `version` of the next PUT.'}
+        aversion: {type: integer, description: The number of times the list was set. Use it as `version` in the next PUT.}
     ExportedNode:
       type: object
       description: |
-        A znode with all that makes it again: `view=tree&detail=data` lists them, parents first. With
-        `Accept: application/x-ndjson` the reply is the whole subtree, one of these objects a line, without
-        pages; a reply that is not complete breaks off. With an `op` it is an operation of
-        a multi. `/zookeeper` is left out, because every cluster has it, unless it is asked for by its path.
+        A znode with everything that is needed to create it again. `view=tree&detail=data` lists these objects, parents
+        first. Add an `op` to use one as an operation of a multi. `/zookeeper` exists in every cluster, so it is left
+        out unless you request its path.
 
-        The lines are the subtree at one moment, that of `X-Zxid`. They are whole if each znode has as many lines of
-        children as its `stat.numChildren` says; that of `/` counts `/zookeeper`, too. Lines of more than 1 MiB go through
-        a file on the node: `507` if it has no room, `503` if it serves eight such exports already.
-        Pages are read one after the other, each at its own moment.
+        With `Accept: application/x-ndjson`, the reply contains the whole subtree at the zxid in `X-Zxid`, one object
+        per line and without pages. If the node cannot complete the reply, it breaks the connection. An export is
+        complete if every znode has as many lines for its children as its `stat.numChildren` says. The count for `/`
+        includes `/zookeeper`.
+
+        The node buffers an export of more than 1 MiB in a file. The reply is `507` if the disk has no room, and `503`
+        if the node is already serving eight such exports.
+
+        In a paged export, each page is read separately and shows the state at its own zxid.
       required: [path, data, encoding, stat]
       properties:
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
-        ephemeral: {const: true, description: 'It ends with its session, or it is a lock with a `ttl`. An import leaves it out.'}
+        ephemeral: {const: true, description: 'The znode ends with its session, or is a lock entry with a `ttl`. An import skips it.'}
         container: {const: true}
         ttl_ms: {type: integer, minimum: 1}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
@@ -4029,21 +4170,21 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        number: {type: integer, description: 'The sum, with `add`.'}
+        number: {type: integer, description: 'With `add`, the new number.'}
         stat: {$ref: '#/components/schemas/Stat'}
     WriteReply:
       type: object
       required: [path, zxid, stat]
       properties:
-        path: {$ref: '#/components/schemas/Path', description: 'The final path, with the number of a sequential create.'}
+        path: {$ref: '#/components/schemas/Path', description: 'The final path, including the number of a sequential znode.'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        stat: {$ref: '#/components/schemas/Stat', description: After the write.}
+        stat: {$ref: '#/components/schemas/Stat', description: The stat after the write.}
     DeleteReply:
       type: object
       required: [deleted, more]
       properties:
-        deleted: {type: integer, description: Znodes deleted by this request., minimum: 0}
-        more: {type: boolean, description: Whether some are left.}
+        deleted: {type: integer, description: The number of znodes that this request deleted., minimum: 0}
+        more: {type: boolean, description: Whether any znodes remain.}
     MultiRequest:
       type: object
       required: [ops]
@@ -4051,7 +4192,7 @@ components:
       properties:
         ops:
           type: array
-          description: Only writes or only reads; at most 1,000 unless the operator set another limit.
+          description: Either only writes or only reads. The default limit is 1,000 operations (`--max-multi-ops`).
           minItems: 1
           items:
             oneOf:
@@ -4063,7 +4204,7 @@ components:
               - $ref: '#/components/schemas/ChildrenOp'
     CheckOp:
       type: object
-      description: Fails unless the znode exists and has this version.
+      description: Checks a znode without changing it. Fails unless the znode exists and has the given version.
       required: [op, path]
       additionalProperties: false
       properties:
@@ -4073,7 +4214,7 @@ components:
         mzxid: {$ref: '#/components/schemas/OpMzxid'}
     CreateOp:
       type: object
-      description: Fails if the znode exists.
+      description: Creates a znode. Fails if the znode exists.
       required: [op, path]
       additionalProperties: false
       properties:
@@ -4081,17 +4222,17 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding', default: utf8}
-        parents: {type: boolean, default: false, description: Creates missing ancestors.}
+        parents: {type: boolean, default: false, description: Also creates missing ancestors.}
         sequential: {type: boolean, default: false}
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
         ephemeral: {type: boolean, default: false}
         container: {type: boolean, default: false}
         ttl_ms: {type: integer, minimum: 1, maximum: 1099511627775}
         acl: {$ref: '#/components/schemas/Acl'}
-        stat: {description: 'Ignored, so that a line of an export is an operation as it is.'}
+        stat: {description: 'Ignored, so that you can use a line of an export without removing its stat.'}
     SetOp:
       type: object
-      description: Fails unless the znode exists and has this version.
+      description: Sets the value of a znode. Fails unless the znode exists and has the given version.
       required: [op, path, data]
       additionalProperties: false
       properties:
@@ -4104,7 +4245,7 @@ components:
         next_sequence: {$ref: '#/components/schemas/NextSequence'}
     DeleteOp:
       type: object
-      description: Fails unless the znode exists, has this version and has no children.
+      description: Deletes a znode. Fails unless the znode exists, has the given version and has no children.
       required: [op, path]
       additionalProperties: false
       properties:
@@ -4129,36 +4270,37 @@ components:
     NextSequence:
       type: integer
       description: |
-        The number that the next sequential child of the znode gets, unless it is further already: what an
-        import says so that queues and locks keep their order.
+        The number for the znode's next sequential child. It has no effect if the znode's counter is already higher. An
+        import sets it so that queues and locks keep their order.
       minimum: 0
       maximum: 2147483647
     OpVersion:
       type: integer
-      description: The expected version; -1 or absent is any.
+      description: The expected version. If it is -1 or absent, any version matches.
       minimum: -2147483648
       maximum: 2147483647
       default: -1
     OpMzxid:
       type: integer
       description: |
-        The expected `mzxid` of the znode; otherwise the multi is `412 precondition-failed`. Unlike `version`, it also
-        detects a znode that was deleted and created again.
+        The expected `mzxid` of the znode. If it does not match, the multi fails with `412 precondition-failed`. Unlike
+        `version`, it also detects a znode that was deleted and created again.
       minimum: 0
     MultiReply:
       type: object
       required: [zxid, results]
       properties:
-        zxid: {$ref: '#/components/schemas/Zxid', description: Of the change; of the state that was read if all operations are reads.}
+        zxid: {$ref: '#/components/schemas/Zxid', description: 'The zxid of the transaction. For a multi of reads, the zxid of the state that was read.'}
         results:
           type: array
-          description: One for each operation, in order.
+          description: One result for each operation, in order.
           items: {$ref: '#/components/schemas/MultiResult'}
     MultiResult:
       type: object
       description: |
-        `stat` for create and set (after that operation), get and children; `data` and `encoding` for
-        get; `children` for children. A read of a znode that does not exist has `code` instead.
+        The result of one operation. `create` and `set` return the `stat` after that operation. `get` returns `stat`,
+        `data` and `encoding`. `children` returns `stat` and `children`. A read of a znode that does not exist returns
+        `code` instead.
       required: [op, path]
       properties:
         op: {enum: [check, create, set, delete, get, children]}
@@ -4173,7 +4315,7 @@ components:
       required: [path, from]
       properties:
         path: {$ref: '#/components/schemas/Path'}
-        from: {$ref: '#/components/schemas/Zxid', description: Any moment behind it can be gone back to.}
+        from: {$ref: '#/components/schemas/Zxid', description: The earliest zxid that you can revert to.}
     WentBack:
       type: object
       required: [zxid, created, changed, deleted]
@@ -4184,16 +4326,16 @@ components:
         deleted: {type: integer, minimum: 0}
         paths:
           type: array
-          description: With `dry`, and where nothing had to change.
+          description: The affected paths. Present with `dry`, and if nothing had to change.
           items: {$ref: '#/components/schemas/Path'}
     HistoryPage:
       type: object
       required: [path, from, kept, changes, complete]
       properties:
         path: {$ref: '#/components/schemas/Path'}
-        from: {$ref: '#/components/schemas/Zxid', description: All changes behind it are told.}
-        kept: {type: boolean, description: 'Whether what was before each change is kept, so that one can go back.'}
-        complete: {type: boolean, description: 'Whether all that was asked for is still known, back to `since` or the beginning.'}
+        from: {$ref: '#/components/schemas/Zxid', description: No change after this zxid is missing from the list.}
+        kept: {type: boolean, description: 'Whether the replaced values are stored, so that you can revert.'}
+        complete: {type: boolean, description: 'Whether the history still covers the whole request, back to `since` or to the beginning.'}
         changes:
           type: array
           items:
@@ -4201,21 +4343,21 @@ components:
             required: [zxid, time, event, path, version]
             properties:
               zxid: {$ref: '#/components/schemas/Zxid'}
-              time: {type: integer, description: 'In ms since 1970.', minimum: 0}
-              user: {type: string, description: 'Who made the change, if he has shown who he is.'}
+              time: {type: integer, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
+              user: {type: string, description: 'The user who made the change, if the client was authenticated.'}
               event: {enum: [created, changed, deleted]}
               path: {$ref: '#/components/schemas/Path'}
-              version: {type: integer, description: 'After the change; of a deleted znode the last one.'}
-              data: {$ref: '#/components/schemas/Data', description: What the change replaced.}
+              version: {type: integer, description: 'The version after the change. For a deleted znode, its last version.'}
+              data: {$ref: '#/components/schemas/Data', description: The value that the change replaced.}
               encoding: {$ref: '#/components/schemas/DataEncoding'}
         next: {$ref: '#/components/schemas/Next'}
     SessionId:
       type: string
-      description: The zxid of its opening, in hexadecimal.
+      description: The id of a session or token. It is the zxid that created it, in hexadecimal.
       pattern: '^0x[1-9a-f][0-9a-f]{0,15}$'
     TimeoutMs:
       type: integer
-      description: How long the session outlives its holder's silence.
+      description: How long the session stays alive without a renewal, in milliseconds.
       minimum: 500
       maximum: 86400000
     SessionRequest:
@@ -4226,7 +4368,7 @@ components:
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
         name:
           type: string
-          description: Who opens it, for people; up to 128 bytes, without control characters.
+          description: A name that identifies the client to people. Up to 128 bytes, without control characters.
           minLength: 1
           maxLength: 128
     SessionOpened:
@@ -4234,50 +4376,52 @@ components:
       required: [id, credential, timeout_ms]
       properties:
         id: {$ref: '#/components/schemas/SessionId'}
-        credential: {type: string, description: For the header `Curlew-Session`; a secret.}
+        credential: {type: string, description: The secret to send in the header `Curlew-Session`.}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
     Session:
       type: object
       required: [id, name, address, bound, node, timeout_ms, ctime, ephemeral_count]
       properties:
         id: {$ref: '#/components/schemas/SessionId'}
-        name: {type: [string, 'null'], description: What its opener calls it.}
+        name: {type: [string, 'null'], description: The name that the client gave when it opened the session.}
         address:
           type: [string, 'null']
-          description: The IP address from which it was opened; behind a proxy that of the proxy.
-        bound: {type: boolean, description: 'Whether a stream has bound it, whose client it ends with.'}
-        node: {type: [integer, 'null'], description: 'That serves, or served, the newest such stream.'}
+          description: |
+            The IP address that opened the session. If the client uses a proxy, this is the address of the proxy.
+        bound: {type: boolean, description: 'Whether the session is bound to a stream, and so ends when that client disconnects.'}
+        node: {type: [integer, 'null'], description: The node that serves or served the session's most recent stream.}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
-        ctime: {type: integer, description: 'When it was opened, in ms since 1970.', minimum: 0}
-        ephemeral_count: {type: integer, description: Ephemeral znodes that it owns., minimum: 0}
+        ctime: {type: integer, description: 'When the session was opened, in milliseconds since 1970.', minimum: 0}
+        ephemeral_count: {type: integer, description: The number of ephemeral znodes that the session owns., minimum: 0}
     SessionOwned:
       type: object
       required: [id, name, address, bound, node, timeout_ms, ctime, ephemeral_count, paths]
       properties:
         id: {$ref: '#/components/schemas/SessionId'}
-        name: {type: [string, 'null'], description: What its opener calls it.}
+        name: {type: [string, 'null'], description: The name that the client gave when it opened the session.}
         address:
           type: [string, 'null']
-          description: The IP address from which it was opened; behind a proxy that of the proxy.
-        bound: {type: boolean, description: 'Whether a stream has bound it, whose client it ends with.'}
-        node: {type: [integer, 'null'], description: 'That serves, or served, the newest such stream.'}
+          description: |
+            The IP address that opened the session. If the client uses a proxy, this is the address of the proxy.
+        bound: {type: boolean, description: 'Whether the session is bound to a stream, and so ends when that client disconnects.'}
+        node: {type: [integer, 'null'], description: The node that serves or served the session's most recent stream.}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
-        ctime: {type: integer, description: 'When it was opened, in ms since 1970.', minimum: 0}
-        ephemeral_count: {type: integer, description: Ephemeral znodes that it owns., minimum: 0}
+        ctime: {type: integer, description: 'When the session was opened, in milliseconds since 1970.', minimum: 0}
+        ephemeral_count: {type: integer, description: The number of ephemeral znodes that the session owns., minimum: 0}
         paths: {type: array, items: {$ref: '#/components/schemas/Path'}}
         next: {$ref: '#/components/schemas/Next'}
     SessionEvent:
       type: object
       description: |
-        An event of a session's stream; `type` to `request_id` are the members of a problem, in
-        `problem`.
+        An event of a session's stream. The members from `type` to `request_id` appear only in `problem` events; see
+        `Problem`.
       required: [event]
       properties:
-        event: {type: string, description: The kind., examples: [bound]}
+        event: {type: string, description: The event type., examples: [bound]}
         zxid: {$ref: '#/components/schemas/Zxid'}
         session: {$ref: '#/components/schemas/SessionId'}
         timeout_ms: {$ref: '#/components/schemas/TimeoutMs'}
-        grace_ms: {type: integer, minimum: 0, description: Of this stream; in `bound`.}
+        grace_ms: {type: integer, minimum: 0, description: 'In `bound`, the grace period of this stream.'}
         type: {type: string}
         title: {type: string}
         status: {type: integer}
@@ -4288,13 +4432,13 @@ components:
         request_id: {type: string}
     Place:
       type: object
-      description: Who holds, or waits.
+      description: An entry of a lock or group, which is a holder, a waiting client or a member.
       required: [value, ctime, path]
       properties:
-        ahead: {type: integer, minimum: 1, description: How many are in front; of one that waits.}
-        token: {type: integer, minimum: 1, description: Not of a place that a library of ZooKeeper has made.}
-        value: {type: string, description: What it shows.}
-        ctime: {type: integer, minimum: 0, description: When it was taken, in milliseconds since 1970.}
+        ahead: {type: integer, minimum: 1, description: 'For a waiting entry, the number of entries before it.'}
+        token: {type: integer, minimum: 1, description: The token of the entry. Absent if a ZooKeeper client library created the entry.}
+        value: {type: string, description: 'The label of a lock entry, or the address of a group member.'}
+        ctime: {type: integer, minimum: 0, description: 'When the entry was created, in milliseconds since 1970.'}
         path: {$ref: '#/components/schemas/Path'}
     Line:
       type: object
@@ -4319,9 +4463,9 @@ components:
       properties:
         path: {$ref: '#/components/schemas/Path'}
         token: {type: integer, minimum: 1}
-        value: {type: string, description: What the holder shows.}
-        ctime: {type: integer, minimum: 0, description: 'When he came, in milliseconds since 1970.'}
-        waiting: {type: integer, minimum: 0, description: 'How many wait for it; 100000 stands for more as well.'}
+        value: {type: string, description: The label of the holder.}
+        ctime: {type: integer, minimum: 0, description: 'When the holder''s entry was created, in milliseconds since 1970.'}
+        waiting: {type: integer, minimum: 0, description: 'The number of waiting clients. 100000 means 100,000 or more.'}
     GroupReply:
       anyOf:
         - $ref: '#/components/schemas/Group'
@@ -4351,12 +4495,12 @@ components:
       type: object
       required: [event]
       properties:
-        event: {type: string, description: The kind., examples: [held]}
+        event: {type: string, description: The event type., examples: [held]}
         path: {$ref: '#/components/schemas/Path'}
         zxid: {$ref: '#/components/schemas/Zxid'}
-        ahead: {type: integer, minimum: 0, description: 'In `waiting`; 1,000 stands for more.'}
-        token: {type: integer, minimum: 1, description: In `held`.}
-        reason: {type: string, description: In `lost`., examples: [freed]}
+        ahead: {type: integer, minimum: 0, description: 'In `waiting`, the number of entries before yours. 1000 means 1,000 or more.'}
+        token: {type: integer, minimum: 1, description: 'In `held`, the token of the entry.'}
+        reason: {type: string, description: 'In `lost`, why the entry ended.', examples: [freed]}
     SessionsPage:
       type: object
       required: [sessions]
@@ -4367,35 +4511,35 @@ components:
       type: object
       required: [cluster_id, node, leader, ballot, config_epoch, zxid, voters, tolerates, members, warnings]
       properties:
-        cluster_id: {type: string, pattern: '^[0-9a-f]{32}$', description: Chosen at random when the cluster was made.}
-        node: {type: integer, minimum: 0, description: 'The node that answers; 0 while it joins and has no number yet.'}
-        leader: {type: [integer, 'null'], minimum: 1, description: 'The node that leads; null while this node hears of none.'}
-        ballot: {type: string, pattern: '^[0-9]+\.[0-9]+$', description: 'Round and node of the highest ballot that this node takes part in. Its round grows with every change of leader.'}
-        config_epoch: {type: integer, minimum: 0, description: Grows with every change of the member list.}
-        zxid: {$ref: '#/components/schemas/Zxid', description: Of the state of this node.}
-        voters: {type: integer, minimum: 1, description: Members that vote. More than half of them must work.}
-        tolerates: {type: integer, minimum: 0, description: 'Voters that may fail now, and the others go on.'}
-        members: {type: array, minItems: 1, maxItems: 12, description: 'In ascending order of id.', items: {$ref: '#/components/schemas/Member'}}
-        warnings: {type: array, items: {type: string}, description: 'What is dangerous about the cluster although it works, for a person.'}
+        cluster_id: {type: string, pattern: '^[0-9a-f]{32}$', description: 'A random id, chosen when the cluster was created.'}
+        node: {type: integer, minimum: 0, description: The number of the node that replied. It is 0 while the node is joining and has no number yet.}
+        leader: {type: [integer, 'null'], minimum: 1, description: The number of the leader. Null while this node has no contact with a leader.}
+        ballot: {type: string, pattern: '^[0-9]+\.[0-9]+$', description: The round and node number of the highest ballot that this node takes part in. The round increases with every change of leader.}
+        config_epoch: {type: integer, minimum: 0, description: Increases with every change to the member list.}
+        zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of this node's state.}
+        voters: {type: integer, minimum: 1, description: The number of members that vote. More than half of them must be working.}
+        tolerates: {type: integer, minimum: 0, description: The number of further voters that can fail without stopping the cluster.}
+        members: {type: array, minItems: 1, maxItems: 12, description: 'The members, in ascending order of `id`.', items: {$ref: '#/components/schemas/Member'}}
+        warnings: {type: array, items: {type: string}, description: Messages for people about risks in a cluster that is otherwise working.}
     Member:
       type: object
-      description: What a member told last, also when it has been silent since; then `reason` says so.
+      description: The last status that a member reported. If the member has stopped responding, `reason` says so.
       required: [id, role, client, peer, version, ready, reason, replaced_in_ms, zxid, lag_zxids, rtt_ms, disk_full, disk_free_bytes, access]
       properties:
         id: {type: integer, minimum: 1}
-        role: {enum: [leader, follower, spare], description: 'As this node sees it; `leader` above has the same. A spare does not vote.'}
-        client: {type: [string, 'null'], description: 'Where clients reach it: its `--listen`, with `https` where it has a certificate. Null when that names all addresses, or is not known.'}
-        peer: {type: string, description: 'host:port for the other nodes; empty where they cannot reach it.'}
-        version: {type: [string, 'null'], description: Of its program; null when it is not known.}
-        ready: {type: boolean, description: Whether its `/readyz` is 200.}
-        reason: {type: [string, 'null'], description: 'Why it is not ready, for a person; null when it is. What `/readyz?verbose` says there, or what keeps this node from knowing.'}
-        replaced_in_ms: {type: [integer, 'null'], minimum: 0, description: 'When a spare votes in its place, if it stays silent; null while it is heard, and where no spare is ready (`--replace-after`).'}
-        zxid: {$ref: '#/components/schemas/Zxid', description: Of its state.}
-        lag_zxids: {type: integer, minimum: 0, description: How far it is behind the highest zxid of all members.}
-        rtt_ms: {type: [number, 'null'], minimum: 0, description: 'How long a message there and its answer take; null for the node that answers, and when it is not known.'}
-        disk_full: {type: boolean, description: 'It takes only reads and deletes, because its disk is nearly full.'}
-        disk_free_bytes: {type: [integer, 'null'], minimum: 0, description: Free space where its data directory is; null when it is not known.}
-        access: {enum: [open, closed, null], description: 'Whether clients need a token there (`closed`) or may read and write everything without one; null when it is not known.'}
+        role: {enum: [leader, follower, spare], description: 'The role as this node sees it, consistent with the cluster''s `leader`. A spare does not vote.'}
+        client: {type: [string, 'null'], description: 'The URL for clients, from the member''s `--listen`, with `https` if it has a certificate. Null if the member listens on all addresses, or if the URL is unknown.'}
+        peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
+        version: {type: [string, 'null'], description: The version of the member's `curlewd`. Null if unknown.}
+        ready: {type: boolean, description: Whether the member's `/readyz` returns 200.}
+        reason: {type: [string, 'null'], description: 'Why the member is not ready, for people: the message from its `/readyz`, or why this node does not know its status. Null if it is ready.'}
+        replaced_in_ms: {type: [integer, 'null'], minimum: 0, description: 'The time until a spare replaces this voter if it still does not respond (`--replace-after`). Null while the member responds, or if no spare is ready.'}
+        zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the member's state.}
+        lag_zxids: {type: integer, minimum: 0, description: How many zxids the member is behind the most advanced member.}
+        rtt_ms: {type: [number, 'null'], minimum: 0, description: 'The round-trip time from this node to the member. Null for this node itself, or if unknown.'}
+        disk_full: {type: boolean, description: 'Whether the member accepts only reads and deletes, because its disk is nearly full.'}
+        disk_free_bytes: {type: [integer, 'null'], minimum: 0, description: The free space on the file system of the member's data directory. Null if unknown.}
+        access: {enum: [open, closed, null], description: '`closed` if the member requires tokens, `open` if clients may read and write everything without one. Null if unknown.'}
     Members:
       type: object
       required: [members, invited]
@@ -4408,31 +4552,31 @@ components:
             type: object
             required: [peer, until]
             properties:
-              peer: {type: string, description: 'host:port of the node that may join.'}
-              until: {type: integer, minimum: 0, description: 'When the invitation ends, in milliseconds since 1970.'}
+              peer: {type: string, description: The host:port of the node that may join.}
+              until: {type: integer, minimum: 0, description: 'When the invitation expires, in milliseconds since 1970.'}
     MemberRow:
       type: object
       required: [id, peer, role, wanted, state, lag_zxids, waiting_for]
       properties:
-        id: {type: integer, minimum: 1, description: Given once.}
-        peer: {type: string, description: 'host:port for the other nodes; empty where they cannot reach it.'}
+        id: {type: integer, minimum: 1, description: 'The member''s number, which is never reused.'}
+        peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
         role: {enum: [voter, spare]}
-        wanted: {enum: [as-needed, voter, spare, gone], description: 'See `PUT`; `gone` when it is to leave for good.'}
-        state: {enum: [joining, catching-up, level, voting, leaving], description: 'Of a spare: `joining` until it was heard of, `level` once it is ready.'}
-        lag_zxids: {type: integer, minimum: 0, description: How far it is behind the highest zxid of all members.}
-        waiting_for: {type: [string, 'null'], description: 'Why it is not ready, for a person; null when it is.'}
+        wanted: {enum: [as-needed, voter, spare, gone], description: 'The preferred role, as set with `PUT`. `gone` means that the member is being removed permanently.'}
+        state: {enum: [joining, catching-up, level, voting, leaving], description: 'A spare is `joining` until it first reports its status, then `catching-up`, and `level` once it is caught up and ready.'}
+        lag_zxids: {type: integer, minimum: 0, description: How many zxids the member is behind the most advanced member.}
+        waiting_for: {type: [string, 'null'], description: 'Why the member is not ready, for people. Null if it is ready.'}
     Leader:
       type: object
       required: [id]
       additionalProperties: false
       properties:
-        id: {type: integer, minimum: 1, maximum: 65535, description: The number of the node that leads.}
+        id: {type: integer, minimum: 1, maximum: 65535, description: The number of the leader.}
     Invitation:
       type: object
       required: [peer]
       additionalProperties: false
       properties:
-        peer: {type: string, minLength: 1, description: 'Where the new node is: HOST, HOST:PORT or [V6]:PORT; the port is 2190 without one.'}
+        peer: {type: string, minLength: 1, description: 'The address of the new node, as HOST, HOST:PORT or [V6]:PORT. The default port is 2190.'}
     MemberWish:
       type: object
       required: [role]
@@ -4449,8 +4593,8 @@ components:
       type: object
       required: [peer, valid_ms]
       properties:
-        peer: {type: string, description: 'host:port that is invited.'}
-        valid_ms: {type: integer, minimum: 1, description: For how long.}
+        peer: {type: string, description: The host:port of the invited node.}
+        valid_ms: {type: integer, minimum: 1, description: How long the invitation is valid.}
     Health:
       type: object
       required: [status]
@@ -4462,18 +4606,18 @@ components:
       properties:
         name: {const: curlew}
         version: {type: string}
-        about: {type: string, description: What this is.}
-        write: {type: string, description: An example.}
-        read: {type: string, description: An example.}
-        list: {type: string, description: An example.}
-        follow: {type: string, description: An example.}
+        about: {type: string, description: A short description of the service.}
+        write: {type: string, description: An example of a write.}
+        read: {type: string, description: An example of a read.}
+        list: {type: string, description: An example of a listing.}
+        follow: {type: string, description: An example of a watch.}
         resources:
           type: object
-          description: Where to go from here; name and path.
+          description: The names and paths of the main resources.
           additionalProperties: {type: string}
     ProblemSlug:
       type: string
-      description: The last part of a problem's `type`.
+      description: The last component of an error's `type`.
       enum: &problem_slugs
         - bad-request
         - bad-path
@@ -4538,17 +4682,18 @@ components:
         - corrupt
     Code:
       type: string
-      description: ZooKeeper's name of the error, or the slug in capitals where ZooKeeper has none.
+      description: ZooKeeper's name for the error. If ZooKeeper has no such error, the slug in upper case.
       pattern: '^[A-Z][A-Z-]*$'
     Outcome:
       type: string
       description: |
-        `not_applied`: nothing happened and nothing will. `applied`: it happened. `unknown`: it may
-        have happened or may still happen.
+        - `not_applied`: the request was not applied, and will not be.
+        - `applied`: the request was applied.
+        - `unknown`: the request may have been applied, or may still be applied.
       enum: [not_applied, applied, unknown]
     ProblemKind:
       type: object
-      description: What all problems of one kind have in common.
+      description: The properties that all errors of one kind share.
       required: [type, title, status, code, outcome, retryable]
       properties:
         type: {type: string, pattern: '^/problems/[a-z-]+$'}
@@ -4559,32 +4704,34 @@ components:
         retryable: {type: boolean}
     Problem:
       type: object
-      description: An RFC 9457 problem.
+      description: An error reply, in the problem format of RFC 9457.
       required: [type, title, status, detail, code, outcome, retryable, request_id]
       properties:
-        type: {type: string, pattern: '^/problems/[a-z-]+$', description: Address of the page that explains it.}
-        title: {type: string, description: 'The kind of problem, in a sentence.'}
+        type: {type: string, pattern: '^/problems/[a-z-]+$', description: The URL of the page that explains this kind of error.}
+        title: {type: string, description: One sentence that describes this kind of error.}
         status: {type: integer, minimum: 400, maximum: 599, description: The HTTP status.}
-        detail: {type: string, minLength: 1, description: 'This problem, in a sentence.'}
+        detail: {type: string, minLength: 1, description: A description of this particular error.}
         code: {$ref: '#/components/schemas/Code'}
         outcome: {$ref: '#/components/schemas/Outcome'}
         retryable: {type: boolean, description: Whether the same request may succeed later.}
-        path: {$ref: '#/components/schemas/Path', description: The znode concerned.}
+        path: {$ref: '#/components/schemas/Path', description: The znode that the error refers to.}
         current:
           type: object
-          description: On a failed precondition, or where an ephemeral is in the way, what the znode has.
+          description: |
+            The current state of the znode. Present if a precondition failed, or if an ephemeral znode blocks the
+            request.
           required: [version, etag]
           properties:
             version: {type: integer}
             etag: {type: string, pattern: '^"[0-9]+"$'}
-            ephemeralOwner: {type: string, description: The session that an ephemeral in the way ends with.}
-        user: {$ref: '#/components/schemas/UserName', description: 'Where grants do not suffice: whose.'}
-        has: {$ref: '#/components/schemas/Level', description: What they give him at `path`.}
-        needs: {$ref: '#/components/schemas/Level', description: What he would need there.}
-        failed_op: {type: integer, minimum: 0, description: Of a multi; the index of the operation that failed.}
+            ephemeralOwner: {type: string, description: The session that owns the blocking ephemeral znode.}
+        user: {$ref: '#/components/schemas/UserName', description: The user whose grants are not sufficient.}
+        has: {$ref: '#/components/schemas/Level', description: The permission that the user has for `path`.}
+        needs: {$ref: '#/components/schemas/Level', description: The permission that the request needs for `path`.}
+        failed_op: {type: integer, minimum: 0, description: 'For a multi, the index of the operation that failed.'}
         results:
           type: array
-          description: Of a multi; one for each operation, in order.
+          description: For a multi, one result for each operation, in order.
           items:
             type: object
             required: [code]
@@ -4592,6 +4739,6 @@ components:
               op: {enum: [check, create, set, delete, get, children]}
               path: {$ref: '#/components/schemas/Path'}
               code: {$ref: '#/components/schemas/Code'}
-        zxid: {$ref: '#/components/schemas/Zxid', description: Of the state that was looked at.}
-        request_id: {type: string, description: As in `X-Request-Id`.}
+        zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the state that the request was checked against.}
+        request_id: {type: string, description: The same id as in `X-Request-Id`.}
 x-problem-slugs: *problem_slugs
