@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""openapi.yaml and the daemon, held against each other in both directions."""
+"""Checks that openapi.yaml is valid, and that it and the daemon agree in both directions."""
 import re
 
 import jsonschema
 import pytest
 
 import contract
+import specification
 from client import expect, target
 from places import Place
 
@@ -44,6 +45,27 @@ def test_operation_ids_are_unique_snake_case_names():
     assert len(set(ids)) == len(ids)
     for _, method, name in OPERATIONS:
         assert re.fullmatch(r'[a-z]+(_[a-z]+)*', name) and name.endswith('_' + method.lower())
+
+
+def test_the_contract_is_valid_openapi():
+    assert specification.faults(contract.FILE.read_text(encoding='utf-8')) == []
+
+
+@pytest.mark.parametrize('responses, fault', [
+    ("'200': {description: One, two.}", 'unknown member "two."'),
+    ("'200': {description: One, headers: {A: {schema: {description: One, two.}}}}", 'unknown member "two."'),
+    ("'200': {description: One, content: {a/b: {example: {reason: one, two}}}}", '"two" has no value'),
+    ("'200': {description: One, headers: {A: {schema: {items: {minimun: 1}}}}}", 'unknown member "minimun"'),
+    ("'200': {description: One, headers: {A: {schema: {type: [string, null]}}}}", 'schema: '),
+    ("'200': {$ref: '#/components/responses/A', headers: {}}", 'unknown member "headers"'),
+    ("'200': {description: One}, '200': {description: Two}", '"200" is repeated'),
+    ("'200': {}", 'lacks "description"'),
+    ('200: {description: One}', 'needs quotes'),
+])
+def test_an_invalid_contract_is_detected(responses, fault):
+    text = "{openapi: 3.1.0, info: {title: A, version: '1'}, paths: {/: {get: {responses: {%s}}}}}"
+    assert specification.faults(text % "'200': {description: 'One, two.'}") == []
+    assert fault in '\n'.join(specification.faults(text % responses))
 
 
 def test_every_reference_leads_somewhere():
