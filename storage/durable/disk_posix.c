@@ -111,7 +111,9 @@ static enum error posix_open(struct disk *disk, const char *name, enum disk_open
         descriptor = openat(disk_of(disk)->directory, name, open_flags(DISK_WRITE));
     if (descriptor < 0)
         return mode != DISK_CREATE ? report_reading("open", name) : report("open", name);
-    // Of what an earlier process has written and could not flush, the cache may have a copy that passes for flushed.
+    // After a failed flush, Linux can keep data in the page cache that the disk never got, and the
+    // next process would take it for durable. No test: it needs a device whose flush fails below a
+    // file system.
     if (mode == DISK_WRITE)
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
     struct posix_file *opened = memory_zalloc(sizeof *opened);
@@ -262,6 +264,7 @@ static bool is_ours_alone(int descriptor)
 
 // Where the file system discards what is freed, the device does nothing else meanwhile: 40 ms for 100 MB, in
 // which every flush waits. So a large file is cut down in pieces before it goes, once it cannot come back.
+// No test: the delay shows only on a real device that is mounted with `discard`.
 static enum error shrink(struct disk *disk, const char *name, int descriptor)
 {
     off_t size = lseek(descriptor, 0, SEEK_END);

@@ -50,6 +50,7 @@ static const char *const table_names[] = {
     "node",      "blob",    "acl",    "origin", "idempotency", "due",  "session",
     "ephemeral", "history", "member", "access", "past",        "meta",
 };
+// LMDB takes a table without a name for its own list of tables.
 _Static_assert(sizeof table_names / sizeof *table_names == TABLE_COUNT, "each table has a name");
 
 // ---- Environment -------------------------------------------------------------------------------

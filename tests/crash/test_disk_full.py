@@ -140,6 +140,8 @@ def test_a_node_restarts_on_a_full_disk(node, disk, end):
 
 
 def test_a_node_that_fills_the_disk_by_itself_stays_alive(node, disk):
+    """Only a checkpoint frees the space of deleted znodes: without one, the node replies 507 for
+    ever."""
     api = Client(node.port)
     expect(api.put('/big'), 201)
     value = os.urandom(MIB // 2)

@@ -551,6 +551,8 @@ static void other_format_version_is_foreign(void **state)
     assert_refuses(fixture, ERROR_FOREIGN, first_name, "format version 2");
 }
 
+// With an old copy of `identity`, the node would use a boot_count twice, and the state would skip
+// its writes as repetitions.
 static void journal_of_a_later_boot_than_the_identity_is_refused(void **state)
 {
     struct fixture *fixture = *state;

@@ -288,6 +288,8 @@ static void changes_are_found_by_their_time(void **context)
     }
 }
 
+// Sessions can use millions of zxids without a change. A page of the history has to skip them in
+// one step, or it blocks its HTTP worker.
 static void the_last_change_is_found_behind_zxids_without_any(void **context)
 {
     static const uint64_t expected[] = {0, 1, 1, 1, 4, 4, 4};

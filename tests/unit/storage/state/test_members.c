@@ -233,6 +233,7 @@ static void there_are_so_many_members_at_most(void **context)
     assert_int_equal(members_now(*context).count, PAXOS_NODES_MAX);
 }
 
+// After 65535 would come 0, which no node can read: the whole cluster would stop for good.
 static void numbers_do_not_begin_again(void **context)
 {
     assert_int_equal(run(*context, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);

@@ -267,6 +267,7 @@ static void check_next(struct fixture *fixture, const char *prefix, const char *
 }
 
 // A name that somebody chose stands in nobody's way, and no later name comes before it.
+// Otherwise a queue or lock whose next name is taken refuses every further sequential create.
 static void sequential_passes_over_names_that_exist(void **context)
 {
     struct fixture *fixture = *context;
@@ -598,6 +599,7 @@ static void make_large_tree(struct fixture *fixture, const uint8_t *data)
     run(fixture, op_large(op_create("/t/c", ""), data, 20));
 }
 
+// Otherwise one recursive delete of 1,000 values of 1 MiB stops all writes for seconds.
 static void large_values_count_as_several_znodes(void **context)
 {
     struct fixture *fixture = *context;

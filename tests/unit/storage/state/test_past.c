@@ -75,6 +75,7 @@ static bool take_index(void *context, const struct past_change *change)
     return true;
 }
 
+// Otherwise nodes store different rows in a kept history.
 static void a_command_that_is_taken_back_leaves_no_count(void **state)
 {
     struct fixture *fixture = *state;

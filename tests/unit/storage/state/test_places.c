@@ -113,6 +113,8 @@ static void a_place_is_one_change_with_all_that_it_needs(void **context)
     assert_false(has_place(fixture, token));
 }
 
+// Otherwise a node that dies before it sends the token leaves a lock that no client holds, for its
+// whole timeout.
 static void whoever_enters_is_given_little_time_until_it_is_raised(void **context)
 {
     struct fixture *fixture = *context;

@@ -236,6 +236,7 @@ static void full_map_is_disk_full(void **context)
     free((void *)(uintptr_t)op.data);
 }
 
+// Otherwise two nodes with the same --live-dir can write into one database.
 static void second_state_in_one_directory_is_refused(void **context)
 {
     struct fixture *fixture = *context;
