@@ -425,6 +425,7 @@ void paxos__on_learn(struct paxos *paxos, const struct paxos_message *message)
     if (paxos->role == PAXOS_LEADER)
         paxos__step_down(paxos); // another ballot leads, or did
     paxos__taught_by(paxos, message->from);
+    // Even with a full window: matching entries are decided, and executing them makes room.
     paxos__learn_decided(paxos, message->slot + same);
     if (same < message->entry_count && (differs || paxos__room(paxos) > 0))
         learn_from(paxos, message, same);

@@ -441,6 +441,7 @@ void paxos_step(struct paxos *paxos, const struct paxos_input *input, struct pax
     if (output->record_count > 0) {
         paxos__note(paxos)->last = paxos->log.last;
         paxos__note(paxos)->log_ballot = paxos->acceptor.log_ballot;
+        // LEARN raises the promise too, and a follower repeats only a promise that is durable.
         paxos__note(paxos)->highest_promise = paxos->acceptor.promised;
     }
     output->role_changed = role != paxos->role || leader != paxos->leader ||

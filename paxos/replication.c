@@ -109,6 +109,7 @@ static uint32_t count_entries(const struct paxos *paxos, paxos_slot from, paxos_
     return count;
 }
 
+// The output has room for every follower. With room for one, only that one would ever catch up.
 static void ask_driver(struct paxos *paxos, uint16_t node, paxos_slot from)
 {
     struct paxos_output *output = paxos->step.output;

@@ -320,6 +320,7 @@ static void later_sync_replaces_an_undecided_tail(void **state)
     paxos_free(paxos);
 }
 
+// Otherwise it waits for ever for another voter to take over, and proposes nothing.
 static void only_voter_beside_learners_keeps_the_leadership(void **state)
 {
     struct fixture *fixture = *state;
@@ -371,6 +372,7 @@ static void join_three(struct fixture *fixture)
     step(fixture, (struct paxos_input){.type = PAXOS_START});
 }
 
+// Otherwise a stale candidate can get this node's promise after a crash, and stop the cluster.
 static void what_is_learned_is_executed_after_its_ballot_was_promised(void **state)
 {
     struct fixture *fixture = *state;

@@ -48,6 +48,8 @@ static void lead_others(struct fixture *fixture, size_t voter_count)
     }
 }
 
+// Otherwise the leader takes the follower to be far behind, and keeps offering it a checkpoint that
+// it does not need.
 static void refusal_older_than_the_vote_does_not_take_the_follower_back(void **state)
 {
     struct fixture *fixture = *state;
