@@ -93,9 +93,11 @@ static void wait_for_stop(struct signals *signals)
 
 // ---- Names -------------------------------------------------------------------------------------
 
-// The resolver's own patience of ten seconds and more would outlast most faults: whoever dials asks
-// again anyway, and goes to the last known address meanwhile. libuv lets half of its threads look names up,
-// where those that nobody knows would hold up the others. An operator's settings stay.
+// The resolver of glibc waits ten seconds and more by default, longer than most faults last. A node
+// that dials asks again anyway, and uses the last known address until then. libuv 1.44 resolves
+// names on half of its threads, two by default, so names without an answer would delay the others.
+// Settings of the operator stay. The pool size has no test: that needs a name server that ignores
+// some names.
 static void tune_resolving(void)
 {
     setenv("RES_OPTIONS", "timeout:1 attempts:2", 0);

@@ -258,7 +258,9 @@ static void start_threads(struct node *node, const struct recovery_result *recov
     start_keeper(node, recovered);
     if (!node_is_alone(node))
         start_courier(node);
-    node_follow_members(node); // of those that are read once the loop runs none is older
+    // Before the loop starts: afterwards these members could replace newer ones, and a node that
+    // has just joined would be overlooked. No test: the race is too short to hit.
+    node_follow_members(node);
     core_loop_start(node->loop, node->replica, node->network);
     if (!node_is_alone(node))
         start_succession(node);
@@ -491,6 +493,8 @@ void node_stop(struct node *node)
     journal_writer_stop(node->writer);
     applier_stop(node->applier);
     zookeeper_free(node->zookeeper);
+    // After the catch-up thread, which calls the keeper while it receives a checkpoint. No test: it
+    // needs SIGTERM during a transfer, in a build with TSan.
     keeper_stop(node->keeper);
     core_loop_free(node->loop);
     sessions_free(node->sessions);

@@ -52,6 +52,7 @@ static void send_frame(void *context, uint16_t to, const void *data, size_t leng
 }
 
 // A peer that is still being sent what it asked for has no use for it a second time.
+// No test: sending it again only makes catching up over a slow link slower.
 static void catch_up(void *context, uint16_t to, paxos_slot from)
 {
     struct node *node = context;

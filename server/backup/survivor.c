@@ -88,7 +88,7 @@ static bool copy_file(int from, int to, const char *name)
     return copied;
 }
 
-// Not every file system says so in entry->d_type.
+// Not every file system fills in entry->d_type. No test: it needs such a file system.
 static bool is_directory(DIR *from, const struct dirent *entry)
 {
     struct stat status;

@@ -180,7 +180,8 @@ static void bring_about(struct succession *succession, struct steward_step *step
     }
 }
 
-// Once for each that is waited for. What is over by itself in some seconds, as after each change of leader, is not told.
+// Logs once for each node that a change of voters waits for, and only after TELL_MS: a new leader
+// needs some seconds to see which nodes are caught up. No test: only the log shows it.
 static void note_waiting(struct succession *succession, const struct steward_step *step,
                          uint64_t now_ns)
 {

@@ -84,6 +84,7 @@ def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
 
     key = {'Idempotency-Key': 'leave'}
     assert founders[1].ask('DELETE', name, None, key).status == 204
+    # The key is looked up before the member, or a client that lost the reply would get 404.
     again = founders[0].ask('DELETE', name, None, key)
     assert (again.status, again.headers['Idempotency-Replayed']) == (204, 'true')
     assert founders[0].ask('DELETE', name).status == 404

@@ -187,6 +187,8 @@ static enum genesis_verdict judge(const struct identity *self, const struct iden
     return genesis_judge(self, list, &hello, failure);
 }
 
+// A node that was met as a member gets no genesis again: a copy of its directory from before the
+// cluster was created looks new, but lacks its votes.
 static void verdicts(void **state)
 {
     struct peer_list list = list_of("a,b,c");

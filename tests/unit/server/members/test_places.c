@@ -104,6 +104,8 @@ static void what_a_member_says_of_itself_counts_until_its_row_changes(void **sta
     assert_false(places_settle(&identity, 1, &(const struct host_port){0}));
 }
 
+// This holds for initial members only: a node that joined with another --peers can have a number
+// that this list gives to another address.
 static void the_list_has_newer_addresses_than_the_rows(void **state)
 {
     struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};

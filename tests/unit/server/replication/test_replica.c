@@ -449,6 +449,7 @@ static void receive_forwarded(struct fixture *fixture, uint64_t sequence, size_t
     receive_forwarded_of(fixture, OTHER, sequence, length);
 }
 
+// A leader that proposes more than its window has room for aborts, and so does the next leader.
 static void forwarded_commands_wait_for_room_in_the_window(void **state)
 {
     enum { MIB = 1 << 20, OWN = PAXOS_WINDOW_BYTES_MAX / MIB * 3 / 4, FORWARDED = 8 };
@@ -492,7 +493,8 @@ static void what_is_forwarded_again_is_proposed_once(void **state)
     assert_int_equal(executed_of_others(fixture), 1);
 }
 
-// Execution has skipped what came behind the gap.
+// Members can change during a ballot: the leader must not abort when more nodes have forwarded
+// writes than a cluster has members.
 static void more_nodes_forward_in_a_ballot_than_are_members_at_a_time(void **state)
 {
     enum { NODES = 3 * PAXOS_NODES_MAX };
@@ -504,6 +506,7 @@ static void more_nodes_forward_in_a_ballot_than_are_members_at_a_time(void **sta
     assert_int_equal(executed_of_others(fixture), NODES);
 }
 
+// Execution has skipped what came behind the gap.
 static void what_was_forwarded_behind_a_gap_is_proposed_again(void **state)
 {
     struct fixture *fixture = *state;

@@ -474,6 +474,8 @@ static void leader_takes_note_before_the_barrier(void **state)
     assert_int_equal(stage->submitted, 0);
 }
 
+// Otherwise a leader with a stuck disk confirms a renewal, and its earlier proposal then ends the
+// session.
 static void renewal_waits_for_an_end_that_is_under_way(void **state)
 {
     struct stage *stage = *state;
