@@ -19,7 +19,7 @@ enum {
     FILES = 4,
     PROBLEM_MAX = 200,
     WARNINGS_MAX = 16, // in a row; who sends more of them has nothing else to say
-    // Bytes before the handshake is done, or data comes: GnuTLS would keep 16 MB of one message.
+    // Bytes before the handshake is done, or data comes: GnuTLS 3.7 would keep 16 MB of a message.
     PREFACE_MAX = 64 << 10,
 };
 
@@ -342,7 +342,8 @@ static void meet_whoever_comes(struct tls *tls, const struct tls_context *contex
     gnutls_session_set_verify_function(tls->session, check_client);
 }
 
-// What GnuTLS makes of other strings may be the text of another value as well: hexadecimal digits behind "\\#".
+// GnuTLS 3.7 writes other string types as "\\#" and hexadecimal digits, which can also be the text
+// of another value. Two subjects would then be one user.
 static bool is_text(const gnutls_x509_ava_st *part)
 {
     enum { UTF8_STRING = 12, PRINTABLE_STRING = 19, IA5_STRING = 22 };
@@ -522,7 +523,7 @@ enum tls_step tls_handshake(struct tls *tls)
     if (code == 0)
         code = GNUTLS_E_NO_APPLICATION_PROTOCOL;
     int error = errno_of(tls, code);
-    // With TLS 1.3 OpenSSL gives its reason in clear, where a cipher is expected.
+    // With TLS 1.3, OpenSSL 3.0 sends its alert unencrypted, where GnuTLS expects encrypted data.
     if (code == GNUTLS_E_DECRYPTION_FAILED)
         snprintf(tls->problem, sizeof tls->problem,
                  "TLS: the other side broke off; most likely it does not accept the certificate");

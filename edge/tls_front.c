@@ -165,7 +165,9 @@ static void bury(struct tls_front *front)
     }
 }
 
-// From now on it is watched, for reading. False: the kernel watches no more, with errno.
+// Starts to watch the descriptor for reading. Returns false, with errno, if the kernel is out of
+// memory or at fs.epoll.max_user_watches; the caller then closes the connection, and the node
+// continues. No test: it needs a kernel at that limit.
 static bool enrol(struct tls_front *front, struct visitor *visitor, enum tunnel_end end)
 {
     struct epoll_event event = {.events = EPOLLIN | EPOLLONESHOT, .data.ptr = &visitor->ends[end]};

@@ -2,6 +2,8 @@
 // A half-closed connection stays one: the end of what a client sends is passed on, and the answer still comes back. Who
 // does not take his answer is not heard meanwhile (tls.h). Once the client is lost, what the protocol still says is read and
 // dropped until it closes: it must find an open socket.
+// Reading during a blocked write could start a key update, after which GnuTLS 3.7 sends the data of
+// that write twice.
 #include "edge/tunnel.h"
 
 #include <errno.h>

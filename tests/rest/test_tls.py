@@ -288,6 +288,8 @@ def test_polls_and_streams_hear_of_changes(daemon, tls, api, secure, top):
 
 @pytest.mark.parametrize('leave', ['close', 'reset', 'goodbye'])
 def test_a_bound_session_ends_with_its_connection(daemon, tls, api, leave):
+    """A client that only closes TLS, and waits for the node to do the same, must not keep its
+    locks."""
     session = Session(api, 3600000)
     stream = Stream(daemon.port, url=f'{session.url}/stream', schema='SessionEvent', headers=session.headers, tls=tls)
     assert stream.next().kind == 'bound'
@@ -303,6 +305,8 @@ def test_a_bound_session_ends_with_its_connection(daemon, tls, api, leave):
 
 
 def test_a_backup_that_was_broken_off_counts_as_none(files, tls, start):
+    """With TLS no write fails when the client leaves, so the node has to check the client's own
+    socket."""
     daemon = start(*options(files))
     client = Client(daemon.port)
     for number in range(20):

@@ -488,6 +488,7 @@ static void wait_until_full(int fd)
     }
 }
 
+// After a key update, GnuTLS 3.7 takes a repeated write for a new one and sends its data twice.
 static void new_keys_change_no_letter_of_an_answer(void **state)
 {
     enum { RECORD = 16 << 10, ALL = 40 * RECORD };
