@@ -116,6 +116,8 @@ bool connection_is_lost(const struct connection *connection)
     return poll(&wire, 1, 0) > 0;
 }
 
+// When a content reader fails, libmicrohttpd 0.9.75 closes the connection only at the next event on
+// its socket. Without the shutdown, the client would wait for ever.
 void connection_break_off(struct connection *connection)
 {
     atomic_store(&connection->hangup.cut, true);

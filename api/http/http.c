@@ -177,8 +177,9 @@ static bool give_way(struct request *request)
     return true;
 }
 
-// What a line goes on with the library appends to the name, and moves that behind the value for it: so Content-Len could
-// become Content-Length. Else the value stands behind the name and its colon.
+// libmicrohttpd 0.9.75 appends the continuation of a folded header to its name, so Content-Len
+// could become Content-Length. To do so it moves the name to after the value; in any other header
+// the value follows the name.
 static bool is_folded(const char *name, size_t name_length, const char *value)
 {
     return value != NULL && (uintptr_t)value <= (uintptr_t)name + name_length;
@@ -223,8 +224,8 @@ static enum MHD_Result queue_reply(struct connection *connection)
     return http_reply_queue(connection->handle, request, connection->kept, &connection->used);
 }
 
-// The library takes what stands before a NUL byte for the target, and the version begins one behind the real
-// end. As %00 it is refused.
+// libmicrohttpd 0.9.75 cuts the target at a NUL byte. Then the version does not start right after
+// the end of the target. Append %00, so that the request is refused.
 static void keep_nul(struct connection *connection, const char *version)
 {
     struct buffer *target = &connection->request.target;

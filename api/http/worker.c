@@ -126,8 +126,8 @@ static bool carry_in(struct worker *worker)
     return !stopping;
 }
 
-// With a chunk whose first line does not fit into its memory the library can do nothing, but asks to be called again at once,
-// for as long as the request may take.
+// If the first line of a chunk does not fit into its memory, libmicrohttpd 0.9.75 makes no progress
+// but asks to be called again immediately, until the request times out. Wait IDLE_MS instead.
 static int wait_ms(const struct worker *worker)
 {
     MHD_UNSIGNED_LONG_LONG timeout_ms;

@@ -113,6 +113,8 @@ static void come_back(struct place *place, bool done)
     if (done)
         place->renewed_ns = place->began_ns;
     else
+        // Retry at the next heartbeat, or the holder can lose the lock although the majority is
+        // back in time. No test: it needs a long timeout and an outage of over a quarter of it.
         place->began_ns = place->renewed_ns;
     if (place->stream != NULL && done && !atomic_load(&place->holds))
         stream_wake(place->stream);
@@ -433,13 +435,16 @@ static enum stream_step hold(struct place *place, const struct sight *sight)
     uint64_t last_ns = place->settings.give_up_ns;
 
     if (last_ns < UINT64_MAX && clock_monotonic_ns() >= last_ns + PROOF_MS * ns_per_ms) {
+        // A client that has reconnected may already hold the lock, so keep its entry. No test: the
+        // majority must fail in the millisecond between the reconnect and its renewal.
         if (place->settings.returned)
             return STREAM_BROKEN;
         leave(place);
         return STREAM_END;
     }
     if (atomic_load(&place->granted_ms) < place->settings.timeout_ms) {
-        // Whose machine has died while he waited would keep the lock from all others for so long.
+        // A client whose machine died while it waited would block the lock for the whole timeout.
+        // No test: it needs a machine that loses power.
         if (place->service->is_answered(place->request, HEARD_MS))
             extend(place);
         return STREAM_IDLE;

@@ -115,9 +115,9 @@ static enum stream_step look(struct bound *bound)
     return STREAM_END;
 }
 
-// At each beat: what was written at the one before must have arrived by now, or something lately, where the way is
-// long; else the network may be down.
-// Here and not in `fill`, whose turn may come late.
+// At each heartbeat: renews the session if the previous heartbeat has arrived, or on a long link
+// anything recently; otherwise the network may be down. This is not done in `fill`, which can run
+// too late while many watchers are sent a large value. No test: that takes a gigabyte.
 static void wake(struct hub_wait *wait, unsigned reasons)
 {
     struct bound *bound = CONTAINER_OF(wait, struct bound, wait);

@@ -36,6 +36,7 @@ static bool has_room(const struct watch *watch, size_t more)
 
 // In the middle of a transaction all that was written of it is passed over again first, so the pieces of a
 // long one are larger.
+// No test: only the speed depends on it.
 void watch_begin_piece(struct watch *watch)
 {
     bool is_long = watch->written >= MANY_CHANGES;

@@ -156,6 +156,8 @@ def test_streams_leave_it_out(closed, web, other, hidden):
 
 
 def test_a_stream_passes_many_that_are_hidden_in_several_turns(closed, web, other):
+    """Skipping them all in one step would block the other clients of the HTTP worker, and the
+    expiry of all sessions."""
     expect(web.put('/many', ''), 201)
     for part in range(5):
         expect(web.multi(*({'op': 'create', 'path': f'/many/{part}-{i}', 'data': '', 'acl': ['sasl:web:cdrwa']}

@@ -125,6 +125,7 @@ def test_a_busy_node_ends_no_session_that_is_renewed(start, load):
 
 
 def test_a_renewal_does_not_wait_for_all_that_came_before_it(start):
+    """Otherwise a burst of large reads on the same HTTP worker delays renewals by seconds."""
     port = start().port
     api = Client(port, timeout_s=120, check=False)
     with Renewer(port) as renewer:

@@ -28,6 +28,8 @@ def test_as_many_ready_sockets_as_the_library_takes_in_one_turn(start):
 
 
 def test_clients_that_leave_while_parked_do_not_keep_the_daemon(start):
+    """If a client that has left still counts as waiting for its write, SIGTERM never ends the
+    node."""
     daemon = start()
     for _ in range(20):
         wires = [Wire(daemon.port, WRITE) for _ in range(20)]

@@ -87,6 +87,8 @@ def test_parameters_are_percent_decoded(api, top, value):
 
 @pytest.mark.parametrize('rest', [b'', b'/other', b'?recursive'])
 def test_a_nul_byte_does_not_end_the_target(api, daemon, top, rest):
+    """libmicrohttpd 0.9.75 cuts the target at a NUL byte, so this request would delete the
+    parent."""
     with Wire(daemon.port) as wire:
         wire.send(b'DELETE /v1/znodes%s\0%s HTTP/1.1\r\nHost: localhost\r\n\r\n' % (top.encode(), rest))
         assert wire.response().status == 400

@@ -43,6 +43,7 @@ REFUSED = {
     'name-with-space': HOST + 'Content Length: 1\r\nContent-Length: 1\r\n',
     'no-colon': HOST + 'nonsense\r\nContent-Length: 1\r\n',
     'folded': HOST + 'X-A: b\r\n c\r\nContent-Length: 1\r\n',
+    # libmicrohttpd 0.9.75 appends the second line to the name, which gives Content-Length.
     'folded-name': HOST + 'Content-Len: 1\r\n gth\r\n',
     'name-with-bytes': HOST + 'X-\xe9: 1\r\nContent-Length: 1\r\n',
 }

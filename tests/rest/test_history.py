@@ -86,6 +86,7 @@ def test_a_history_checks_its_query(api, top, query):
 
 
 def test_a_cursor_that_nobody_was_given_costs_nothing(api, top):
+    """A search that starts at a zxid far in the future would keep an HTTP worker busy for ever."""
     cursor = base64.urlsafe_b64encode(b'\x01%d.0' % (2 ** 64 - 1)).decode().rstrip('=')
     page = expect(api.request('GET', f'/v1/history{top}?cursor={cursor}'), 200).json
     assert told([page]) == [('created', top, api.stat(top)['czxid'])]

@@ -34,6 +34,8 @@ def client(small):
 
 
 def test_a_long_target_is_414(client):
+    """The second request on the connection must not use the freed headers of the first; a build
+    with ASan detects that."""
     def target_of(length):
         return '/v1/znodes/' + 'a/' * ((length - 11) // 2) + 'a' * (1 + (length - 12) % 2)
 

@@ -117,6 +117,8 @@ def test_delete_ends_the_reply_and_is_told_once(api, lock):
 
 
 def test_a_repeated_delete_is_answered_alike(api, lock):
+    """A client that lost the first reply must not get 412 `not_applied` for a lock that it has
+    freed."""
     first, second = (int(expect(api.request('POST', f'{lock}/{name}?ttl=1h', b''), 200).body) for name in 'ab')
     key = {'Idempotency-Key': lock}
     replies = [expect(api.request('DELETE', f'{lock}/a?token={first}', headers=key), 204) for _ in range(2)]
@@ -347,6 +349,8 @@ def test_who_waits_and_renews_keeps_his_place(api, lock):
 
 
 def test_who_waits_and_renews_is_let_in(api, lock):
+    """A renewal by PUT detaches the entry from its connection; if raising the timeout still
+    required that connection, the queue would stop for ever."""
     with Place(api.port, lock) as holder:
         first = holder.token()
         with Place(api.port, lock, 'late', SHORT) as place:
@@ -477,6 +481,8 @@ def test_a_group_lists_who_is_there(api, top):
 
 @pytest.mark.optimised
 def test_a_group_is_looked_for_among_so_many_others_only(start):
+    """Without a limit on children that are not members, one request blocks its HTTP worker for
+    seconds."""
     api = Client(start().port, timeout_s=60)
     expect(api.put('/many'), 201)
     expect(api.request('POST', '/v1/groups/many?ttl=1h', b'here'), 200)

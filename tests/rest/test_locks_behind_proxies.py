@@ -49,6 +49,8 @@ def test_the_next_one_holds_when_a_client_has_left(proxy):
 
 @pytest.mark.parametrize('end', ['terminate', 'kill'])
 def test_a_client_whose_node_has_ended_comes_back_to_his_place(proxy, nodes, end):
+    """The proxy must speak HTTP/1.1 to the node: with HTTP/1.0, the default of nginx 1.22, a reply
+    that breaks off looks complete."""
     key = f'{proxy.name}-{end}'
     with take(proxy, 'mine', key) as place:
         token = place.token()

@@ -106,6 +106,7 @@ def test_a_write_tells_where_its_time_went(api, top):
 
 
 def test_a_read_that_did_not_wait_has_no_timing(api, top):
+    """A reply must not carry the Server-Timing of the previous reply on the same connection."""
     assert 'Server-Timing' not in expect(api.get(top, consistency='local'), 200).headers
     assert 'execute' in expect(api.delete(top + '/missing'), 404).headers['Server-Timing']
     assert 'Server-Timing' not in expect(api.get(top + '/missing', consistency='local'), 404).headers

@@ -262,6 +262,8 @@ def test_get_on_multi_is_405(api):
 
 @pytest.mark.parametrize('op', ['check', 'create', 'set', 'delete'])
 def test_a_path_that_no_log_can_hold_is_refused(api, top, op):
+    """A path of more than 65,535 bytes cannot be read back from the log, and would stop every node
+    that executes it."""
     path = top + '/' + '/'.join(['a' * 400] * 170)
     problem = expect(api.multi({'op': op, 'path': path, **({} if op in ('check', 'delete') else {'data': ''})}),
                      400, 'bad-arguments').json

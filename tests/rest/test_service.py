@@ -74,6 +74,7 @@ def test_a_cluster_of_one_leads_itself(api, top):
     reply = expect(api.request('GET', '/v1/cluster'), 200)
     cluster = reply.json
     assert cluster['leader'] == cluster['node'] == int(reply.headers['X-Node'])
+    # The node notes its zxid before it replies to a write, or this one could be lower.
     assert cluster['zxid'] >= api.stat(top)['czxid']
     assert re.fullmatch(r'\d+\.\d+', cluster['ballot'])
     assert (cluster['voters'], cluster['tolerates']) == (1, 0)

@@ -320,6 +320,8 @@ def test_a_node_that_others_may_join_keeps_descriptors_for_them(tmp_path):
 
 
 def test_connections_fit_the_descriptors(tmp_path):
+    """With fewer file descriptors than --max-connections, further clients must get 503 instead of
+    waiting without a reply."""
     few = ('sh', '-c', 'ulimit -n 200; exec "$@"', 'sh')
     daemon = Daemon(tmp_path / 'data', prefix=few).start()
     assert re.search(r'level=warning .*too few file descriptors.* connections=86 ', daemon.log())

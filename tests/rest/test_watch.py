@@ -382,6 +382,8 @@ def test_resuming_at_every_id_gives_exactly_what_came_behind_it(api, watch, top,
 
 
 def test_many_changes_of_others_are_passed_in_several_turns(api, watch, top):
+    """Skipping them all in one step would block the other clients of the HTTP worker, and the
+    expiry of all sessions."""
     expect(api.put(top + '/other'), 201)
     before = api.put(top, '1').zxid
     for _ in range(11):

@@ -206,6 +206,7 @@ static void http_tells_what_it_waits_for_until_it_is_opened(void **state)
     assert_contains(fixture->reply, "HTTP/1.1 200 ");
 }
 
+// /readyz must not reply 200 before requests are served, or the next write gets `503 starting`.
 static void http_holds_what_comes_before_it_is_opened(void **state)
 {
     struct fixture *fixture = *state;
