@@ -366,7 +366,8 @@ static void see_to(struct zk_worker *worker, struct zk_client *client)
         close_client(worker, client);
         return;
     }
-    // It may have waited for that; who is always told of something has never taken all.
+    // A request may have waited for this room. Do not wait until all output is sent: with a steady
+    // flow of events it never is. No test: it needs a link that is always full.
     if (client->out.length - client->sent < unsent && client->in.length > 0)
         make_due(worker, client);
     poll_for(worker, client);
@@ -590,7 +591,9 @@ static void look(struct zk_worker *worker)
         live_release(live, &view);
 }
 
-// For those who watch, and behind a view that was too new: whoever it was opened for may have left since.
+// Changes matter only if there are watches, or after a view that was too new (its client may have
+// left since). Otherwise a thread without clients would spin. No test: the last client has to leave
+// within a fraction of a millisecond.
 static bool has_news(const struct zk_worker *worker)
 {
     bool listens = worker->watches.count > 0 || worker->behind;
