@@ -83,7 +83,8 @@ static void attempt_node(struct client *client, const struct request *request, u
         attempt.silence_ms = at_most(attempt.silence_ms, client->options.node_ms);
     }
     exchange_run(client->exchange, request, &attempt, reply);
-    // The last attempt may have no time to find out why: then what the one before has found out stands.
+    // The last attempt may have too little time to find the cause: then report the previous one. No
+    // reliable test: it depends on how many milliseconds are left for that attempt.
     bool hurried = attempt.connect_ms < CONNECT_MS && client->settings->node_count == 1;
     if (hurried && reply->status == 0 && !reply->arrived && reason[0] != '\0')
         snprintf(reply->trouble, sizeof reply->trouble, "%s", reason);

@@ -172,7 +172,8 @@ static void set_request(CURL *curl, const struct request *request)
 
 static void set_limits(CURL *curl, const struct attempt *attempt)
 {
-    // SIGPIPE stays as it is: a reader who has gone ends this program, and what it starts inherits no other habit.
+    // Without this, libcurl ignores SIGPIPE during a transfer, and commands that start then inherit
+    // that. This program, too, has to end when the reader of its output has gone.
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)attempt->connect_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);

@@ -157,6 +157,8 @@ static _Noreturn void become(const struct guarded *guarded, const struct run *ru
         _exit(GUARDED_FAILED);
     if (!guarded->free && socket >= 0)
         fcntl(socket, F_SETFD, 0);
+    // Wait for both guards, then check the lock again: this program may have been stopped or killed
+    // since the fork. Only tests/cluster/test_lock_command.py hits that, by chance.
     if (read(run->gate[0], &opened, sizeof opened) != sizeof opened ||
         place_proof_age_ns(run->place) >= last_moment(run))
         raise(SIGKILL);

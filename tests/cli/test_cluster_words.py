@@ -22,6 +22,8 @@ def test_what_is_no_file_is_not_replaced(curlew, tmp_path, words):
 
 
 def test_a_backup_is_whole_or_absent(curlew, top, tmp_path):
+    """Only its owner may read the file, because it holds all znodes, whatever their access
+    lists."""
     curlew('put', top, 'kept')
     curlew('backup', tmp_path / 'backup')
     assert (tmp_path / 'backup').stat().st_mode & 0o777 == 0o600

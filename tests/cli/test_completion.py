@@ -60,6 +60,8 @@ def test_bash_completes(curlew, filled, line, words, found):
 
 
 def test_bash_inserts_no_commands(curlew, top):
+    """Without quoting, a user who can create znodes could run commands in the shell of whoever
+    presses Tab."""
     curlew('put', f'{top}/$(id);x')
     line = f'curlew get {top}/'
     shown = ask(curlew, 'bash', '-c', f'. {COMPLETION}/curlew; COMP_LINE="{line}" COMP_POINT={len(line)} COMP_WORDS=({line}) COMP_CWORD=2\n'

@@ -60,6 +60,7 @@ def test_one_user_is_deleted_or_none(known):
 
 
 def test_a_token_for_no_time_is_none_for_good(known):
+    """A script that rounds 30 seconds down to 0m must not get a token that never expires."""
     by, token = known
     root = by(token)
     root('user', 'web', '/web=read')

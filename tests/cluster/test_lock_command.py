@@ -146,6 +146,8 @@ def hurt_the_cluster(cluster, workers, chance, over):
 
 
 def test_the_command_of_a_lock_is_alone(make_cluster, tmp_path, seed):
+    """Some faults, such as a SIGKILL that comes too late, show only once in several hundred
+    rounds."""
     cluster = make_cluster(3).start()
     rounds, chance = threading.Semaphore(ROUNDS), random.Random(seed)
     workers = [Worker(cluster, tmp_path, rounds, random.Random(f'{seed}/{i}')) for i in range(WORKERS)]
