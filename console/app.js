@@ -137,6 +137,7 @@ async function go() {
 	find('#keys').replaceChildren(...[...ALL_KEYS.filter(([key]) => key[0] in (screen.keys ?? {})).slice(0, 4), ALL_KEYS.at(-1)].flatMap(([key, does]) => [make('kbd', key), does]));
 	drawState();
 	shell.watch();
+	// The user may have followed a link while this screen loaded. Tests hit that only by chance.
 	if (here !== asked) go();
 }
 

@@ -124,7 +124,9 @@ const login = () => asked ??= new Promise((done) => {
 		done();
 		showUser();
 	}}, make('b', 'Who comes?'), note, token, button('Go on')));
-	if (!document.activeElement?.matches('textarea:read-write')) token.focus(); // who writes goes on writing
+	// Keep the focus in an editor, or the user's text goes into the token field and Enter sends it. No
+	// test; to check by hand, delete the cookie while you type.
+	if (!document.activeElement?.matches('textarea:read-write')) token.focus();
 });
 
 // Answers {data, etag, zxid}, or throws a Problem; status 0 is no answer at all.

@@ -70,6 +70,8 @@ export async function openList(place, shell, kind) {
 	}
 
 	shell.screen.replaceChildren(kind.form ?? '', article, aside);
+	// No reload during a login: each request would wait for it, thousands after a night. No test: it
+	// would take hours.
 	const timer = setInterval(() => document.hidden || find('dialog, .login') || again(), AGAIN_MS);
 	await load();
 	await go(place);

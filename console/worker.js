@@ -50,6 +50,7 @@ function follow() {
 	}
 	position = query ? Math.min(position, ...fresh) : Infinity;
 	watched = paths;
+	// A tab that read before the newest event may have missed it, so the stream starts again.
 	const closed = listen(query, position, fresh.some((zxid) => zxid < newest));
 	followFeed();
 	return closed;

@@ -64,6 +64,8 @@ def test_what_is_there_already_is_saved(api, top, look):
 
 
 def test_who_goes_on_typing_chooses_nothing(api, top, look):
+    """If the conflict dialog put the focus on "Mine only", the next space would undo the other
+    user's change."""
     api.put(top, 'a')
     tab = look(top)
     tab.wait(shows('Version 1'))
