@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The face of api/: the REST interface of a node. It knows HTTP, JSON and the contract in openapi/;
+// The REST interface of a node. It knows HTTP, JSON and the contract in openapi/;
 // it reads the live state itself and hands every mutation, encoded, to the backend port that the
 // server plugs in. Nothing here waits: a request whose answer is not there yet is parked.
 #pragma once

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The face of paxos/: contiguous-log Multi-Paxos as a pure state machine.
+// The interface of paxos/: contiguous-log Multi-Paxos as a pure state machine.
 //
 // Phases, named as the field names them: prepare (phase 1, over the whole suffix of the log),
 // accept (phase 2), decide, execute. The core does no I/O, reads no clock, starts no thread and

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What all workers of this room share. Private to it.
+// The data that all workers share. Private to zookeeper/.
 #pragma once
 
 #include <stdatomic.h>

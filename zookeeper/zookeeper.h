@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The face of zookeeper/: clients of ZooKeeper, on the port where HTTP is spoken, over the same znodes and sessions. It has
-// threads of its own, which wait for nothing but their sockets; reads come from the live state, changes go through the
-// backend.
+// Serves ZooKeeper's clients on the HTTP port, with the same znodes and sessions. Its threads wait
+// only for their sockets. Reads come from the live state; changes go through the backend.
 #pragma once
 
 #include "edge/backend.h"

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the first line of a connection asks for, before the HTTP library has seen it. Streams and long polls are suspended
 // for long, and the library walks all suspended connections of a daemon whenever it resumes one; so they get workers of
-// their own.
+// their own. On a reused connection they stay with its worker, and thousands of them make every
+// write that is resumed there more expensive.
 #pragma once
 
 #include "edge/protocol.h"

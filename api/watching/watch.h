@@ -4,6 +4,9 @@
 //
 // A watch has no queue. It has a position: everything up to that zxid was written. A reader that is
 // slow is just behind, and gets a reset when the history no longer reaches back to its position.
+//
+// A snapshot is written page by page, each from its own view. Before each page come the changes to
+// the znodes already listed, so at the closing bookmark the client has the state at one zxid.
 #pragma once
 
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connections to the other nodes, over HTTP/2: the only room that knows nghttp2.
+// Connections to the other nodes, over HTTP/2: the only component that knows nghttp2.
 //
 // Every node dials every other one three times: for heartbeats (and what else is small and urgent), for control
 // (the other messages of the core and forwarded commands) and for bulk (log catch-up and checkpoints), so that neither bulk nor large

@@ -2,8 +2,9 @@
 // The HTTP/2 side of one connection, without the socket: bytes received go in, bytes to send come
 // out, events tell what the other node said. The only part that knows nghttp2.
 //
-// The dialler's session makes one request, POST /paxos/control or /paxos/bulk. Its body and, after a
-// status of 200, the response's are frames. Anybody else who asks something gets a small answer.
+// The dialler's session makes one request: POST /paxos/heartbeat, /paxos/control or /paxos/bulk.
+// Its body and, after a status of 200, the response's are frames. Any other request gets a short
+// reply.
 #pragma once
 
 #include "paxos/net/secret.h"

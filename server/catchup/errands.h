@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The courier without its thread: what he is asked for, in which order he does it, and how long he rests behind it.
 // So the simulator runs it as well.
+//
+// Sending is limited to about 64 MB/s plus twice the rate at which the journal grows. The peer
+// then catches up, and clients hardly notice. For full links see server/replication/pace.h.
 #pragma once
 
 #include "base/fifo.h"

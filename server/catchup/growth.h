@@ -4,6 +4,11 @@
 // Writes free pages of the tree. LMDB cannot reuse them while the view of the checkpoint is open, so the tree
 // grows. When the view closes, the tree can use these pages, but its file does not shrink. Here are the rules
 // for when a checkpoint hurries, and when the node gives it up so that writes keep their room.
+//
+// A checkpoint that hurries copies its rows without waiting for the disk. One that is given up is
+// retried after a second, and a backup that waits for it gets 507. If the journal is four times as
+// long as makes a checkpoint due, or cannot grow, the checkpoint is finished even if the node has
+// to refuse writes until then.
 #pragma once
 
 #include <stdbool.h>

@@ -5,6 +5,7 @@
 //
 // The clients' share is cut until the member gains. Whose own link or disk is the narrow place gains nothing by
 // that, and nobody is slowed down for him for long.
+// The share is never cut to less than a quarter.
 #pragma once
 
 #include <stdbool.h>

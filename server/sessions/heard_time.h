@@ -12,7 +12,8 @@
 // turn that is under way when it speaks, the turn that reads it, the same two for the answer, which
 // it may want to see before it speaks again, and as many in the thread for TLS. A busy HTTP worker
 // leaves some requests for later turns, so twice as much is spared: sixteen times the longest turn
-// since the client was heard. All other time is its own silence.
+// since the client was heard. All other time is its own silence. Other nodes report only whether
+// they are busy, so up to four times as much is spared for their turns (busy_word_turn_ns).
 //
 // A turn of a minute is none: that thread hangs, and what the dead hold must become free all the
 // same.

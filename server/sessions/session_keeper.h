@@ -4,6 +4,9 @@
 //
 // Only a leader whom a quorum followed lately lets the clock run: one that is cut off hears nothing of
 // the sessions that live elsewhere. Whoever begins to let it run gives everybody the full time.
+//
+// The command that ends a silent session names the leader's ballot, and has no effect in an entry
+// of another ballot: a leader that was cut off may forward it later, without having heard clients.
 #pragma once
 
 #include "edge/submission.h"

@@ -256,7 +256,9 @@ struct command {
                           // TOO_MANY_NODES above; 0: no limit
     uint64_t actor;       // the session that asks and owns what is made ephemeral
     const uint8_t *proof; // the actor's, SESSION_PROOF_BYTES; NULL: there is no actor
-    uint64_t tenure;      // the generation, plus one, in which the session must still be; 0: any
+    // The generation, plus one, in which the session must still be; 0: any. So a command from an
+    // earlier connection of a ZooKeeper client is not executed once a newer one has the session.
+    uint64_t tenure;
     uint8_t
         fence_count; // Curlew-Lock: all of these places must exist when the command is executed, else
     uint64_t fence[COMMAND_FENCE_MAX]; // it fails with LOCK_LOST. Tokens
