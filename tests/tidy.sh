@@ -1,5 +1,5 @@
 #!/bin/sh
-# Rules of the house that a compiler does not check. Prints every violation; none is success.
+# Checks the project's rules that a compiler does not check. Prints every violation, and fails if there is one.
 # $folders holds several words, and no file name in the tree contains a space.
 # shellcheck disable=SC2013,SC2044,SC2086
 set -u
@@ -9,52 +9,52 @@ report() {
     [ -z "$1" ] || { printf '%s\n' "$2:" "$1"; violations=1; }
 }
 
-# The folders, and who includes whom, stand in docs/architecture.md: base < paxos < ... Each includes only what is left of it.
-# Between two that never include each other stands a bar.
+# docs/architecture.md gives the order of the layers: base < paxos < ... A layer may include only lower layers.
+# A bar separates two layers of the same height, which must not include each other.
 order=$(sed -n 's/.*(`\(base < [a-z <|]*\)`).*/\1/p' docs/architecture.md)
 folders=$(echo "$order" | tr -d '<|')
-[ -n "$order" ] || { echo 'docs/architecture.md does not tell the order of the folders'; exit 1; }
+[ -n "$order" ] || { echo 'docs/architecture.md does not give the order of the layers'; exit 1; }
 report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | awk -F '[:"]' -v order="$order" '
-    BEGIN {gsub(/ /, "", order); for (i = split(order, floor, "<"); i > 0; i--)
-        for (j = split(floor[i], beside, "|"); j > 0; j--) height[beside[j]] = i}
+    BEGIN {gsub(/ /, "", order); for (i = split(order, layers, "<"); i > 0; i--)
+        for (j = split(layers[i], siblings, "|"); j > 0; j--) height[siblings[j]] = i}
     {split($1, from, "/"); split($3, to, "/")}
-    from[1] != to[1] && height[to[1]] >= height[from[1]]')" 'includes something that is not left of it in docs/architecture.md'
+    from[1] != to[1] && height[to[1]] >= height[from[1]]')" 'includes a layer that is not below its own in docs/architecture.md'
 
-# A room is entered by the headers that the table of docs/architecture.md names for it, or by `all`. Its own files, and the
-# rooms in it, use every one.
-faces=$(sed -n 's/^| `\([a-z/]*\/\)` |.*| \(.*\) |$/\1 \2/p' docs/architecture.md | awk '
-    $2 ~ /^all/ {print " enters " $1; next}
-    {for (i = 2; i <= NF; i++) if (split($i, word, "`") == 3) print " enters " $1 word[2]}')
+# The table in docs/architecture.md lists the public headers of each component, or says `all`. Only the component itself
+# and the components in its subfolders may include its other headers.
+public_headers=$(sed -n 's/^| `\([a-z/]*\/\)` |.*| \(.*\) |$/\1 \2/p' docs/architecture.md | awk '
+    $2 ~ /^all/ {print " includes " $1; next}
+    {for (i = 2; i <= NF; i++) if (split($i, word, "`") == 3) print " includes " $1 word[2]}')
 report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.[ch]' | awk -F '[:"]' '
-    {room = $3; sub("[^/]*$", "", room)} index($1, room) != 1 {print $1 " enters " $3}' |
-    grep -vF "${faces:-none}")" 'room entered by a header that is not in its row of docs/architecture.md'
-report "$(find $folders -name '*.[ch]' | sed 's|[^/]*$||' | sort -u | while read -r room; do
-    grep -qF "| \`$room\` |" docs/architecture.md || echo "$room"; done)" 'folder without a row in docs/architecture.md'
+    {component = $3; sub("[^/]*$", "", component)} index($1, component) != 1 {print $1 " includes " $3}' |
+    grep -vF "${public_headers:-none}")" 'includes a header that docs/architecture.md does not list as public'
+report "$(find $folders -name '*.[ch]' | sed 's|[^/]*$||' | sort -u | while read -r component; do
+    grep -qF "| \`$component\` |" docs/architecture.md || echo "$component"; done)" 'folder that is not in the table of components in docs/architecture.md'
 report "$(grep -roE '#include "[^"]+/[^"]+"' $folders --include='*.h' |
-    sed 's/:#include "/ /; s/"$//' | tsort 2>&1 >/dev/null)" 'headers that include each other in a circle'
+    sed 's/:#include "/ /; s/"$//' | tsort 2>&1 >/dev/null)" 'headers that include each other in a cycle'
 
 report "$(grep -rln '<lmdb.h>' --include='*.[ch]' $folders | grep -v 'storage/state/tables')" '<lmdb.h> outside storage/state/tables'
 report "$(grep -rln '<microhttpd.h>' --include='*.[ch]' $folders | grep -v '^api/http/')" '<microhttpd.h> outside api/http/'
 report "$(grep -rln '<nghttp2/' --include='*.[ch]' $folders | grep -v '^paxos/net/')" '<nghttp2/> outside paxos/net/'
 report "$(grep -nE '#include (<(time|pthread|unistd|stdio|uv|sys/.*)\.h>|"paxos/net/)' paxos/*.[ch])" 'the core is pure: no clock, thread, file or socket'
 
-# The core allocates nothing after paxos_new, and nothing uses what always bites.
+# Forbidden calls, unfinished work, sizes, and files that the build would miss.
 report "$(grep -rnE '\b(strcpy|sprintf|strcat|atoi|gets|rand)\(' $folders --include='*.c')" 'unbounded or unchecked library call'
 report "$(grep -rn '<assert.h>' $folders)" 'assert.h: use base/assert.h'
-report "$(grep -rnE '\b(TODO|FIXME|XXX)\b|#if 0' $folders tests docs README.md --include='*.[chmp]*' | grep -v tidy.sh)" 'left undone'
+report "$(grep -rnE '\b(TODO|FIXME|XXX)\b|#if 0' $folders tests docs README.md --include='*.[chmp]*' | grep -v tidy.sh)" 'marker of unfinished work'
 report "$(find $folders tests -name '*.c' -exec wc -l {} + | awk '$2 != "total" && $1 > 800 {print $2 ": " $1 " lines"}')" 'file longer than 800 lines'
 report "$(find $folders tests -name '*.[ch]' -exec awk '
     FNR == 1 && $0 != "// SPDX-License-Identifier: Apache-2.0" || FNR == 2 && !/^\/\/ / {print FILENAME}
-    FNR == 2 {nextfile}' {} +)" 'file without licence line and reason'
+    FNR == 2 {nextfile}' {} +)" 'file that does not begin with the licence line and a comment on its purpose'
 makefiles=$(find $folders -name '*.mk' -exec cat {} +)
 report "$(for f in $(find $folders -name '*.[ch]'); do
-    case $makefiles in *"$f"*) ;; *) echo "$f" ;; esac; done)" 'file that no Makefile part names'
+    case $makefiles in *"$f"*) ;; *) echo "$f" ;; esac; done)" 'file that is not listed in any .mk file'
 report "$(for d in $(sed -n 's|^include $(srcdir)/\([a-z]*\)/.*|\1|p' Makefile.am | sort -u); do
-    grep -qx "!$d" .dockerignore || echo "$d"; done)" 'directory that .dockerignore keeps from the image'
+    grep -qx "!$d" .dockerignore || echo "$d"; done)" 'directory that .dockerignore excludes from the image'
 
-# The version stands in configure.ac; everything else takes it from there.
+# Only configure.ac defines the version; everything else reads it from there.
 version=$(sed -n 's/^AC_INIT(\[curlew\], \[\(.*\)\], \[http.*/\1/p' configure.ac)
-report "$(grep -rnE --exclude-dir=offer "(^|[^0-9.])$(echo "$version" | sed 's/\./\\./g')([^0-9.]|\$)" $folders docs docker debian openapi tests dev README.md SECURITY.md)" 'names the version, which configure.ac has'
+report "$(grep -rnE --exclude-dir=offer "(^|[^0-9.])$(echo "$version" | sed 's/\./\\./g')([^0-9.]|\$)" $folders docs docker debian openapi tests dev README.md SECURITY.md)" 'repeats the version from configure.ac'
 report "$(grep -m 1 '^## ' CHANGELOG.md | grep -vxF "## $version")" "CHANGELOG.md does not begin with version $version"
 
 # Functions fit on a page: from the opening to the closing brace in the first column.
@@ -62,7 +62,7 @@ report "$(find $folders -name '*.c' -exec awk '
     /^{/ {start = FNR} /^}/ && start {if (FNR - start > 70) print FILENAME ":" start ": " FNR - start " lines"; start = 0}' {} +)" 'function longer than 70 lines'
 
 report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/rest/examples.py'
-report "$(sh tests/names.sh)" 'names in the documents that the tree does not have'
+report "$(sh tests/names.sh)" 'names in the documents that do not exist in the source'
 
 [ $violations -eq 0 ] && echo 'tidy: 1 passed'
 exit $violations
