@@ -1,7 +1,7 @@
 #!/bin/sh
-# Names in the documents exist in the tree: what stands in `code style` and looks like a file or a name of
-# the source; in docs/paxos.md also the *mutants* and the "oracles". Prints every one that does not; none
-# is success. With arguments, looks at those documents.
+# Checks that the names in the documents exist in the source: files and identifiers in `code style`, *mutants* in
+# italics, and "oracles" in quotes. Prints every missing name, and fails if there is one. Arguments replace the
+# default list of documents.
 # $folders holds several words, and no file name in the tree contains a space.
 # shellcheck disable=SC2013,SC2038,SC2086
 set -u
@@ -12,14 +12,14 @@ trap 'rm -f "$source"' EXIT
 missing() { printf '%s: there is no %s "%s"\n' "$1" "$2" "$3"; violations=1; }
 
 folders=$(sed -n 's/.*(`\(base < [a-z <|]*\)`).*/\1/p' docs/architecture.md | tr -d '<|')
-# All words of the source but for lines that are comments.
+# All words in the source, except those in comment lines.
 find $folders tests -name '*.[ch]' -o -name '*.py' | xargs cat |
     grep -v '^ *\(//\|#\)' | grep -oE '[A-Za-z_][A-Za-z0-9_]*' | sort -u >"$source"
 
 in_code_style() { sed '/^```/,/^```/d' "$1" | tr '\n' ' ' | grep -oE '`[^`]+`' | tr -d '`' | sort -u; }
 is_file() { [ -e "$1" ] || [ -n "$(find $folders tests docs openapi dev -name "$1" -print -quit)" ]; }
 
-[ $# -gt 0 ] || set -- docs/paxos.md docs/architecture.md
+[ $# -gt 0 ] || set -- docs/paxos.md docs/architecture.md tests/sim/README.md
 for document in "$@"; do
     for name in $(in_code_style "$document" | grep -E '^[A-Za-z0-9_./-]+(\.(c|h|py|sh|md|yaml)|/)$'); do
         is_file "$name" || missing "$document" file "$name"

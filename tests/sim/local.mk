@@ -46,6 +46,6 @@ tests_sim_sim_SOURCES = \
 	tests/sim/watcher.c tests/sim/watcher.h \
 	tests/sim/workload.c tests/sim/workload.h \
 	tests/sim/world.c tests/sim/world.h
-EXTRA_DIST += tests/sim/marks.py
+EXTRA_DIST += tests/sim/README.md tests/sim/marks.py
 tests_sim_sim_LDADD = server/libserver.a api/libapi.a edge/libedge.a tests/lib/libdisk.a $(STORAGE_LIBS) \
 	$(JSON_LIBS) $(GNUTLS_LIBS)
