@@ -32,16 +32,16 @@ static void add_common(struct table *table, struct common *common, bool *help)
 {
     const struct argument rows[] = {
         {'j', "json", ARGUMENT_FLAG, &common->json, NULL,
-         "print the API's own JSON, an object a line"},
+         "print the API's JSON, one object per line"},
         {0, "curl", ARGUMENT_FLAG, &common->show_requests, NULL,
-         "show each request as a line for curl"},
+         "show each request as a curl command"},
         {0, "dry-run", ARGUMENT_FLAG, &common->dry_run, NULL,
-         "say what would change, change nothing"},
-        {'y', "yes", ARGUMENT_FLAG, &common->yes, NULL, "ask nothing"},
+         "show what would change, but change nothing"},
+        {'y', "yes", ARGUMENT_FLAG, &common->yes, NULL, "do not ask for confirmation"},
         {0, "wait", ARGUMENT_DURATION, &common->wait_ms, "TIME",
-         "for an answer of the cluster (10s)"},
-        {'v', "verbose", ARGUMENT_FLAG, &common->verbose, NULL, "tell more about errors"},
-        {LETTER_HELP, "help", ARGUMENT_FLAG, help, NULL, "print this"},
+         "how long to wait for a reply; default: 10s"},
+        {'v', "verbose", ARGUMENT_FLAG, &common->verbose, NULL, "show more details of errors"},
+        {LETTER_HELP, "help", ARGUMENT_FLAG, help, NULL, "print this help"},
         {0},
     };
     add_rows(table, rows);
@@ -65,6 +65,8 @@ static void print_help(const struct word *word, const struct table *table)
 {
     printf("Usage: curlew [@CLUSTER] %s [OPTION]... %s\n%s.\n\n", word->name, word->operands,
            word->about);
+    if (word->details != NULL)
+        printf("%s\n", word->details);
     for (size_t i = 0; i < table->count; i++)
         print_row(&table->rows[i]);
 }
@@ -242,9 +244,8 @@ static bool fits(const struct word *word, const struct operands *operands, int l
     }
     if (count >= least && (most < 0 || count <= most))
         return true;
-    fprintf(stderr, "curlew: %s: usage: curlew %s [OPTION]... %s\n",
-            count < least ? "something is missing" : "there is more than it takes", word->name,
-            word->operands);
+    fprintf(stderr, "curlew: %s; usage: curlew %s [OPTION]... %s\n",
+            count < least ? "missing argument" : "too many arguments", word->name, word->operands);
     return false;
 }
 

@@ -12,13 +12,15 @@
 
 static void print_words(FILE *to)
 {
-    fputs("Usage: curlew [@CLUSTER] WORD [OPTION]... [ARGUMENT]...\n\n", to);
+    fputs("Usage: curlew [@CLUSTER] SUBCOMMAND [OPTION]... [ARGUMENT]...\n\n", to);
     for (const struct word *word = words; word->name != NULL; word++)
-        fprintf(to, "  %-10s %.*s\n", word->name, (int)strcspn(word->about, ";"), word->about);
+        fprintf(to, "  %-10s %s\n", word->name, word->about);
     fputs(
-        "\n`curlew help WORD` tells more. The nodes are those of $CURLEW_URL, else "
-        "http://127.0.0.1:2181; @CLUSTER\n"
-        "takes those of ~/.config/curlew/config.\n",
+        "\n"
+        "`curlew help SUBCOMMAND` explains a subcommand and its options.\n"
+        "curlew connects to the nodes in $CURLEW_URL (default: http://127.0.0.1:2181),\n"
+        "with the token in the file $CURLEW_TOKEN_FILE. @CLUSTER uses the settings of\n"
+        "that cluster in ~/.config/curlew/config instead.\n",
         to);
 }
 
@@ -34,7 +36,7 @@ static enum status run_word(const char *cluster, const struct word *word, char *
 
 static enum status refuse(const char *asked)
 {
-    fprintf(stderr, "curlew: there is no word \"%s\"; `curlew help` lists them\n", asked);
+    fprintf(stderr, "curlew: unknown subcommand \"%s\"; `curlew help` lists them\n", asked);
     return STATUS_USAGE;
 }
 

@@ -47,124 +47,133 @@ struct option_row {
 
 static const struct option_row rows[] = {
     ROW("data-dir", OPTION_TEXT, data_dir, "./data", 0, 0, "DIR",
-        "where journal and checkpoints are kept, and nothing else"),
+        "directory for the journal and the checkpoints; keep nothing else in it"),
     ROW("live-dir", OPTION_TEXT, live_dir, "", 0, 0, "DIR",
-        "where the volatile tree lies, a directory of this node alone; default: live in the data "
-        "directory"),
+        "directory for the database, which is rebuilt at each start; each node needs its own; "
+        "default: live/ in the data directory"),
     ROW("listen", OPTION_TEXT, listen, "127.0.0.1:2181", 0, 0, "ADDR:PORT",
-        "address for clients, *:PORT for all; port 0 takes a free one"),
+        "address for clients; *:PORT listens on all addresses, and port 0 picks a free port"),
     ROW("tls-certificate", OPTION_TEXT, tls_certificate, "", 0, 0, "FILE",
-        "PEM certificate for clients, with its chain: they then speak TLS, on the same port; in "
-        "clear "
-        "only this machine is answered"),
-    ROW("tls-key", OPTION_TEXT, tls_key, "", 0, 0, "FILE", "PEM key of that certificate"),
+        "PEM certificate, with its chain, for TLS on the client port; clients on other machines "
+        "must then use TLS"),
+    ROW("tls-key", OPTION_TEXT, tls_key, "", 0, 0, "FILE", "PEM private key for --tls-certificate"),
     ROW("tls-authority", OPTION_TEXT, tls_authority, "", 0, 0, "FILE",
-        "PEM certificates of the authority whose certificates clients may show to say who they "
-        "are; "
-        "not that of the nodes"),
+        "PEM certificates of the CA whose client certificates identify users; must not be the CA "
+        "of the nodes"),
     ROW("access", OPTION_TEXT, access, "", 0, 0, "open|closed",
-        "whether clients without a token may read and write everything; default: open where only "
-        "this machine reaches the node, by --published, else by --listen and --peers"),
+        "open: clients need no token to read and write everything; closed: they need one; default: "
+        "open if only this machine can reach the node, judged by --published, or else by --listen, "
+        "--peers and --peer-address"),
     ROW("published", OPTION_TEXT, published, "", 0, 0, "ADDR:PORT",
-        "where clients find this node, if not at --listen: the published port of a container"),
+        "address at which clients reach this node, if it differs from --listen, such as a "
+        "container's published port"),
     ROW("root-token-file", OPTION_TEXT, root_token_file, "", 0, 0, "FILE",
-        "a token that may do everything, the same at every node, beside that which 'curlewd "
-        "token' prints; read again when it changes"),
+        "file with a root token for all nodes, in addition to the one that 'curlewd token' prints; "
+        "reloaded when it changes"),
     ROW("audit", OPTION_TEXT, audit, "", 0, 0, "FILE",
-        "where each change and each refusal gets a line of JSON: who, from where, what, and what "
-        "came of it; -: standard output. A file that was moved away is begun anew"),
+        "audit log with one line of JSON for each change and each refused request; - is standard "
+        "output. If the file is moved, a new one is created"),
     ROW("id", OPTION_COUNT, id, "0", 0, 65535, "N",
-        "number of this node; 0: the stored one; for a new directory that of this host's name in "
-        "--peers, else 1"),
+        "number of this node; 0 uses the stored number or, for a new data directory, this host's "
+        "number in --peers, or else 1"),
     ROW("peers", OPTION_TEXT, peers, "", 0, 0, "LIST",
-        "the nodes of the cluster, the same on each: 1=HOST:PORT,2=HOST:PORT,... or HOST,HOST,... "
-        "for 1,2,... on port 2190; a node listens for the others on its own entry; default: a "
-        "cluster of one, which nobody can join"),
+        "initial members of the cluster, the same on every node: 1=HOST:PORT,2=HOST:PORT,... or "
+        "HOST,HOST,... for nodes 1, 2, ... on port 2190. A node listens for other nodes on its own "
+        "entry; default: a cluster of one"),
     ROW("peer-address", OPTION_TEXT, peer_address, "", 0, 0, "HOST:PORT",
-        "where other nodes reach this one, if not at its entry in --peers; without --peers it is a "
-        "cluster of one that others can join; the port is 2190 if it is left out; default: the "
-        "name of this host where --peers does not name it: it joins their cluster"),
+        "address at which other nodes reach this node; without PORT, 2190. A node that is not in "
+        "--peers joins that cluster. Without --peers, other nodes can join only if this is set; "
+        "default: this node's entry in --peers, or else the host name"),
     ROW("peer-certificate", OPTION_TEXT, peer_certificate, "", 0, 0, "FILE",
-        "PEM certificate of this node for the other nodes: they then speak TLS"),
-    ROW("peer-key", OPTION_TEXT, peer_key, "", 0, 0, "FILE", "PEM key of that certificate"),
+        "PEM certificate of this node, for TLS between nodes"),
+    ROW("peer-key", OPTION_TEXT, peer_key, "", 0, 0, "FILE",
+        "PEM private key for --peer-certificate"),
     ROW("peer-authority", OPTION_TEXT, peer_authority, "", 0, 0, "FILE",
-        "PEM certificates that those of the other nodes must descend from"),
+        "PEM certificates of the CA that signs the nodes' certificates"),
     ROW("peer-secret", OPTION_TEXT, peer_secret, "", 0, 0, "FILE",
-        "secret that all nodes have to prove to each other, a line of 16 characters or more; of "
-        "several lines the first is shown and each accepted"),
+        "file with a secret of at least 16 characters with which nodes authenticate each other; a "
+        "node uses the first line and accepts any line"),
     ROW("heartbeat", OPTION_DURATION, heartbeat_ms, "100ms", 10, 10000, "TIME",
-        "pace of heartbeats; a silent leader is replaced after a few of them"),
+        "time between heartbeats; a leader that misses about three is replaced"),
     ROW("replace-after", OPTION_DURATION, replace_after_ms, "10m", 0, 604800000, "TIME",
-        "silence or lag after which a voter changes places with a spare; 0s: never"),
+        "how long a voter may be unreachable or lag before a spare (a member that does not vote) "
+        "replaces it; 0s: never"),
     ROW("allowed-host", OPTION_LIST, allowed_hosts, NULL, 0, 0, "NAME",
-        "name that an open node accepts in the Host header beside addresses, localhost, that of "
-        "this host and those in --listen, --published and --peers; a closed one accepts any "
-        "(repeatable)"),
+        "name that an open node accepts in the Host header, in addition to IP addresses, "
+        "localhost, this host's name and the names in --listen, --published and --peers; a closed "
+        "node accepts any name (repeatable)"),
     ROW("cors-origin", OPTION_LIST, allowed_origins, NULL, 0, 0, "ORIGIN",
         "origin whose web pages may read and write (CORS; repeatable)"),
     ROW("console", OPTION_TEXT, console, "on", 0, 0, "MODE",
-        "pages for people at /console/: on, off, or read-only, where they offer no changes"),
+        "web console at /console/: on, off, or read-only, which only shows data"),
     ROW("map-size", OPTION_BYTES, map_bytes, "64GiB", 16 * MIB, 16384 * GIB, "BYTES",
-        "address space for the tree: its largest size"),
+        "maximum size of the database; reserves address space, not memory"),
     ROW("disk-reserve-bytes", OPTION_BYTES, disk_reserve_bytes, "64MiB", MIB, 1024 * GIB, "BYTES",
-        "free space below which only reads and deletes are served, beside what journal and "
-        "checkpoint need; likewise for the room of the tree"),
+        "space to keep free, in addition to what the journal and the next checkpoint need; with "
+        "less, the node serves only reads and deletes. Also applies to the database"),
     ROW("checkpoint-journal-bytes", OPTION_BYTES, checkpoint_journal_bytes, "64MiB", 64 << 10,
-        1024 * GIB, "BYTES", "journal since the last checkpoint that makes the next one due"),
-    ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N", "threads that serve requests"),
+        1024 * GIB, "BYTES",
+        "write a checkpoint when the journal has grown by this much, or by the size of the last "
+        "checkpoint if that is more"),
+    ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N",
+        "number of threads that serve requests"),
     ROW("stream-workers", OPTION_COUNT, stream_workers, "1", 1, 64, "N",
-        "threads that serve streams and long polls"),
+        "number of threads that serve streams and long polls"),
     ROW("max-connections", OPTION_COUNT, max_connections, NULL, 1, 1000000, "N",
-        "open connections; above: 503; default: 10000, or what a quarter of the memory has room "
-        "for"),
+        "maximum number of client connections; more get 503; default: 10000, or as many as fit "
+        "into a quarter of the memory if that is fewer"),
     ROW("max-connections-per-address", OPTION_COUNT, max_connections_per_address, "10000", 1,
-        1000000, "N", "open connections of one address; above: 429"),
+        1000000, "N", "maximum number of connections from one IP address; more get 429"),
     ROW("max-url-bytes", OPTION_BYTES, max_url_bytes, "8KiB", 256, 64 << 10, "BYTES",
-        "length of a request target; above: 414"),
+        "maximum length of a URL's path and query; longer ones get 414"),
     ROW("max-header-bytes", OPTION_BYTES, max_header_bytes, "12KiB", 1024, 64 << 10, "BYTES",
-        "length of a request's head; above: 431"),
+        "maximum size of request line and headers; larger ones get 431"),
     ROW("max-body-bytes", OPTION_BYTES, max_body_bytes, "1000000", 1024, 2 * MIB, "BYTES",
-        "length of a value; above: 413; the body of a multi has room for one in base64"),
+        "maximum size of a value; larger ones get 413. The body of a multi has room for one such "
+        "value in base64"),
     ROW("max-bodies-bytes", OPTION_BYTES, max_bodies_bytes, NULL, MIB, 1024 * GIB, "BYTES",
-        "memory for what clients send and for what they have not read yet; above: 503, and values "
-        "are left out of events; default: an eighth of what the process may use, 4MiB to 1GiB"),
+        "memory for request bodies and unread replies; when it is full, requests get 503 and "
+        "events omit values; default: an eighth of the process's memory limit, from 4MiB to 1GiB"),
     ROW("max-json-depth", OPTION_COUNT, max_json_depth, "8", 3, 64, "N",
-        "nesting of a JSON body; above: 400"),
+        "maximum nesting depth of a JSON body; deeper ones get 400"),
     ROW("max-multi-ops", OPTION_COUNT, max_multi_ops, "1000", 1, COMMAND_OPS_MAX, "N",
-        "operations of one multi; above: 400"),
+        "maximum number of operations in a multi; more get 400"),
     ROW("max-transaction-nodes", OPTION_COUNT, max_transaction_nodes, "10000", 1, 100000, "N",
-        "znodes that one multi or recursive delete changes, or that a session owns; 16 KiB of a "
-        "value count as one more; above: 422"),
+        "maximum number of znodes that a multi or recursive delete changes, or that a session "
+        "owns; more get 422. Each 16 KiB of a value counts as one more znode"),
     ROW("max-list-items", OPTION_COUNT, max_list_items, "10000", 1, 100000, "N",
-        "largest limit= of a listing"),
+        "maximum for the limit parameter of a listing"),
     ROW("max-page-bytes", OPTION_BYTES, max_page_bytes, "4MiB", 4096, 64 * MIB, "BYTES",
-        "a page of a listing ends behind the item that passes this size"),
+        "a page of a listing ends after the item that reaches this size"),
     ROW("request-timeout", OPTION_DURATION, request_timeout_ms, "30s", 100, 3600000, "TIME",
-        "time for a request to arrive whole; a body that comes at 4 KiB/s and more has longer"),
+        "time limit for receiving a request; a body that arrives at 4 KiB/s or faster may take "
+        "longer"),
     ROW("idle-timeout", OPTION_DURATION, idle_timeout_ms, "5m", 1000, 86400000, "TIME",
-        "time after which a silent connection is closed, or one whose client stops reading"),
+        "close a connection that is idle, or whose client does not read, for this long"),
     ROW("wait-default", OPTION_DURATION, wait_default_ms, "10s", 0, 3600000, "TIME",
-        "how long a request may be held while the node starts or there is no leader"),
+        "how long a request waits while the node starts or there is no leader"),
     ROW("wait-max", OPTION_DURATION, wait_max_ms, "60s", 0, 3600000, "TIME",
-        "bound of the Prefer: wait header"),
+        "longest wait that a client can request with the header 'Prefer: wait'"),
     ROW("key-retention", OPTION_DURATION, key_retention_ms, "10m", 1000, 604800000, "TIME",
-        "how long the outcome of an Idempotency-Key is kept"),
+        "how long the result of a request with an Idempotency-Key is stored"),
     ROW("key-capacity", OPTION_COUNT, key_capacity, "1000000", 1, 100000000, "N",
-        "kept Idempotency-Key outcomes; above: 429"),
+        "maximum number of stored Idempotency-Key results; more keys get 429"),
     ROW("container-retention", OPTION_DURATION, container_retention_ms, "1m", 0, 86400000, "TIME",
-        "how long a container stays after its last child"),
+        "how long a container znode is kept after its last child is deleted"),
     ROW("zookeeper-timeout-min", OPTION_DURATION, zookeeper_timeout_min_ms, "4s",
         SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS, "TIME",
-        "shortest session timeout that a client of ZooKeeper gets (minSessionTimeout)"),
+        "minimum session timeout for ZooKeeper clients (minSessionTimeout)"),
     ROW("zookeeper-timeout-max", OPTION_DURATION, zookeeper_timeout_max_ms, "40s",
         SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS, "TIME",
-        "longest one (maxSessionTimeout); HBase, for one, asks for 90s"),
+        "maximum session timeout for ZooKeeper clients (maxSessionTimeout); HBase, for example, "
+        "asks for 90s"),
     ROW("slow-request", OPTION_DURATION, slow_request_ms, "500ms", 0, 3600000, "TIME",
-        "a request that takes longer is logged with its phases; 0ms: none is"),
-    ROW("log-format", OPTION_TEXT, log_format, "logfmt", 0, 0, "FORMAT", "logfmt or json"),
+        "log requests that take longer than this, with the time of each phase; 0ms: never"),
+    ROW("log-format", OPTION_TEXT, log_format, "logfmt", 0, 0, "FORMAT",
+        "format of the log: logfmt or json"),
     ROW("log-level", OPTION_TEXT, log_level, "info", 0, 0, "LEVEL",
-        "debug, info, warning or error"),
-    ROW("help", OPTION_FLAG, help, NULL, 0, 0, NULL, "print this and exit"),
+        "lowest level to log: debug, info, warning or error"),
+    ROW("help", OPTION_FLAG, help, NULL, 0, 0, NULL, "print this help and exit"),
     ROW("version", OPTION_FLAG, version, NULL, 0, 0, NULL, "print the version and exit"),
 };
 enum { ROW_COUNT = sizeof rows / sizeof rows[0], NAME_MAX_BYTES = 64 };
@@ -633,22 +642,26 @@ void options_help(FILE *to)
         "   or: curlewd export BACKUP [PATH]\n"
         "   or: curlewd restore BACKUP|DIR... [--lost LIST] [--without-tokens]\n"
         "                       [--up-to-damage] [OPTION]...\n"
-        "A coordination service: znodes, versions and transactions over HTTP and JSON.\n"
-        "'health' asks the node at --listen on this machine whether it is ready: it\n"
-        "prints one line, and its exit status is 0 if so, else 1.\n"
-        "'token' prints the root token of the node that runs in --data-dir, or else of\n"
-        "the installed one: with it a client may do everything there, until the node is\n"
-        "started again.\n"
-        "'check' tells whether a backup (GET /v1/snapshot; - is standard input) is whole,\n"
-        "'export' prints its znodes as JSON lines, and 'restore' makes a new cluster of\n"
-        "one from it, in the blank directory --data-dir. The directories of nodes whose\n"
-        "cluster is lost are a backup, too; --lost names the other nodes, 2,3. Where\n"
-        "one is damaged, --up-to-damage takes what stands before the damage.\n"
-        "Tokens of users that were deleted since are good again, unless\n"
-        "--without-tokens leaves out all of them.\n\n"
-        "Each option is followed by its default in brackets and by the variable of the\n"
-        "environment that gives it too; a repeatable one takes its values there with\n"
-        "commas between them. Both are read at each start; the command line wins.\n\n",
+        "Run a node of Curlew, a coordination service for HTTP and ZooKeeper clients.\n\n"
+        "Subcommands:\n"
+        "  health   Check whether the node at --listen is ready. Prints one line and\n"
+        "           exits with status 0 if it is, or else 1.\n"
+        "  token    Print the root token of the node that runs in --data-dir; without\n"
+        "           that option, of the node in ./data or else the installed one. The\n"
+        "           token allows everything on that node until it restarts.\n"
+        "  check    Verify that a backup is complete and undamaged.\n"
+        "  export   Print the znodes of a backup, or its subtree PATH, as JSON lines.\n"
+        "  restore  Create a new cluster of one node in --data-dir, which must be empty,\n"
+        "           from a backup or from the data directories of a lost cluster.\n"
+        "           --lost LIST       numbers of all other members, such as 2,3, or none\n"
+        "           --up-to-damage    restore a damaged directory up to the damage\n"
+        "           --without-tokens  restore no tokens; otherwise tokens that were\n"
+        "                             revoked after the backup become valid again\n"
+        "BACKUP is a file from 'curlew backup', or - for standard input.\n\n"
+        "Each option shows its [default] and its $VARIABLE. The command line overrides\n"
+        "the environment; both are read at each start. In a variable, separate the values\n"
+        "of a repeatable option with commas. TIME needs a unit: ms, s, m or h. BYTES may\n"
+        "have one: KiB, MiB, GiB or TiB.\n\n",
         to);
     for (size_t i = 0; i < ROW_COUNT; i++)
         print_row(to, &rows[i]);

@@ -87,10 +87,10 @@ enum status word_export(struct call *call)
                           .ensemble = &ensemble};
     bool all = false;
     const struct argument rows[] = {
-        {'a', "all", ARGUMENT_FLAG, &all, NULL, "with ephemeral znodes"},
+        {'a', "all", ARGUMENT_FLAG, &all, NULL, "include ephemeral znodes"},
         {0, "delete", ARGUMENT_FLAG, &merge.deletes, NULL,
-         "also delete in DIR what the subtree does not have"},
-        {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "without access lists"},
+         "also delete from DIR what is not in the subtree"},
+        {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "do not copy access lists"},
         {0},
     };
     enum status status;

@@ -35,9 +35,9 @@ enum status word_find(struct call *call)
     int64_t newer_ms = -1;
     const struct argument rows[] = {
         {0, "name", ARGUMENT_TEXT, &name, "GLOB",
-         "whose last name matches: * is any text, ? one character"},
+         "the name matches GLOB, with the wildcards * and ?"},
         {0, "newer", ARGUMENT_DURATION, &newer_ms, "TIME",
-         "that were set in this time, such as 1d"},
+         "the value was set in the last TIME, such as 1d"},
         {0},
     };
     struct search search = {.call = call};

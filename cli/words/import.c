@@ -24,10 +24,10 @@ enum status word_import(struct call *call)
     struct merge merge = {.call = call, .load = load, .target = &merge_cluster, .url = ""};
     const struct argument rows[] = {
         {0, "all", ARGUMENT_FLAG, &merge.all_files, NULL,
-         "also files of git, editors and the system"},
+         "include files such as .git, .DS_Store and *~"},
         {0, "delete", ARGUMENT_FLAG, &merge.deletes, NULL,
-         "also delete what a whole copy does not have; with --yes, lines without counts are whole"},
-        {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "without access lists"},
+         "also delete znodes that are not in the copy"},
+        {0, "drop-acl", ARGUMENT_FLAG, &merge.drops_lists, NULL, "do not copy access lists"},
         {0},
     };
     enum status status;

@@ -281,19 +281,20 @@ static enum status take_arguments(struct lock *lock)
 {
     struct place_wish *wish = &lock->wish;
     const struct argument rows[] = {
-        {'n', "nonblock", ARGUMENT_FLAG, &lock->at_once, NULL, "do not wait for the lock"},
+        {'n', "nonblock", ARGUMENT_FLAG, &lock->at_once, NULL,
+         "exit immediately if the lock is taken"},
         {'w', "max-wait", ARGUMENT_DURATION, &wish->wait_ms, "TIME",
-         "wait no longer than this for the lock"},
+         "wait at most this long for the lock"},
         {'E', "conflict-exit-code", ARGUMENT_NUMBER, &lock->taken_status, "N",
-         "exit status when others have the lock (1)"},
+         "exit status if the lock is taken; default: 1"},
         {'s', "shared", ARGUMENT_FLAG, &wish->shared, NULL,
-         "hold it together with others who say this"},
+         "share the lock with other clients that use -s"},
         {'N', "slots", ARGUMENT_NUMBER, &wish->slots, "N",
-         "a semaphore: so many hold it at a time"},
+         "allow up to N holders at a time, as a semaphore"},
         {'t', "timeout", ARGUMENT_DURATION, &wish->timeout_ms, "TIME",
-         "how long the lock outlives a lost network or machine (10s)"},
+         "how long the lock is kept if this machine or its network fails; default: 10s"},
         {'o', "close", ARGUMENT_FLAG, &lock->guarded.free, NULL,
-         "for what starts services: CMD gets neither token nor connection"},
+         "do not pass the lock's token and connection on to CMD, for commands that start daemons"},
         {0},
     };
     enum status status;

@@ -41,7 +41,7 @@ enum status word_log(struct call *call)
 {
     int64_t since_ms = DAY_MS;
     const struct argument rows[] = {
-        {0, "since", ARGUMENT_DURATION, &since_ms, "TIME", "how far to look back (1d)"},
+        {0, "since", ARGUMENT_DURATION, &since_ms, "TIME", "how far to look back; default: 1d"},
         {0},
     };
     enum status status;

@@ -70,7 +70,7 @@ enum status word_ls(struct call *call)
     bool details = false;
     const struct argument rows[] = {
         {'l', "long", ARGUMENT_FLAG, &details, NULL,
-         "size, version, time of change, children, session"},
+         "also show size, version, time of last change, number of children and session"},
         {0},
     };
     struct listing listing = {.call = call};

@@ -126,8 +126,8 @@ enum status word_put(struct call *call)
     int64_t version = ANY_VERSION;
     bool create = false;
     const struct argument rows[] = {
-        {0, "if-version", ARGUMENT_NUMBER, &version, "N", "only if the znode is at this version"},
-        {0, "new", ARGUMENT_FLAG, &create, NULL, "only if there is no such znode"},
+        {0, "if-version", ARGUMENT_NUMBER, &version, "N", "write only if the znode has version N"},
+        {0, "new", ARGUMENT_FLAG, &create, NULL, "write only if the znode does not exist"},
         {0},
     };
     struct buffer value = {0};

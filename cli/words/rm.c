@@ -135,8 +135,8 @@ enum status word_rm(struct call *call)
     int64_t version = ANY_VERSION;
     bool recursive = false;
     const struct argument rows[] = {
-        {'r', "recursive", ARGUMENT_FLAG, &recursive, NULL, "with all that is below it"},
-        {0, "if-version", ARGUMENT_NUMBER, &version, "N", "only if the znode is at this version"},
+        {'r', "recursive", ARGUMENT_FLAG, &recursive, NULL, "also delete all znodes below it"},
+        {0, "if-version", ARGUMENT_NUMBER, &version, "N", "delete only if the znode has version N"},
         {0},
     };
     enum status status;

@@ -118,11 +118,10 @@ enum status word_token(struct call *call)
     int64_t ttl_ms = -1;
     bool listed = false;
     const struct argument rows[] = {
-        {'t', "ttl", ARGUMENT_DURATION, &ttl_ms, "TIME",
-         "how long it is good; without it, for good, which needs admin on /"},
-        {0, "label", ARGUMENT_TEXT, &label, "TEXT", "what people see in the list"},
-        {'l', "list", ARGUMENT_FLAG, &listed, NULL, "list the tokens instead"},
-        {0, "revoke", ARGUMENT_TEXT, &revoked, "ID", "end this token instead"},
+        {'t', "ttl", ARGUMENT_DURATION, &ttl_ms, "TIME", "how long the new token is valid"},
+        {0, "label", ARGUMENT_TEXT, &label, "TEXT", "description to show in the list of tokens"},
+        {'l', "list", ARGUMENT_FLAG, &listed, NULL, "list tokens instead of creating one"},
+        {0, "revoke", ARGUMENT_TEXT, &revoked, "ID", "revoke this token instead of creating one"},
         {0},
     };
     enum status status;

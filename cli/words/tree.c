@@ -76,9 +76,9 @@ enum status word_tree(struct call *call)
     int64_t levels = -1;
     struct drawing drawing = {.call = call, .top = -1};
     const struct argument rows[] = {
-        {'L', "levels", ARGUMENT_NUMBER, &levels, "N", "no more than N levels below PATH"},
+        {'L', "levels", ARGUMENT_NUMBER, &levels, "N", "show at most N levels below PATH"},
         {'d', "data", ARGUMENT_FLAG, &drawing.values, NULL,
-         "with the values, as far as they fit on a line"},
+         "also show values, shortened to fit on a line"},
         {0},
     };
     struct buffer target = {0};

@@ -259,9 +259,9 @@ enum status word_user(struct call *call)
     const char *token_file = NULL;
     bool gone = false;
     const struct argument rows[] = {
-        {0, "delete", ARGUMENT_FLAG, &gone, NULL, "delete the user, and so his tokens"},
+        {0, "delete", ARGUMENT_FLAG, &gone, NULL, "delete the user and its tokens"},
         {0, "token-file", ARGUMENT_TEXT, &token_file, "FILE",
-         "write the token of a new user to this file; otherwise leave it as it is"},
+         "write the token of a new user to FILE; if the user exists, FILE is not changed"},
         {0},
     };
     struct buffer target = {0};

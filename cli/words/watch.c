@@ -242,13 +242,13 @@ enum status word_watch(struct call *call)
     struct keeper keeper = {.call = call};
     const struct argument rows[] = {
         {'r', "recursive", ARGUMENT_FLAG, &recursive, NULL,
-         "and of all below it, where there is no CMD"},
+         "also print changes of all znodes below PATH"},
         {0, "group", ARGUMENT_FLAG, &keeper.group, NULL,
-         "who belongs to a group; the value is a line for each member"},
+         "watch a group; its value has one line per member"},
         {0, "into", ARGUMENT_TEXT, &keeper.into, "FILE",
-         "keep the value in this file; CMD runs when it was replaced"},
+         "keep the value in FILE; run CMD after each update"},
         {0, "filter", ARGUMENT_TEXT, &keeper.filter, "CMD",
-         "make the text from the value: a line of a shell"},
+         "pipe the value through this shell command first"},
         {0},
     };
     enum status status;

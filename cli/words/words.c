@@ -5,64 +5,83 @@
 #include <string.h>
 
 const struct word words[] = {
-    {"get", "PATH", "Prints the value of a znode", word_get},
-    {"put", "PATH [VALUE | @FILE | -]",
-     "Sets a value; makes the znode, and what is missing above it. Without a value it makes an "
-     "empty znode, but empties none. A single argument after PATH is the value, even if it looks "
-     "like an option",
+    {"get", "PATH", "Print the value of a znode", NULL, word_get},
+    {"put", "PATH [VALUE | @FILE | -]", "Set the value of a znode",
+     "Creates the znode and its parents if they are missing. @FILE reads the value\n"
+     "from a file, and - from standard input. Without a value, put creates an empty\n"
+     "znode; to empty an existing one, give ''. A single argument after PATH is the\n"
+     "value, even if it looks like an option, except for --new, --if-version=N,\n"
+     "--dry-run, --help and -h.\n",
      word_put},
-    {"edit", "PATH",
-     "Opens a value in $VISUAL and stores it if nobody else has changed it meanwhile", word_edit},
-    {"rm", "PATH", "Deletes a znode", word_rm},
-    {"ls", "[PATH]", "Lists the children of a znode", word_ls},
-    {"tree", "[PATH]", "Shows everything below a znode", word_tree},
-    {"find", "[PATH]", "Prints the paths below a znode that match", word_find},
-    {"watch", "PATH [-- CMD...]",
-     "Prints a line for each change; with CMD, runs it with the value on its standard input, now "
-     "and whenever it is another one",
+    {"edit", "PATH", "Edit the value of a znode in $VISUAL or $EDITOR",
+     "Saves it only if no other client has changed it in the meantime.\n", word_edit},
+    {"rm", "PATH", "Delete a znode", NULL, word_rm},
+    {"ls", "[PATH]", "List the children of a znode", NULL, word_ls},
+    {"tree", "[PATH]", "Show a subtree", NULL, word_tree},
+    {"find", "[PATH]", "Find znodes by name or by time of change", NULL, word_find},
+    {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
+     "CMD gets the value on standard input. It runs at the start, and again whenever\n"
+     "the value changes. With CMD, --into or --filter, -r has no effect.\n",
      word_watch},
-    {"log", "[PATH]",
-     "Prints what has changed at and below a znode, newest first, deletions included", word_log},
-    {"import", "DIR PATH",
-     "Makes a subtree like the files in a directory; DIR - reads JSON lines or an export of Consul "
-     "or etcd, zookeeper://HOST:PORT/PATH a ZooKeeper",
+    {"log", "[PATH]", "List recent changes in a subtree, newest first",
+     "Each line is marked + (created), ~ (changed) or - (deleted).\n", word_log},
+    {"import", "DIR PATH", "Import a directory into a subtree",
+     "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"
+     "input, and zookeeper://HOST:PORT/PATH reads from ZooKeeper. --delete needs a\n"
+     "complete copy. JSON lines without child counts need --yes to count as complete.\n",
      word_import},
-    {"export", "PATH DIR",
-     "Writes a subtree to files, all of one moment; DIR - prints JSON lines, "
-     "zookeeper://HOST:PORT/PATH makes a subtree of a ZooKeeper the same",
+    {"export", "PATH DIR", "Export a consistent copy of a subtree to a directory",
+     "Instead of DIR, - prints JSON lines, and zookeeper://HOST:PORT/PATH writes to\n"
+     "ZooKeeper.\n",
      word_export},
-    {"diff", "A B",
-     "Compares two subtrees; /PATH is one of this cluster, @CLUSTER:/PATH of another, "
-     "zookeeper://HOST:PORT/PATH of a ZooKeeper, and DIR, ./DIR or file:///DIR a directory",
+    {"diff", "A B", "Compare two subtrees or directories",
+     "Each side is /PATH in this cluster, @CLUSTER:/PATH in another cluster,\n"
+     "zookeeper://HOST:PORT/PATH, or a directory: DIR, ./DIR or file:///DIR.\n"
+     "Exits with status 1 if they differ.\n",
      word_diff},
-    {"lock", "PATH [--] CMD...",
-     "Runs a command while nobody else in the cluster runs one under this lock", word_lock},
-    {"elect", "PATH [--] CMD...",
-     "Runs a command whenever this process leads; as lock, but queues again when it has lost",
+    {"lock", "PATH [--] CMD...", "Run a command while holding a cluster-wide lock",
+     "Exits with the status of CMD. If the lock is lost, ends CMD and exits with 123.\n"
+     "To free a stuck lock, see `curlew help who`.\n"
+     "\n"
+     "-n only prevents runs that overlap: a short cron job runs again on a machine\n"
+     "that starts it a moment later. To prevent that, end the job with a sleep, or use\n"
+     "a lock with a TTL (docs/recipes.md).\n",
+     word_lock},
+    {"elect", "PATH [--] CMD...", "Run a command while this process is the elected leader",
+     "Like lock, but if the lock is lost, elect ends CMD, waits for the lock again and\n"
+     "restarts CMD. When CMD exits by itself, elect exits with its status.\n",
      word_elect},
-    {"who", "[PATH]",
-     "Tells who holds a lock and who waits for it; without PATH, all locks that are held",
+    {"who", "[PATH]", "Show who holds a lock and who waits for it",
+     "Without PATH, lists all locks that are held. To free a stuck lock, take the\n"
+     "holder's token from the fourth column and delete its entry:\n"
+     "    curlew api DELETE '/v1/locks/jobs/report?token=52'\n",
      word_who},
-    {"status", "", "Tells how the nodes of the cluster are", word_status},
-    {"sessions", "[ID]",
-     "Lists the sessions, which stand for clients that are there; with ID, what that one owns",
-     word_sessions},
-    {"api", "[METHOD] TARGET [BODY | @FILE | -]", "Sends any request of the HTTP API", word_api},
-    {"backup", "FILE",
-     "Writes a backup of the whole cluster; FILE - is standard output; `curlewd restore` makes a "
-     "new one of it",
+    {"status", "", "Show the health of the cluster and its nodes",
+     "Exits with status 1 if a node is not healthy or there is no leader.\n", word_status},
+    {"sessions", "[ID]", "List client sessions",
+     "With ID, lists the ephemeral znodes of that session.\n", word_sessions},
+    {"api", "[METHOD] TARGET [BODY | @FILE | -]", "Send a request to the HTTP API",
+     "TARGET is a path such as /v1/cluster. The default METHOD is GET.\n", word_api},
+    {"backup", "FILE", "Write a backup of the whole cluster",
+     "If FILE is -, writes to standard output. `curlewd restore` creates a new cluster\n"
+     "from a backup.\n",
      word_backup},
     {"members", "[add HOST[:PORT] | remove NODE | wish NODE ROLE]",
-     "Lists who belongs to the cluster; add invites a node, remove lets one leave for good, wish "
-     "says whether it is to be voter, spare or as-needed",
+     "List or change the members of the cluster",
+     "`add` invites a new node, and `remove` removes a member permanently. `wish` sets\n"
+     "a member's preferred role: voter, spare (does not vote) or as-needed (the leader\n"
+     "decides). NODE is a name from the list, such as n2.\n",
      word_members},
-    {"whoami", "[PATH]", "Tells as whom you are known; with PATH, what you may do there, and why",
-     word_whoami},
-    {"user", "[NAME [/PATH=LEVEL...]]",
-     "Lists users, or shows one; with grants, such as /web=write, makes him and prints his token, "
-     "or replaces the grants that he has",
+    {"whoami", "[PATH]", "Show the current user and its grants",
+     "With PATH, shows your permission for that path and where it comes from.\n", word_whoami},
+    {"user", "[NAME [/PATH=LEVEL...]]", "List, show, create, change or delete users",
+     "With grants, such as /web=write, creates the user and prints its token. If the\n"
+     "user exists, replaces its grants. LEVEL is none, read, write or admin.\n",
      word_user},
-    {"token", "[USER]", "Makes a token for a user, else for yourself, and prints it", word_token},
+    {"token", "[USER]", "Create, list or revoke tokens",
+     "Creates a token for USER, or for yourself, and prints it. Only users with admin\n"
+     "on / can create a token without --ttl, which never expires.\n",
+     word_token},
     {0},
 };
 const struct word *words_find(const char *name)

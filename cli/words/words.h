@@ -9,7 +9,8 @@ struct call;
 struct word {
     const char *name;
     const char *operands; // as the usage shows them
-    const char *about;    // one sentence without a full stop
+    const char *about;    // one line without a full stop
+    const char *details;  // whole lines of at most 80 columns; NULL: none
     enum status (*run)(struct call *call);
 };
 

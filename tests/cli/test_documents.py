@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What is written about `curlew` is true: the man page has what `curlew help WORD` prints, and all examples are executed. Run as
-a program it writes those parts of the man page anew: python3 tests/cli/test_documents.py"""
+"""The man page of `curlew` contains what `curlew help SUBCOMMAND` prints, and all documented examples work. Run this file as
+a program to regenerate those parts of the man page: python3 tests/cli/test_documents.py"""
 import functools
 import os
 import pathlib
@@ -18,7 +18,7 @@ from examples import Shell, examples, execute
 MAN_PAGE = SOURCE / 'cli/curlew.1'
 GUIDE = SOURCE / 'docs/command-line.md'
 WRITTEN = r'(?ms)^(\.SH %s\n\.\\" [^\n]*\n)(.*?)(?=^\.\\" End)'
-OPTION = re.compile(r'^  (?:-(\w), |    )--(\S+)(?: (\S+))?  +(.*)$', re.M)
+OPTION = re.compile(r'^  (?:-(\w), |    )--(\S+)(?: ([A-Z]+))? +(.*)$', re.M)
 EXAMPLES = re.compile(r'^\.SH EXAMPLES\n.*?\.nf\n(.*?)^\.fi', re.M | re.S)
 DEFAULT = '127.0.0.1:2181'
 
@@ -43,28 +43,35 @@ def options(word):
 
 
 def common():
-    """The options that all words have."""
+    """The options that all subcommands have."""
     each = [options(word) for word in words()]
     return [option for option in each[0] if all(option in others for others in each)]
 
 
+def paragraph(text):
+    """Backticks become bold type, and an indented line is an example."""
+    text = re.sub(r'`(.*?)`', r'\\fB\1\\fR', roff(text))
+    return '.PP\n' + re.sub(r'(?m)^    (.*)', lambda found: '.IP\n' + found[1].replace("'", '\\(aq'), text) + '\n'
+
+
 def entry(word):
-    usage, about = printed('help', word).split('\n\n')[0].split('\n', 1)
+    head, *details, _ = printed('help', word).split('\n\n')
+    usage, about = head.split('\n')
     operands = usage.split('[OPTION]... ')[1].strip()
     own = ''.join(text for name, text in options(word) if (name, text) not in common())
-    return f'.SS {word} {roff(operands)}\n'.replace(' \n', '\n') + f'{roff(about)}\n{own}'
+    return f'.SS {word} {roff(operands)}\n'.replace(' \n', '\n') + f'{roff(about)}\n' + ''.join(map(paragraph, details)) + own
 
 
 def parts():
-    return {'WORDS': ''.join(entry(word) for word in words()),
-            'OPTIONS OF ALL WORDS': ''.join(text for _, text in common())}
+    return {'SUBCOMMANDS': ''.join(entry(word) for word in words()),
+            'GENERAL OPTIONS': ''.join(text for _, text in common())}
 
 
 def test_the_man_page_is_what_help_prints():
     text = MAN_PAGE.read_text(encoding='utf-8')
     for heading, wanted in parts().items():
         found = re.search(WRITTEN % heading, text)
-        assert found[2] == wanted, 'write it anew: python3 tests/cli/test_documents.py'
+        assert found[2] == wanted, 'regenerate it: python3 tests/cli/test_documents.py'
 
 
 def shell_with_the_command(tmp_path):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What documents say of all options is what `curlewd --help` says, which is made of the one table. Run as a
-program it writes the documents anew: python3 tests/rest/test_options_docs.py"""
+"""docs/options.md and the man page list the same options as `curlewd --help`. Run this file as a program to
+regenerate both lists: python3 tests/rest/test_options_docs.py"""
 import pathlib
 import re
 import subprocess
@@ -10,13 +10,13 @@ sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'lib'))
 
 from daemon import SOURCE, binary  # noqa: E402
 
-OPERATIONS = SOURCE / 'docs/operations.md'
+PAGE = SOURCE / 'docs/options.md'
 TABLE = re.compile(r'^## All options\n.*?\n(\| option .*?)(?=\n\n|\Z)', re.M | re.S)
 MAN_PAGE = SOURCE / 'server/install/curlewd.8'
 VARIABLES = re.compile(r'^\.SH ENVIRONMENT\n.*?\n\.nf\n(.*?)\n\.fi', re.M | re.S)
 ROW = re.compile(r'^  --(\S+)(?: (\S+))?\s+(.*)$')
 TAIL = re.compile(r'^(.*?)(?: \[([^][]+)\])?(?: \$(CURLEW_\w+))?$')
-AGAIN = 'write it anew: python3 tests/rest/test_options_docs.py'
+AGAIN = 'regenerate it: python3 tests/rest/test_options_docs.py'
 
 
 def options():
@@ -30,12 +30,18 @@ def options():
     return found
 
 
+def markdown(text):
+    """Sets names of options and address patterns as code."""
+    return re.sub(r'--[a-z-]+|\*:PORT|\S*HOST\S*', r'`\g<0>`', text)
+
+
 def table():
     lines = ['| option | environment | default | meaning |', '|---|---|---|---|']
     for name, value, meaning, preset, variable in options():
         if variable:
-            shown = '' if preset is None else f'`{preset}`'
-            lines.append(f'| `--{name} {value}` | `{variable}` | {shown} | {meaning} |')
+            meaning, _, described = meaning.partition('; default: ')
+            cells = f'`--{name} {value}`', f'`{variable}`', f'`{preset}`' if preset else markdown(described), markdown(meaning)
+            lines.append('| ' + ' | '.join(cell.replace('|', '\\|') for cell in cells) + ' |')
     return '\n'.join(lines)
 
 
@@ -51,8 +57,8 @@ def test_every_option_has_a_variable_and_a_meaning():
         assert variable == (None if value is None else 'CURLEW_' + name.upper().replace('-', '_'))
 
 
-def test_the_table_of_options_in_operations_is_that_of_the_daemon():
-    assert TABLE.search(OPERATIONS.read_text(encoding='utf-8')).group(1).strip() == table(), AGAIN
+def test_the_table_of_options_matches_the_help():
+    assert TABLE.search(PAGE.read_text(encoding='utf-8')).group(1).strip() == table(), AGAIN
 
 
 def test_the_man_page_has_all_variables():
@@ -66,5 +72,5 @@ def rewrite(file, pattern, wanted):
 
 
 if __name__ == '__main__':
-    rewrite(OPERATIONS, TABLE, table())
+    rewrite(PAGE, TABLE, table())
     rewrite(MAN_PAGE, VARIABLES, variables())

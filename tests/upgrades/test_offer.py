@@ -10,7 +10,14 @@ from daemon import binary
 
 HERE = pathlib.Path(__file__).parent
 # Differences that are corrections: a part of the line, and the reason.
-ACCEPTED = {}
+ACCEPTED = dict.fromkeys([
+    ', is live/ in the data directory',
+    ', is open if only this machine can reach the node, judged by --published, or else by --listen, --peers and --peer-address',
+    ', is a cluster of one',
+    ", is this node's entry in --peers, or else the host name",
+    ', is 10000, or as many as fit into a quarter of the memory if that is fewer',
+    ", is an eighth of the process's memory limit, from 4MiB to 1GiB",
+], '`curlewd --help` describes the same default in other words')
 
 
 def unexpected(lines, accepted):
