@@ -12,6 +12,7 @@ AM_PROG_AR
 AC_SUBST([ARFLAGS], [cr])
 AC_PROG_RANLIB
 AC_PROG_SED
+m4_ifndef([PKG_PROG_PKG_CONFIG], [m4_fatal([pkg-config is missing: README.md lists the packages to install])])
 PKG_PROG_PKG_CONFIG
 
 PKG_CHECK_MODULES([MHD], [libmicrohttpd >= 0.9.75])
