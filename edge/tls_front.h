@@ -2,6 +2,9 @@
 // TLS in front of a protocol that knows nothing of it, on the port where it is also spoken in clear: the first byte of a
 // connection decides. A thread of its own shakes hands and carries what is said (tunnel.h), so that neither the acceptor nor
 // the workers of the protocol wait for a handshake.
+//
+// The TLS of libmicrohttpd 0.9.75 takes less processor time, but is not used. It runs handshakes on
+// the threads that serve requests, and with epoll it spins while a client is silent.
 #pragma once
 
 #include "base/failure.h"

@@ -4,6 +4,9 @@
 // other threads have handed over, in this order: what was executed, what is durable (both make room), then
 // what is new. What a turn has made is written to the peers at its end.
 //
+// SCHED_BATCH is not used: it gives 7 % more writes on an idle machine, but beside busy processes a
+// write takes 20 ms instead of 0.2.
+//
 // uv_async is not used: its receiver spins until the sender has returned from the system call that
 // woke it, and where both share a processor the sender cannot.
 #include "server/replication/core_loop.h"
