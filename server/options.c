@@ -75,7 +75,8 @@ static const struct option_row rows[] = {
         "output. If the file is moved, a new one is created"),
     ROW("id", OPTION_COUNT, id, "0", 0, 65535, "N",
         "number of this node; 0 uses the stored number or, for a new data directory, this host's "
-        "number in --peers, or else 1"),
+        "number in --peers. Without --peers it is 1; a host that is not in --peers joins as a new "
+        "member"),
     ROW("peers", OPTION_TEXT, peers, "", 0, 0, "LIST",
         "initial members of the cluster, the same on every node: 1=HOST:PORT,2=HOST:PORT,... or "
         "HOST,HOST,... for nodes 1, 2, ... on port 2190. A node listens for other nodes on its own "

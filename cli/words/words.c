@@ -45,7 +45,8 @@ const struct word words[] = {
      "\n"
      "-n only prevents runs that overlap: a short cron job runs again on a machine\n"
      "that starts it a moment later. To prevent that, end the job with a sleep, or use\n"
-     "a lock with a TTL (docs/recipes.md).\n",
+     "a lock with a TTL, which stays after the job has ended:\n"
+     "    curlew api POST '/v1/locks/jobs/nightly?ttl=50m' \"$(hostname)\" && CMD\n",
      word_lock},
     {"elect", "PATH [--] CMD...", "Run a command while this process is the elected leader",
      "Like lock, but if the lock is lost, elect ends CMD, waits for the lock again and\n"
@@ -53,7 +54,7 @@ const struct word words[] = {
      word_elect},
     {"who", "[PATH]", "Show who holds a lock and who waits for it",
      "Without PATH, lists all locks that are held. To free a stuck lock, take the\n"
-     "holder's token from the fourth column and delete its entry:\n"
+     "holder's token (field 4 in a pipe) and delete its entry:\n"
      "    curlew api DELETE '/v1/locks/jobs/report?token=52'\n",
      word_who},
     {"status", "", "Show the health of the cluster and its nodes",
