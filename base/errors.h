@@ -33,21 +33,21 @@ enum outcome {
     X(6, BAD_ARGUMENTS, -8, "BADARGUMENTS", "bad-arguments", 400, NOT_APPLIED, false,              \
       "The operation is not possible with these arguments")                                        \
     X(7, INVALID_ACL, -114, "INVALIDACL", "invalid-acl", 400, NOT_APPLIED, false,                  \
-      "The access list says nothing that can be kept")                                             \
+      "The access list is not valid")                                                              \
     X(8, SESSION_REQUIRED, 0, "SESSION-REQUIRED", "session-required", 400, NOT_APPLIED, false,     \
       "The operation needs a session")                                                             \
     X(9, UNAUTHENTICATED, -115, "AUTHFAILED", "unauthenticated", 401, NOT_APPLIED, false,          \
-      "The credential is missing, wrong or no longer good")                                        \
+      "The credential is missing, wrong or expired")                                               \
     X(10, NO_AUTH, -102, "NOAUTH", "no-auth", 403, NOT_APPLIED, false,                             \
       "The operation is not permitted")                                                            \
     X(11, QUOTA_EXCEEDED, -125, "QUOTAEXCEEDED", "quota-exceeded", 403, NOT_APPLIED, false,        \
-      "There would be more znodes or bytes than the quota of the subtree allows")                  \
+      "The write would exceed the quota of the subtree")                                           \
     X(12, SESSION_DENIED, 0, "SESSION-DENIED", "session-denied", 403, NOT_APPLIED, false,          \
-      "The session is another user's, or its secret is wrong")                                     \
+      "The session belongs to another user, or its secret is wrong")                               \
     X(13, CROSS_ORIGIN, 0, "CROSS-ORIGIN", "cross-origin", 403, NOT_APPLIED, false,                \
       "A web page of another origin may not change anything here")                                 \
     X(14, TLS_REQUIRED, 0, "TLS-REQUIRED", "tls-required", 403, NOT_APPLIED, false,                \
-      "From another machine this node is reached over TLS only")                                   \
+      "Clients on other machines must use TLS")                                                    \
     X(15, NO_NODE, -101, "NONODE", "no-node", 404, NOT_APPLIED, false, "The znode does not exist") \
     X(16, NOT_FOUND, 0, "NOT-FOUND", "not-found", 404, NOT_APPLIED, false,                         \
       "There is no such resource")                                                                 \
@@ -58,7 +58,7 @@ enum outcome {
     X(19, REQUEST_TIMEOUT, 0, "REQUEST-TIMEOUT", "request-timeout", 408, NOT_APPLIED, true,        \
       "The request did not arrive in time")                                                        \
     X(20, NODE_EXISTS, -110, "NODEEXISTS", "node-exists", 409, NOT_APPLIED, false,                 \
-      "The znode exists already")                                                                  \
+      "The znode already exists")                                                                  \
     X(21, NOT_EMPTY, -111, "NOTEMPTY", "not-empty", 409, NOT_APPLIED, false,                       \
       "The znode has children")                                                                    \
     X(22, NO_CHILDREN_FOR_EPHEMERALS, -108, "NOCHILDRENFOREPHEMERALS",                             \
@@ -67,15 +67,15 @@ enum outcome {
     X(23, RUNTIME_INCONSISTENCY, -2, "RUNTIMEINCONSISTENCY", "runtime-inconsistency", 409,         \
       NOT_APPLIED, false, "Not reached: an earlier operation of the multi failed")                 \
     X(24, LOCK_HELD, 0, "LOCK-HELD", "lock-held", 409, NOT_APPLIED, true,                          \
-      "Others hold the lock or wait for it")                                                       \
+      "Other clients hold the lock or wait for it")                                                \
     X(25, LOCK_DIFFERS, 0, "LOCK-DIFFERS", "lock-differs", 409, NOT_APPLIED, false,                \
-      "Others take this lock in another way")                                                      \
+      "Other clients use this lock with different settings")                                       \
     X(26, CREDENTIAL_TAKEN, 0, "CREDENTIAL-TAKEN", "credential-taken", 409, NOT_APPLIED, false,    \
-      "The token or certificate is in use already")                                                \
+      "The token or certificate is already in use")                                                \
     X(27, ACCESS_FULL, 0, "ACCESS-FULL", "access-full", 409, NOT_APPLIED, false,                   \
-      "There are as many users or tokens as there can be")                                         \
+      "The limit on users or tokens is reached")                                                   \
     X(28, MEMBER_EXISTS, 0, "MEMBER-EXISTS", "member-exists", 409, NOT_APPLIED, false,             \
-      "The address is that of a member")                                                           \
+      "A member already has this address")                                                         \
     X(29, LAST_VOTER, 0, "LAST-VOTER", "last-voter", 409, NOT_APPLIED, false,                      \
       "The cluster would have no voter left")                                                      \
     X(30, QUORUM_AT_RISK, 0, "QUORUM-AT-RISK", "quorum-at-risk", 409, NOT_APPLIED, false,          \
@@ -83,21 +83,21 @@ enum outcome {
     X(31, NO_PEER_ADDRESS, 0, "NO-PEER-ADDRESS", "no-peer-address", 409, NOT_APPLIED, false,       \
       "Other nodes cannot reach this one")                                                         \
     X(32, NOT_LEVEL, 0, "NOT-LEVEL", "not-level", 409, NOT_APPLIED, true,                          \
-      "The member lacks what the others hold")                                                     \
+      "The member has not caught up")                                                              \
     X(33, SESSION_EXPIRED, -112, "SESSIONEXPIRED", "session-expired", 410, NOT_APPLIED, false,     \
       "The session has ended")                                                                     \
     X(34, HISTORY_GONE, 0, "HISTORY-GONE", "history-gone", 410, NOT_APPLIED, false,                \
-      "What was then is not kept any more")                                                        \
+      "The history does not go back that far")                                                     \
     X(35, LENGTH_REQUIRED, 0, "LENGTH-REQUIRED", "length-required", 411, NOT_APPLIED, false,       \
-      "A PUT needs a body, if only an empty one")                                                  \
+      "A PUT needs a body, which may be empty")                                                    \
     X(36, BAD_VERSION, -103, "BADVERSION", "bad-version", 412, NOT_APPLIED, false,                 \
       "The znode is at another version")                                                           \
     X(37, PRECONDITION_FAILED, 0, "PRECONDITION-FAILED", "precondition-failed", 412, NOT_APPLIED,  \
       false, "The precondition of the request does not hold")                                      \
     X(38, LOCK_LOST, 0, "LOCK-LOST", "lock-lost", 412, NOT_APPLIED, false,                         \
-      "The place has ended: another one may hold the lock now")                                    \
+      "The entry has ended: another client may hold the lock")                                     \
     X(39, FUTURE_POSITION, 0, "FUTURE-POSITION", "future-position", 412, NOT_APPLIED, false,       \
-      "The position lies beyond anything this cluster has reached")                                \
+      "The cluster has not reached this position")                                                 \
     X(40, BODY_TOO_LARGE, 0, "BODY-TOO-LARGE", "body-too-large", 413, NOT_APPLIED, false,          \
       "The request body is larger than the limit")                                                 \
     X(41, URI_TOO_LONG, 0, "URI-TOO-LONG", "uri-too-long", 414, NOT_APPLIED, false,                \
@@ -109,23 +109,23 @@ enum outcome {
     X(44, TOO_MANY_NODES, 0, "TOO-MANY-NODES", "too-many-nodes", 422, NOT_APPLIED, false,          \
       "More znodes or larger values than one transaction may change")                              \
     X(45, WRONG_VALUE, 0, "WRONG-VALUE", "wrong-value", 422, NOT_APPLIED, false,                   \
-      "The value of the znode is not what the change needs")                                       \
+      "The value of the znode has the wrong form for this change")                                 \
     X(46, KEY_REUSED, 0, "KEY-REUSED", "key-reused", 422, NOT_APPLIED, false,                      \
       "The Idempotency-Key was used for another request")                                          \
     X(47, KEYS_FULL, 0, "KEYS-FULL", "keys-full", 429, NOT_APPLIED, true,                          \
       "The table of idempotency keys is full")                                                     \
     X(48, SESSIONS_FULL, 0, "SESSIONS-FULL", "sessions-full", 429, NOT_APPLIED, true,              \
-      "There are as many sessions as there can be")                                                \
+      "The limit on sessions is reached")                                                          \
     X(49, TOO_MANY_REQUESTS, 0, "TOO-MANY-REQUESTS", "too-many-requests", 429, NOT_APPLIED, true,  \
       "This address has too many connections")                                                     \
     X(50, RATE_LIMITED, -127, "THROTTLEDOP", "rate-limited", 429, NOT_APPLIED, true,               \
-      "The user makes more requests than he may")                                                  \
+      "The user's limit on requests per second is reached")                                        \
     X(51, HEADERS_TOO_LARGE, 0, "HEADERS-TOO-LARGE", "headers-too-large", 431, NOT_APPLIED, false, \
       "The request headers are larger than the limit")                                             \
     X(52, INTERNAL, -1, "SYSTEMERROR", "internal", 500, UNKNOWN, false,                            \
-      "The server failed in a way that it should not")                                             \
+      "The server failed unexpectedly")                                                            \
     X(53, OVERLOADED, 0, "OVERLOADED", "overloaded", 503, NOT_APPLIED, true,                       \
-      "The server has as much work queued as it accepts")                                          \
+      "The server's queue is full")                                                                \
     X(54, STARTING, 0, "STARTING", "starting", 503, NOT_APPLIED, true,                             \
       "The server is still starting")                                                              \
     X(55, DRAINING, 0, "DRAINING", "draining", 503, NOT_APPLIED, true,                             \
@@ -133,7 +133,7 @@ enum outcome {
     X(56, NO_LEADER, 0, "NO-LEADER", "no-leader", 503, NOT_APPLIED, true,                          \
       "There is no leader at the moment")                                                          \
     X(57, BEHIND, 0, "BEHIND", "behind", 503, NOT_APPLIED, true,                                   \
-      "This node has not reached the wanted position in time")                                     \
+      "This node did not reach the requested position in time")                                    \
     X(58, OUTCOME_UNKNOWN, 0, "OUTCOME-UNKNOWN", "outcome-unknown", 504, UNKNOWN, true,            \
       "The request may or may not have been applied")                                              \
     X(59, DISK_FULL, 0, "DISK-FULL", "disk-full", 507, NOT_APPLIED, true,                          \

@@ -107,7 +107,7 @@ static size_t tell_lost(char into[LOG_LINE_MAX], uint64_t lost)
     char pairs[48];
 
     snprintf(pairs, sizeof pairs, "lines=%" PRIu64, lost);
-    return put_line(into, LOG_WARNING, "nobody read the log: lines were lost", pairs);
+    return put_line(into, LOG_WARNING, "log lines were lost because the log was not read", pairs);
 }
 
 void log_start(void)

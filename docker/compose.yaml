@@ -43,7 +43,7 @@ services:
     hostname: n3
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2183:2181"]
     volumes: ["n3:/data"]
-  # Two more, once they are invited: docs/operations.md, Containers.
+  # Two more, once they are invited: docs/deployment.md, Five containers.
   n4:
     <<: *node
     hostname: n4

@@ -169,8 +169,7 @@ void entrance_compare(struct entrance *entrance, uint16_t node, bool closed)
     if (entrance->differs || !closed || entrance->entry.closed)
         return;
     entrance->differs = true;
-    log_write(LOG_WARNING,
-              "this node is open beside closed ones: whoever reaches it may write everything",
+    log_write(LOG_WARNING, "this node is open beside closed ones: its clients need no token",
               "closed_node=%u action=\"give all nodes the same --access\"", (unsigned)node);
 }
 

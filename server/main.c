@@ -129,7 +129,7 @@ static int run(struct options *options)
         char quoted[LOG_QUOTED_MAX];
         const char *action =
             error == ERROR_CORRUPT
-                ? " action=\"keep the directory; docs/operations.md, Files are damaged\""
+                ? " action=\"keep the directory; docs/troubleshooting.md, Files are damaged\""
                 : "";
         log_write(LOG_ERROR, "cannot start", "error=%s reason=%s%s", error_entry(error)->slug,
                   log_quote(quoted, failure.text), action);

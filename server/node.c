@@ -208,8 +208,8 @@ static enum error require_place(const struct node *node, struct failure *failure
     if (node->self.port != 0 || (members.count <= 1 && node->list.count == 0))
         return ERROR_OK;
     return failure_set(failure, ERROR_FOREIGN,
-                       "this is node %u of a cluster that has, or is to have, others, and nothing "
-                       "says where they reach it: name it in --peers, or give --peer-address",
+                       "node %u has no address for the other members of its cluster: name it in "
+                       "--peers, or give --peer-address",
                        (unsigned)node->identity.node);
 }
 
@@ -397,7 +397,7 @@ static void find_place(struct node *node)
     node->self = places_own(&own, &source);
     host_port_text(node->self.host, node->self.port, address);
     if (node->self.port != 0)
-        log_write(LOG_INFO, "the others reach this node here", "address=%s source=%s", address,
+        log_write(LOG_INFO, "address for other nodes", "address=%s source=%s", address,
                   log_quote(quoted, source));
 }
 

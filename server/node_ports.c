@@ -67,13 +67,15 @@ static void fault(void *context, enum paxos_fault what)
 {
     (void)context;
     if (what == PAXOS_OTHERS_FORGOT)
-        fatal_exit_asking("this node holds writes that the other nodes have lost", ERROR_CORRUPT,
-                          "keep its data directory, which may be the only one that has them: "
-                          "another node runs from an older copy of its own, or its disk has lost "
-                          "what it had confirmed; docs/operations.md, The other nodes have lost "
-                          "writes");
-    fatal_exit(what == PAXOS_DECIDED_MISSING ? "something decided is in no log of a quorum"
-                                             : "a peer has another history than this node",
+        fatal_exit_asking(
+            "this node holds writes that the other nodes have lost", ERROR_CORRUPT,
+            "keep its data directory, which may be the only one that has them: "
+            "another node runs from an older copy of its own, or its disk has lost "
+            "what it had confirmed; docs/troubleshooting.md, The other nodes have lost "
+            "writes");
+    fatal_exit(what == PAXOS_DECIDED_MISSING
+                   ? "something decided is in no log of a quorum"
+                   : "the log of another node contradicts the log of this node",
                ERROR_CORRUPT);
 }
 

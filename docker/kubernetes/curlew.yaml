@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes in Kubernetes, each with a volume of its own; docs/operations.md, Kubernetes, says what to type.
+# Three nodes in Kubernetes, each with a volume of its own; docs/deployment.md, Kubernetes, says what to type.
 #
 # All pods have the same settings. CURLEW_PEERS names those that found the cluster and stays as it is, however many replicas
 # there are: the others join. Nothing here removes a member when its pod ends, because a pod that ends comes back.

@@ -13,13 +13,13 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader: it takes no writes"
+          summary: "{{ $labels.instance }} has no leader and accepts no writes"
       - alert: CurlewTwoLeaders
         expr: count(curlew_is_leader == 1) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "more than one node says that it leads"
+          summary: "more than one node claims to be the leader"
       - alert: CurlewNotReady
         expr: curlew_ready == 0
         for: 1m
@@ -65,7 +65,7 @@ groups:
         expr: curlew_disk_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has no room: it takes only reads and deletes"
+          summary: "{{ $labels.instance }} is short of disk space and serves only reads and deletes"
       - alert: CurlewDiskDamaged
         expr: curlew_disk_damaged == 1
         labels: {severity: warning}
@@ -102,12 +102,12 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "some nodes want a token and others do not: whoever reaches an open one may write everything"
+          summary: "some nodes require tokens and others do not: clients can bypass access control"
       - alert: CurlewCertificateEnds
         expr: (curlew_tls_certificate_end_seconds > 0) - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "the certificate that clients of {{ $labels.instance }} see ends in {{ $value | humanizeDuration }}"
+          summary: "the certificate that clients of {{ $labels.instance }} see expires in {{ $value | humanizeDuration }}"
       - alert: CurlewSessionsExpire
         expr: increase(curlew_session_expirations_total[5m]) > 20
         labels: {severity: info}

@@ -117,15 +117,15 @@ bool hello_counts(const struct hello *own, bool secret, const struct introductio
     if (theirs->hello.protocol != PEER_PROTOCOL)
         snprintf(sentence, SENTENCE_MAX,
                  "a node that speaks protocol %u met %s, which speaks %u: run the same release on "
-                 "all nodes, and see \"Upgrades\" in docs/operations.md",
+                 "all nodes, and see docs/upgrades-and-backups.md",
                  theirs->hello.protocol, we, PEER_PROTOCOL);
     else if (theirs->proven && theirs->hello.state_version == own->state_version)
         return true;
     else if (theirs->proven)
         snprintf(sentence, SENTENCE_MAX,
                  "%s runs a release with format version %u of the state, and %s one with version "
-                 "%u: run the same release on all nodes, and see \"Upgrades\" in "
-                 "docs/operations.md",
+                 "%u: run the same release on all nodes, and see "
+                 "docs/upgrades-and-backups.md",
                  they, theirs->hello.state_version, we, own->state_version);
     else if (secret && has_one)
         snprintf(sentence, SENTENCE_MAX,

@@ -1,4 +1,4 @@
-# paxos/net/: connections to the other nodes, the only room that knows nghttp2. Beside the core, not
+# paxos/net/: connections to the other nodes, the only component that knows nghttp2. Beside the core, not
 # part of it: an archive of its own.
 noinst_LIBRARIES += paxos/net/libpeers.a
 paxos_net_libpeers_a_SOURCES = \

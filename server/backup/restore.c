@@ -435,8 +435,8 @@ int restore_run(const struct options *options, const struct restore_source *sour
             tell_last_write(&restore);
         if (restore.position.user_count > 0 && !source->without_tokens)
             puts(
-                "the tokens of its users are good as they were then, also those that were deleted "
-                "since; --without-tokens leaves them out");
+                "all tokens of the backup are valid, even those that were deleted since; "
+                "--without-tokens removes them");
         return EXIT_SUCCESS;
     }
     fprintf(stderr, "curlewd: %s\n", restore.failure.text);

@@ -394,7 +394,7 @@ static bool write_checkpoint(struct keeper *keeper)
         error = checkpoint_finish(draft, &info);
     if (keeper->given_up)
         pause_checkpoints(keeper, GIVEN_UP_PAUSE_MS,
-                          "a checkpoint was given up, because writes need the room that it takes");
+                          "a checkpoint was cancelled because writes need its space");
     if (error == ERROR_DISK_FULL)
         pause_checkpoints(keeper, NO_ROOM_PAUSE_MS, "no room for a checkpoint");
     if (error == ERROR_DRAINING || error == ERROR_DISK_FULL)

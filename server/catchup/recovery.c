@@ -63,7 +63,7 @@ static enum error check_version(const struct entry *entry, struct failure *failu
         failure, ERROR_FOREIGN,
         "the journal, slot %" PRIu64
         ": has format version %u of the state; this program reads version %d: use the "
-        "version of curlewd that wrote it, and see \"Upgrades\" in docs/operations.md",
+        "version of curlewd that wrote it, and see docs/upgrades-and-backups.md",
         entry->slot, bytes_get_u32(entry->value->data), STATE_VERSION);
 }
 

@@ -82,9 +82,8 @@ static enum error store(struct founding *founding, const struct genesis *genesis
                       genesis->founder_count, genesis->members, genesis->count, founding->failure);
     if (error == ERROR_OK)
         log_write(LOG_INFO,
-                  identity_is_founder(identity, identity->node)
-                      ? "the cluster is founded"
-                      : "this node was let into the cluster",
+                  identity_is_founder(identity, identity->node) ? "cluster created"
+                                                                : "this node joined the cluster",
                   "members=%zu node=%u", genesis->count, (unsigned)identity->node);
     return error;
 }
@@ -365,11 +364,12 @@ static bool is_astray(const struct founding *founding, struct buffer *into)
     if (!founding->astray || founding->known)
         return false;
     bool told = joining_address(seeker, place);
-    buffer_printf(into,
-                  "node %u, at %s, seeks the data directory that was here, but nobody in --peers "
-                  "was heard of its cluster: see \"A data directory is lost\" in "
-                  "docs/operations.md",
-                  (unsigned)seeker->node, told ? place : "an address that is none");
+    buffer_printf(
+        into,
+        "node %u, at %s, expects the data directory that was here, but no node in --peers "
+        "answers for its cluster: see \"A data directory is lost\" in "
+        "docs/troubleshooting.md",
+        (unsigned)seeker->node, told ? place : "an address that is none");
     return true;
 }
 
@@ -405,7 +405,7 @@ static void tell(const struct founding *founding)
         buffer_deinit(&missing);
         return;
     }
-    start_status_say(founding->settings->start, "waiting for %s, to found the cluster",
+    start_status_say(founding->settings->start, "waiting for %s to create the cluster",
                      missing.length > 1 ? (const char *)missing.data
                                         : "the node of the lowest number");
     buffer_deinit(&missing);
@@ -429,7 +429,7 @@ static void report(struct founding *founding)
     buffer_u8(&missing, 0);
     log_write(LOG_WARNING,
               joins(founding) ? "waiting to be let into the cluster"
-                              : "waiting for all members, to found the cluster",
+                              : "waiting for all members to create the cluster",
               "members=%s", log_quote(quoted, (const char *)missing.data));
     buffer_deinit(&missing);
 }

@@ -97,7 +97,7 @@ static enum error require_quorum(const struct joining_view *view, struct failure
         return ERROR_OK;
     return failure_set(failure, ERROR_FOREIGN,
                        "%zu of %zu voters %s left: put a directory back, or see \"A quorum is "
-                       "lost\" in docs/operations.md",
+                       "lost\" in docs/troubleshooting.md",
                        left, voters, left == 1 ? "is" : "are");
 }
 

@@ -123,7 +123,7 @@ static void log_change(const struct paxos_members *before, const struct paxos_me
 
     list(before, from);
     list(next, to);
-    log_write(LOG_INFO, "others vote from now on", "before=%s now=%s epoch=%" PRIu64, from, to,
+    log_write(LOG_INFO, "voters changed", "before=%s now=%s epoch=%" PRIu64, from, to,
               before->epoch + 1);
 }
 
@@ -192,7 +192,7 @@ static void note_waiting(struct succession *succession, const struct steward_ste
     succession->waits_for = node;
     if (node == 0 || now_ns < succession->tell_ns)
         return;
-    log_write(LOG_INFO, "who votes cannot change yet", "reason=%s", step->reason);
+    log_write(LOG_INFO, "voters cannot change yet", "reason=%s", step->reason);
     succession->tell_ns = UINT64_MAX;
 }
 

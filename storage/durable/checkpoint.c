@@ -87,7 +87,7 @@ static enum error read_header(struct source *source, const struct identity *iden
         return failure_set(
             source->failure, ERROR_FOREIGN,
             "%s: has format version %u; this program reads version %d: use the version "
-            "of curlewd that wrote it, and see \"Upgrades\" in docs/operations.md",
+            "of curlewd that wrote it, and see docs/upgrades-and-backups.md",
             source->name, bytes_get_u32(at + 8), CHECKPOINT_FORMAT);
     if (!checksum_holds(&source->bytes))
         return corrupt(source, "the header");
@@ -98,7 +98,7 @@ static enum error read_header(struct source *source, const struct identity *iden
         return failure_set(
             source->failure, ERROR_FOREIGN,
             "%s: has format version %u of the state; this program reads version %d: use the "
-            "version of curlewd that wrote it, and see \"Upgrades\" in docs/operations.md",
+            "version of curlewd that wrote it, and see docs/upgrades-and-backups.md",
             source->name, source->position.state_version, STATE_VERSION);
     error = check_owner(source, identity, slot);
     if (error != ERROR_OK)

@@ -255,7 +255,7 @@ static enum error choose_copy(const struct copy copies[COPIES], const struct cop
             return failure_set(failure, ERROR_FOREIGN,
                                "the file \"identity\" has format version %u; this program reads "
                                "version %u: use the version of curlewd that wrote it, and see "
-                               "\"Upgrades\" in docs/operations.md",
+                               "docs/upgrades-and-backups.md",
                                copy->format, (unsigned)IDENTITY_FORMAT);
         if (copy->version % COPIES == i && (*chosen == NULL || copy->version > (*chosen)->version))
             *chosen = copy;

@@ -107,7 +107,7 @@ static enum error header_check_form(const uint8_t *block, const char *name, stru
         return failure_set(
             failure, ERROR_FOREIGN,
             "%s: has format version %u; this program reads version %u: use the version "
-            "of curlewd that wrote it, and see \"Upgrades\" in docs/operations.md",
+            "of curlewd that wrote it, and see docs/upgrades-and-backups.md",
             name, format, (unsigned)JOURNAL_FORMAT);
     return ERROR_OK;
 }

@@ -488,7 +488,7 @@ static void begin_anew(struct recovery *recovery, uint64_t at, uint64_t flush)
     struct journal *journal = recovery->journal;
     char quoted[LOG_QUOTED_MAX];
 
-    log_write(LOG_WARNING, "damage in the journal costs nothing: a checkpoint holds the same",
+    log_write(LOG_WARNING, "the journal is damaged, but a checkpoint has the same data",
               "reason=%s", log_quote(quoted, recovery->damage.text));
     journal_rules_forget(&journal->rules);
     journal->rules = (struct journal_rules){0};
@@ -652,7 +652,7 @@ static enum error repair_torn(struct recovery *recovery)
     enum error error = write_zeros(recovery, recovery->torn_sequence, recovery->torn_at,
                                    recovery->torn_at + recovery->torn_bytes);
     if (error == ERROR_OK)
-        log_write(LOG_INFO, "a write that was under way at the last stop is dropped",
+        log_write(LOG_INFO, "discarded an incomplete write at the end of the journal",
                   "file=%s offset=%" PRIu64 " bytes=%" PRIu64, recovery->name, recovery->torn_at,
                   recovery->torn_bytes);
     return error;

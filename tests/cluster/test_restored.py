@@ -101,7 +101,7 @@ def test_the_last_node_that_has_acknowledged_writes_ends_and_says_so(make_cluste
     assert LOST in leader.log.read_text()
     write(other, 2000, 2001)
 
-    # What docs/operations.md says that the operator does then.
+    # What docs/troubleshooting.md says that the operator does then.
     found = tmp_path / 'found'
     others = ','.join(str(node.number) for node in (restored, other))
     curlewd('restore', leader.directory, '--lost', others, '--data-dir', found)

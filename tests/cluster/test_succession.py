@@ -21,7 +21,7 @@ from workload import Workload
 IS_LONG = os.environ.get('CURLEW_LONG') == '1'
 SECONDS = 300 if IS_LONG else 40
 REFUSALS = 'not accepted by another one|does not accept another one|removed from the cluster'
-CHANGED = b'others vote from now on'
+CHANGED = b'voters changed'
 
 
 def join(cluster, asked, *numbers):

@@ -38,6 +38,16 @@ def image():
     made.remove()
 
 
+@pytest.fixture(scope='session')
+def packages():
+    """The Debian packages of the client and the server."""
+    reason = engine.why_not()
+    if reason is not None:
+        pytest.skip(f'THE PACKAGES WERE NOT TESTED: {reason}')
+    engine.run(str(engine.SOURCE / 'dev'), 'package')
+    return [package for name in ('curlew', 'curlewd') for package in (engine.SOURCE / 'build/packages').glob(f'{name}_*.deb')]
+
+
 def pytest_terminal_summary(terminalreporter):
     for made in built:
         terminalreporter.write_line(str(made))

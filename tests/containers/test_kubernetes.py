@@ -92,7 +92,7 @@ def test_variables_are_expanded_as_in_a_pod():
 
 
 def test_the_image_of_a_registry_is_put_in():
-    shown = section((engine.SOURCE / 'docs/operations.md').read_text(), 'Kubernetes')
+    shown = section((engine.SOURCE / 'docs/deployment.md').read_text(), 'Kubernetes')
     put_in = re.search(r'^(sed .*) \| kubectl apply', shown, re.M)[1]
     images = re.findall(r'image: (\S+)', engine.run('sh', '-c', f'cd {engine.SOURCE} && {put_in}'))
     assert sorted(images) == ['curlimages/curl', *['registry.example/curlew:stable'] * 2]

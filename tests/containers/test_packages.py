@@ -11,22 +11,11 @@ import pytest
 import engine
 from client import wait_until
 
-PACKAGES = engine.SOURCE / 'build/packages'
 IMAGE = f'curlew-test-systemd:{engine.TAG}'
 UNIT = '/lib/systemd/system/curlewd.service'
 NEXT = '99.0'
 # What dpkg, apt and systemd keep for themselves, whatever is installed.
 KEPT = re.compile(r'/(var/(lib/(dpkg|systemd|apt)|cache|log)|etc/systemd|run|tmp|dev|root)(/|$)')
-
-
-@pytest.fixture(scope='module')
-def packages():
-    """The daemon's and the command's."""
-    reason = engine.why_not()
-    if reason is not None:
-        pytest.skip(f'THE PACKAGES WERE NOT TESTED: {reason}')
-    engine.run(str(engine.SOURCE / 'dev'), 'package')
-    return [package for name in ('curlew', 'curlewd') for package in PACKAGES.glob(f'{name}_*.deb')]
 
 
 def dependencies(package):
@@ -121,15 +110,3 @@ def test_packages_serve_upgrade_and_go(machine, packages, tmp_path):
     assert [path for path in left if not path.startswith(('/etc/default/curlewd', '/var/lib/curlew'))] == []
     machine('dpkg -P curlew curlewd')
     assert machine.changed() == []
-
-
-@pytest.mark.long(100)
-def test_the_nightly_backup_of_the_manual_works_with_the_path_of_cron(machine, packages):
-    manual = (engine.SOURCE / 'docs/operations.md').read_text(encoding='utf-8')
-    user, line = re.search(r'^0 3 \* \* \* (\w+) (.*)$', manual, re.M).groups()
-    install(machine, *packages)
-    machine.start()
-    machine('curlew put /kept "every night"; ' + re.search('`(install -d .*/srv/backup)`', manual)[1])
-    engine.docker('exec', '-u', user, machine.name, 'env', '-i', 'PATH=/usr/bin:/bin', 'sh', '-c', line.replace('\\%', '%'))
-    assert '"every night"' in machine('/usr/sbin/curlewd export /srv/backup/curlew-? /kept')
-    assert machine('curlewd token >/tmp/token; CURLEW_TOKEN_FILE=/tmp/token curlew whoami').startswith('root')

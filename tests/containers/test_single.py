@@ -61,7 +61,7 @@ def test_a_blank_node_that_waits_is_alive_but_not_healthy(single):
     container = single.run('--hostname', 'n2', *PEERS)
     line = engine.docker('exec', container, 'sh', '-c',
                          'until curlewd health | grep n3; do sleep 0.1; done', timeout_s=patience(20))
-    assert line == 'not ready: waiting for node 1 (n1:2190), node 3 (n3:2190), to found the cluster'
+    assert line == 'not ready: waiting for node 1 (n1:2190), node 3 (n3:2190) to create the cluster'
     assert engine.inspect(container)['State']['Running']
 
 

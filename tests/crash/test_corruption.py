@@ -185,7 +185,7 @@ def refusal(directory):
 
 
 def restore(directory, target, *options):
-    """As docs/operations.md says, for a node that stands alone. Returns what a node has that starts on it."""
+    """As docs/troubleshooting.md says, for a node that stands alone. Returns what a node has that starts on it."""
     done = subprocess.run([binary(), 'restore', directory, *options, '--data-dir', target], capture_output=True,
                           text=True, timeout=patience(60), env=environment(), check=False)
     if done.returncode != 0:
@@ -238,7 +238,7 @@ def test_unreadable_places_of_a_directory_are_left_out(original, tmp_path):
     done = subprocess.run([binary(), 'restore', copy, '--data-dir', tmp_path / 'saved'], capture_output=True, text=True,
                           timeout=patience(60), env=environment(**disk.environment()), check=False)
     assert done.returncode == 0, done.stderr
-    assert 'damage in the journal costs nothing' in done.stderr
+    assert 'the journal is damaged, but a checkpoint has the same data' in done.stderr
     daemon = Daemon(tmp_path / 'saved').start()
     saved = snapshot(daemon.port)
     daemon.stop()

@@ -3,7 +3,7 @@
 
 A fenced block marked `sh` is executed as if it were pasted. If a block without a language follows at once, that is what it
 prints, where `...` stands for anything within a line and a line of only `...` for any number of lines. Blocks marked
-`bash` are only shown.
+`bash` need whole machines: tests/containers/test_machines.py executes them in the same way.
 
 All blocks of one run are given to one shell, in a directory of its own. The documents speak of 127.0.0.1; an example that has
 fixed ports runs on another address of the loopback network, so that it is in nobody's way."""
@@ -15,22 +15,28 @@ import signal
 import subprocess
 import time
 
+from daemon import SOURCE
 from pace import patience
 
-BLOCK = re.compile(r'^```sh\n(.*?)^```$(?:\n```\n(.*?)^```$)?', re.M | re.S)
+BLOCK = r'^```%s\n(.*?)^```$(?:\n```\n(.*?)^```$)?'
 DEADLINE_S = patience(60)
 END = 'end-of-command'
+PAGES = sorted(str(path.relative_to(SOURCE)) for path in (*SOURCE.glob('*.md'), *SOURCE.glob('docs/**/*.md')))
 
 
-def examples(text):
+def examples(text, language='sh'):
     """(commands, expected lines) of every executed block; None where nothing is said of what it prints."""
     return [(found[1].rstrip('\n'), None if found[2] is None else found[2].splitlines())
-            for found in BLOCK.finditer(text)]
+            for found in re.finditer(BLOCK % language, text, re.M | re.S)]
+
+
+def page(name):
+    return (SOURCE / name).read_text(encoding='utf-8')
 
 
 def section(text, title):
-    """What stands below the heading `title`, up to the next one of its level."""
-    found = re.search(rf'^(#+) {re.escape(title)}\n(.*?)(?=^\1 |\Z)', text, re.M | re.S)
+    """What stands below the heading `title`, up to the next one of its level, or of the second level."""
+    found = re.search(rf'^(#+) {re.escape(title)}\n(.*?)(?=^\1 |^## |\Z)', text, re.M | re.S)
     if not found:
         raise AssertionError(f'there is no section "{title}"')
     return found.group(2)
@@ -60,10 +66,11 @@ def loopback_address():
 class Shell:
     """One shell for the commands of a document. What it has started is gone after close."""
 
-    def __init__(self, directory, environ):
+    def __init__(self, directory, environ, program=('bash',), deadline_s=DEADLINE_S):
+        self.deadline_s = deadline_s
         self.errors = open(directory / 'stderr', 'w+', encoding='utf-8')
         self.process = subprocess.Popen(
-            ['bash'], cwd=directory, env=environ, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            program, cwd=directory, env=environ, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=self.errors, start_new_session=True)
         self.printed = b''
         self.status = 0  # of the last command
@@ -72,12 +79,12 @@ class Shell:
         """What the command prints. It may leave processes behind that print elsewhere."""
         self.process.stdin.write(f"{command}\nprintf '\\n%s\\n{END}\\n' $?\n".encode())
         self.process.stdin.flush()
-        limit = time.monotonic() + DEADLINE_S
+        limit = time.monotonic() + self.deadline_s
         end = f'\n{END}\n'.encode()
         while end not in self.printed:
             left = limit - time.monotonic()
             if left <= 0 or not select.select([self.process.stdout], [], [], left)[0]:
-                raise AssertionError(f'$ {command}\nis not done after {DEADLINE_S} s: {self.printed!r}')
+                raise AssertionError(f'$ {command}\nis not done after {self.deadline_s} s: {self.printed[-2000:]!r}')
             more = os.read(self.process.stdout.fileno(), 65536)
             if not more:
                 raise AssertionError(f'$ {command}\nends the shell\n{self.stderr()}')

@@ -3,7 +3,10 @@
 import re
 import subprocess
 
+import pytest
+
 from daemon import SOURCE, binary
+from examples import PAGES, page
 
 ROW = re.compile(r'X\(\d+, (\w+), (-?\d+), "([^"]+)",\s*\\?\s*"([^"]+)",\s*\\?\s*(\d+),\s*\\?\s*(\w+),\s*\\?\s*(\w+),\s*'
                  r'\\?\s*"([^"]+)"\)')
@@ -14,7 +17,7 @@ def test_the_table_of_errors_in_the_guide_is_the_source():
     assert len(rows) > 40
     expected = [f'| `{slug}` | {status} | {code} | {outcome.lower()} | {"yes" if retry == "true" else "no"} | {title} |'
                 for name, _, code, slug, status, outcome, retry, title in rows if name != 'OK']
-    guide = (SOURCE / 'docs/api.md').read_text().splitlines()
+    guide = (SOURCE / 'docs/api-errors.md').read_text().splitlines()
     assert [line for line in guide if re.match(r'\| `[a-z-]+` \| \d', line)] == expected
 
 
@@ -31,3 +34,85 @@ def test_the_tour_names_only_files_that_exist():
         text = (SOURCE / document).read_text()
         for name in re.findall(r'`((?:api|base|docs|openapi|paxos|server|storage|tests)/[\w./]*)`', text):
             assert (SOURCE / name).exists(), f'{document} names {name}'
+
+
+# ---- Links ----
+
+def prose(name):
+    return re.sub(r'^ *```\w*\n.*?^ *```$', '', page(name), flags=re.M | re.S)
+
+
+def anchors(name):
+    """As GitHub makes them from headings."""
+    return {re.sub(r'[^\w -]', '', title).lower().replace(' ', '-') for title in re.findall(r'^#+ (.*)$', prose(name), re.M)}
+
+
+def dead_links(name, text):
+    for target in re.findall(r'\]\((?!https://)([^)\s]+)\)', text):
+        file, _, anchor = target.partition('#')
+        path = (SOURCE / name).parent / file if file else SOURCE / name
+        if not path.exists() or anchor and anchor not in anchors(path):
+            yield target
+
+
+@pytest.mark.parametrize('name', [*PAGES, 'tests/sim/README.md'])
+def test_every_link_leads_somewhere(name):
+    assert list(dead_links(name, prose(name))) == []
+
+
+def test_a_dead_link_is_noticed():
+    assert list(dead_links('docs/api.md', '[a](#reads) [b](#reeds) [c](tls.md#reads) [d](none.md)')) == ['#reeds', 'tls.md#reads', 'none.md']
+
+
+def test_the_readme_leads_to_every_page():
+    assert [name for name in PAGES if name != 'README.md' and f']({name})' not in page('README.md')] == []
+
+
+# ---- Messages and options ----
+
+def texts_of_the_programs():
+    """All string literals, one per line. Adjacent literals are joined."""
+    sources = (file.read_text() for layer in ('base', 'paxos', 'storage', 'edge', 'api', 'server', 'cli') for file in (SOURCE / layer).rglob('*.[ch]'))
+    return '\n'.join(re.sub(r'"\s+"', '', joined).replace('\\"', '"')
+                     for source in sources for joined in re.findall(r'(?:"(?:[^"\\\n]|\\.)*"\s*)+', source))
+
+
+def quoted_messages(text):
+    """From `log` blocks, and from the first column of tables of messages."""
+    for block in re.findall(r'^```log\n(.*?)^```$', text, re.M | re.S):
+        yield from re.findall(r' (?:msg|reason)="([^"]*)"', block)
+    for table in re.findall(r'^\| message \|.*?\n\n', text, re.M | re.S):
+        yield from re.findall('`([^`]+)`', ' '.join(re.findall(r'^\|([^|]*)', table, re.M)))
+
+
+def test_quoted_messages_are_those_of_the_programs():
+    texts = texts_of_the_programs()
+    messages = [message for name in PAGES for message in quoted_messages(page(name))]
+    assert len(messages) > 50
+    for message in messages:
+        for words in re.split(r'(?:node )?\S*\d\S*|\.\.\.', message):  # the program fills in numbers and addresses
+            assert words.strip() in texts, f'no program prints: {message}'
+
+
+def man_page(name):
+    return re.sub(r'\\f[A-Z]|\\(?=-)', '', page(name))
+
+
+def test_pages_that_the_programs_name_exist():
+    texts = texts_of_the_programs()
+    for name in re.findall(r'docs/[\w/-]+\.md', texts + man_page('cli/curlew.1') + man_page('server/install/curlewd.8')):
+        assert name in PAGES
+    sections = re.findall(r'see "([^"]+)" in (docs/\S+\.md)', texts) + [found[::-1] for found in re.findall(r'(docs/\S+\.md), ([A-Z][\w ]+)', texts)]
+    assert len(sections) > 3
+    for title, name in sections:
+        assert f'# {title}\n' in page(name)
+
+
+def test_the_manual_names_only_options_that_exist():
+    offered = subprocess.run([binary(), '--help'], capture_output=True, text=True, check=True).stdout
+    offered += man_page('cli/curlew.1') + page('docker/compose.yaml')
+    name = r'(?<![\w-])(--[a-z]+(?:-[a-z]+)*|CURLEW_[A-Z_]*[A-Z])'
+    of_other_programs = {'--data-binary', '--name', '--network', '--prefix', '--replicas', '--rm'}
+    for each in sorted(set(PAGES) - {'docs/architecture.md', 'docs/paxos.md', 'docs/testing.md', 'docs/performance.md'}):
+        unknown = set(re.findall(name, prose(each))) - of_other_programs - set(re.findall(name, offered))
+        assert not unknown, each

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The examples of README.md and docs/recipes.md are true: see examples.py for how they are written. They run against one
-fresh node; "A cluster" runs with a copy of ./dev, on an address of its own."""
+"""./dev does what README.md says: "A cluster" runs with a copy of it, on an address of its own. Also the tests of examples.py."""
 import re
 import shutil
 import stat
@@ -11,10 +10,7 @@ from daemon import FAULTS, SOURCE, binary, environment
 from examples import Shell, examples, execute, loopback_address, matches, section
 
 ADDRESS = '127.0.0.1'
-ONE_NODE = f'{ADDRESS}:2181'
 CLUSTER = 'A cluster'
-CONTAINERS = 'In containers'  # executed by tests/containers/test_documents.py
-RECIPES = SOURCE / 'docs/recipes.md'
 BUILD = '    build_release\n    cluster_stop\n'  # of cluster_start in ./dev
 
 
@@ -29,25 +25,6 @@ def shell(tmp_path):
 
 def readme():
     return (SOURCE / 'README.md').read_text(encoding='utf-8')
-
-
-def execute_on(daemon, shell, found):
-    address = f'{ADDRESS}:{daemon.port}'
-    execute(shell, found, lambda command: command.replace(ONE_NODE, address),
-            lambda printed: printed.replace(address, ONE_NODE))
-
-
-def test_the_readme_tells_the_truth_about_one_node(start, shell):
-    text = readme()
-    found = examples(text.replace(section(text, CLUSTER), '').replace(section(text, CONTAINERS), ''))
-    assert len(found) == 3
-    execute_on(start(), shell, found)
-
-
-def test_the_recipes_work(start, shell):
-    found = examples(RECIPES.read_text(encoding='utf-8'))
-    assert len(found) > 15
-    execute_on(start(), shell, found)
 
 
 def copy_dev(directory, address):

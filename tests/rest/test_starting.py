@@ -49,7 +49,7 @@ def test_the_founding_is_told(spawn, tmp_path):
         return spawn(tmp_path / str(number), '--id', number, '--peers', peers)
 
     first = node(1)
-    waiting = f'waiting for node 2 ({address}:2282), node 3 ({address}:2283), to found the cluster'
+    waiting = f'waiting for node 2 ({address}:2282), node 3 ({address}:2283) to create the cluster'
     wait_until(lambda: why(first).json['detail'] == waiting, what=f'{why(first)}')
     api = Client(first.port)
     assert api.request('GET', '/livez').status == 200
@@ -69,7 +69,7 @@ def test_the_founding_is_told(spawn, tmp_path):
         api.request('GET', '/v1/watch/a', headers={**AT_ONCE, 'Curlew-Session': NOBODY})
     expect(api.request('GET', '/v1/watch/a?no=1'), 400, 'bad-query')
     node(2)
-    wait_until(lambda: f'waiting for node 3 ({address}:2283), to' in why(first).json['detail'], what=f'{why(first)}')
+    wait_until(lambda: f'waiting for node 3 ({address}:2283) to' in why(first).json['detail'], what=f'{why(first)}')
     node(3)
     first.wait_ready()
     expect(api.put('/a', 'x'), 201)  # over the connection of before

@@ -22,6 +22,9 @@ ACCEPTED = {
                     'the help texts are reworded, so the released documents differ from them; test_offer.py compares options and defaults'),
     **{f'cli/test_values.py::test_what_is_wrong_is_said_and_has_its_status[words{row}-64-no word "frobnicate"]':
        'the message says "unknown subcommand"; the exit status is the same' for row in (7, 8)},
+    **dict.fromkeys(['rest/test_operations.py::test_the_founding', 'rest/test_operations.py::test_a_lost_directory',
+                     'rest/test_starting.py::test_the_founding_is_told'],
+                    'log messages and a `detail` are reworded; CHANGELOG.md lists the messages'),
 }
 
 

@@ -38,7 +38,7 @@ def goes_by_the_old_list(requests, theirs, ours):
 
 DIFFERENCES = [
     Difference('`check` outside of a transaction', has('check'), parts=True),
-    Difference('changes right behind a `setACL`', goes_by_the_old_list, parts=True),
+    Difference('writes right after a `setACL`', goes_by_the_old_list, parts=True),
     Difference('`checkWatches`', has('checkWatches')),
     Difference('the empty path', has_no_path),
     Difference('events of the end of a session', ends_a_session),

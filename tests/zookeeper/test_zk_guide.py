@@ -15,8 +15,8 @@ GUIDE = (pathlib.Path(__file__).parents[2] / 'docs' / 'from-zookeeper.md').read_
 
 
 def test_examples(daemon):
-    found = re.findall(r'^```(python|bash)\n(.*?)^```$', GUIDE, re.MULTILINE | re.DOTALL)
-    assert [language for language, _ in found] == ['python', 'bash']
+    found = re.findall(r'^```(python|sh)\n(.*?)^```$', GUIDE.partition('\n## ')[0], re.MULTILINE | re.DOTALL)
+    assert [language for language, _ in found] == ['python', 'sh']
     python, bash = (text.replace('2181', str(daemon.port)) for _, text in found)
     subprocess.run([sys.executable, '-c', python], check=True)
     assert subprocess.run(['bash', '-c', bash], check=True, capture_output=True).stdout == b'hello'
@@ -31,7 +31,7 @@ def test_the_move(connect, tmp_path):
     def there(text):
         return text.replace('2180', str(old.port)).replace('2181', str(new.port))
 
-    steps = examples(re.sub('^   (?=[^ ])', '', section(GUIDE, 'Moving'), flags=re.M))
+    steps = examples(re.sub('^   (?=[^ ])', '', section(GUIDE, 'Move your data'), flags=re.M))
     assert len(steps) == 3
     try:
         before, after = connect(old.port), connect(new.port)

@@ -16,7 +16,7 @@ from ensemble import free_ports
 from pace import patience
 
 TESTS = pathlib.Path(kazoo.__file__).parent / 'tests'
-# What docs/from-zookeeper.md lists as not there.
+# What docs/from-zookeeper.md lists as not supported.
 MISSING = {
     'SASL': {'test_connect_sasl_auth', 'test_invalid_sasl_auth'},  # the second is refused as it should be, which kazoo may tell as a time-out
     'read-only mode': {'test_read_only'},

@@ -226,7 +226,7 @@ static void who_is_sought_by_a_cluster_founds_none(void **state)
     begin(founder);
     start_member(founder, SURVIVOR);
     WAIT_FOR(party, says(founder, "node 3, at 127."));
-    assert_true(says(founder, "\"A data directory is lost\" in docs/operations.md"));
+    assert_true(says(founder, "\"A data directory is lost\" in docs/troubleshooting.md"));
     party_start(party, OTHER); // blank, too: nobody founds with him
     party_run_for(party, 300);
     assert_false(party_connected(party, OTHER, 1));

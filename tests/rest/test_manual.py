@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The `sh` examples of the manual print what it shows: see examples.py. Each page gets a new node, on an address of its own."""
+import pathlib
+
+import pytest
+
+from client import Client, expect
+from daemon import FAULTS, Daemon, binary, environment
+from examples import PAGES, Shell, examples, execute, loopback_address, page
+
+ADDRESS = '127.0.0.1'
+PROGRAMS = pathlib.Path(binary()).parent
+HERE = ['README.md', 'docs/recipes.md', 'docs/api.md', 'docs/api-errors.md', 'docs/api-locks.md', 'docs/api-watches.md',
+        'docs/tls.md', 'docs/upgrades-and-backups.md']
+ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/security.md': 'tests/rest/test_security.py',
+             'docs/from-zookeeper.md': 'tests/zookeeper/test_zk_guide.py', 'docs/install.md': 'tests/containers/test_documents.py',
+             'docs/deployment.md': 'tests/containers/test_documents.py'}
+README_END = '\n## Install\n'  # the rest is for test_readme.py and tests/containers
+
+
+@pytest.mark.parametrize('name', HERE)
+def test_the_examples_work(tmp_path, name):
+    found = examples(page(name).partition(README_END)[0])
+    assert found
+    address = loopback_address()
+    (tmp_path / 'build').symlink_to(PROGRAMS)
+    node = Daemon(tmp_path / 'node', host=address, listen=f'{address}:2181').start()
+    environ = environment(CURLEW_URL=f'{address}:2181', HOME=str(tmp_path), EDITOR='sed -i s/dark/light/')
+    shell = Shell(tmp_path, {**environ, 'PATH': f'{PROGRAMS}:{environ["PATH"]}'})
+    try:
+        execute(shell, found, lambda text: text.replace(ADDRESS, address), lambda text: text.replace(address, ADDRESS))
+    finally:
+        shell.close()
+        node.stop()
+    for log in tmp_path.glob('*.log'):
+        assert not FAULTS.search(log.read_text(errors='replace')), log.read_text(errors='replace')
+
+
+def test_the_changelog_moves_znodes_by_their_stream(start, tmp_path):
+    old, new = start(), start()
+    expect(Client(old.port).put('/app/colour', 'blue', parents=''), 201)
+    environ = environment(CURLEW_URL=f'{ADDRESS}:{new.port}', HOME=str(tmp_path))
+    shell = Shell(tmp_path, {**environ, 'PATH': f'{PROGRAMS}:{environ["PATH"]}'})
+    try:
+        execute(shell, examples(page('CHANGELOG.md')), lambda text: text.replace(':2181', f':{old.port}'))
+    finally:
+        shell.close()
+    assert Client(new.port).data('/app/colour') == b'blue'
+
+
+def test_every_page_with_examples_has_a_test():
+    assert {name for name in PAGES if examples(page(name))} == {*HERE, *ELSEWHERE, 'CHANGELOG.md'}
+    for name, test in ELSEWHERE.items():
+        assert name.removeprefix('docs/') in page(test)
