@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Containers that stand in for Debian machines: they run systemd and sshd, and reach each other as NAME.example."""
+import subprocess
+import uuid
+
+import engine
+from client import wait_until
+
+IMAGE = f'curlew-test-machine:{engine.TAG}'
+RECIPE = r'''
+RUN rm -f /usr/sbin/policy-rc.d && echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/90tests && \
+    apt-get update && apt-get install systemd sudo openssh-server && \
+    systemctl mask getty.target systemd-binfmt.service proc-sys-fs-binfmt_misc.automount && \
+    ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519 && cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys && \
+    echo 'StrictHostKeyChecking accept-new' >/root/.ssh/config
+ENV container=docker DEBIAN_FRONTEND=noninteractive
+'''
+# systemd must write to the container's own control group: the first path with cgroup v2, the second with v1.
+# LoadCredential= needs a shared /run, as on a real machine.
+BOOT = ('for path in /sys/fs/cgroup /sys/fs/cgroup/systemd; do mount -o remount,bind,rw $path; done; '
+        'mount --make-rshared /run; exec /lib/systemd/systemd')
+
+
+class Machines:
+    def __init__(self):
+        subprocess.run(['docker', 'build', '-q', '-t', IMAGE, '-'], input=f'FROM {engine.base_image()}{RECIPE}'.encode(),
+                       stdout=subprocess.DEVNULL, check=True, timeout=engine.TIMEOUT_S)
+        self.network, self.containers = f'curlewtest{uuid.uuid4().hex[:8]}', {}
+        engine.docker('network', 'create', self.network)
+
+    def boot(self, *names):
+        """SYS_ADMIN lets systemd give a service its own mounts, which DynamicUser= needs. Debian resolves a machine's own name to 127.0.1.1."""
+        for name in names:
+            self.containers[name] = engine.docker(
+                'run', '-d', '--hostname', name, '--network', self.network, '--network-alias', f'{name}.example', '--cap-add', 'SYS_ADMIN',
+                '--add-host', f'{name}.example:127.0.1.1', '--security-opt', 'apparmor=unconfined', '--cgroupns', 'private',
+                '--tmpfs', '/run', '--tmpfs', '/run/lock', IMAGE, 'sh', '-c', BOOT)
+        for name in names:
+            wait_until(lambda: self.run(name, 'systemctl is-active ssh || true') == 'active', 60, f'{name} has booted')
+
+    def run(self, name, script):
+        return engine.docker('exec', self.containers[name], 'sh', '-ec', script)
+
+    def copy(self, name, source, target):
+        engine.docker('cp', str(source), f'{self.containers[name]}:{target}')
+
+    def close(self):
+        for container in self.containers.values():
+            engine.docker('rm', '-f', '-v', container, check=False)
+        engine.docker('network', 'rm', self.network, check=False)

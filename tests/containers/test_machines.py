@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The `bash` examples of the manual, typed on a workstation that reaches other machines by ssh. The packages and systemd are real."""
+import re
+
+import pytest
+
+import engine
+from client import wait_until
+from daemon import environment
+from examples import PAGES, Shell, examples, execute, page, section
+from machines import Machines
+from pace import patience
+
+WORKSTATION = 'workstation'
+INSTALL, FIRST, OPERATIONS = 'docs/install.md', 'docs/first-cluster.md', 'docs/operations.md'
+BACKUPS, TROUBLE, TLS = 'docs/upgrades-and-backups.md', 'docs/troubleshooting.md', 'docs/tls.md'
+
+
+def blocks(name, title=None):
+    found = examples(section(page(name), title) if title else page(name), 'bash')
+    assert found, f'{name} has no example in "{title}"'
+    return found
+
+
+class Reader:
+    """Types examples in a checkout on the workstation. Every command must succeed."""
+
+    def __init__(self, machines, packages, directory):
+        machines.boot(WORKSTATION)
+        self.machines, self.typed = machines, []
+        engine.run('git', '-C', str(engine.SOURCE), 'archive', '--prefix=curlew/', '-o', str(directory / 'checkout.tar'), 'HEAD')
+        machines.copy(WORKSTATION, directory / 'checkout.tar', '/root')
+        machines.run(WORKSTATION, 'cd /root; tar xf checkout.tar; mkdir -p curlew/build/packages')
+        for package in packages:
+            machines.copy(WORKSTATION, package, '/root/curlew/build/packages')
+        self.shell = Shell(directory, environment(), ['docker', 'exec', '-i', '-w', '/root/curlew', machines.containers[WORKSTATION], 'bash'],
+                           patience(400))
+        self.shell.run("trap 'failed=\"$failed$BASH_COMMAND; \"' ERR")
+
+    def type(self, command, expected=None):
+        """The fixture `packages` has run ./dev package. ssh must not read the commands that follow."""
+        self.typed.append(command)
+        execute(self.shell, [(command, expected)], lambda text: '{\n%s\n} </dev/null' % text.replace('./dev package', ':'))
+        assert self.shell.run('printf %s "$failed"') == '', self.shell.stderr()[-4000:]
+
+    def follow(self, name, title=None):
+        for command, expected in blocks(name, title):
+            self.type(command, expected)
+
+    def await_voters(self, count):
+        """After a change of voters, nodes are not ready for a moment."""
+        states = 'curlew status >/dev/null && curlew members | cut -f 5,7 || true'
+        wait_until(lambda: self.shell.run(states).splitlines() == ['voting\t-'] * count, 60, f'{count} nodes vote and are ready')
+
+    def untyped(self, *names):
+        return [command for name in names for command, _ in blocks(name) if command not in self.typed]
+
+
+@pytest.fixture
+def reader(packages, tmp_path):
+    machines = Machines()
+    try:
+        made = Reader(machines, packages, tmp_path)
+        yield made
+        made.shell.close()
+    finally:
+        machines.close()
+
+
+def test_every_page_with_examples_has_a_test():
+    """Except those of Kubernetes, which Debian does not have, and the commands that run tests."""
+    assert {name for name in PAGES if examples(page(name), 'bash')} == {
+        'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/deployment.md', 'docs/testing.md'}
+    assert blocks('docs/deployment.md') == blocks('docs/deployment.md', 'Kubernetes')
+    assert [block for block in blocks('README.md') if block not in blocks(INSTALL)] == [('./dev run', None)]
+
+
+@pytest.mark.long(300)
+def test_each_way_to_install_works(reader):
+    remove_packages, remove_source = blocks(INSTALL, 'Uninstall')
+    reader.follow(INSTALL, 'Debian packages')
+    reader.type('curlew put /kept yes')
+    reader.follow(TROUBLE, 'Files are damaged')
+    reader.type('curlew get /kept', ['yes'])
+    reader.type(*remove_packages)
+    reader.type('hash -r; ! command -v curlew curlewd && test ! -e /var/lib/private/curlew')
+
+    reader.follow(INSTALL, 'From source')
+    reader.type(*remove_source)
+    reader.type('hash -r; ! command -v curlew curlewd && test -e /var/lib/private/curlew/identity')
+    assert reader.untyped(INSTALL) == []
+
+    reader.type('! command -v curl; ./dev run >run.log 2>&1 &\nuntil grep -q "Curlew answers" run.log; do sleep 1; done')
+    reader.type(*examples(page('README.md'))[0])
+
+
+def follow_backups(reader):
+    reader.type(examples(section(page(BACKUPS), 'Make a backup'))[0][0])
+    reader.follow(BACKUPS, 'Make a backup')
+    crontab = reader.shell.run('cat /etc/cron.d/curlew-backup')
+    variables, (user, job) = re.findall(r'^\w+=.*', crontab, re.M), re.search(r'^0 3 \* \* \* (\w+) (.*)', crontab, re.M).groups()
+    engine.docker('exec', '-u', user, reader.machines.containers[WORKSTATION], 'env', '-i', *variables, 'sh', '-c', job.replace('\\%', '%'))
+    reader.type('cat /srv/backup/curlew-[1-7] | ssh a.example curlewd export - /app/colour', ['{"path":"/app/colour","data":"blue",...'])
+    reader.type('curlew put /app/colour red')
+    reader.follow(BACKUPS, 'Restore a backup')
+
+
+def follow_members(reader):
+    reader.machines.boot('d', 'e')
+    reader.type(re.search("`(hosts=.*?)`", section(page(OPERATIONS), 'Add nodes'))[1])
+    reader.follow(FIRST, '3. Give each node a certificate')
+    reader.follow(FIRST, '4. Configure and install the nodes')
+    reader.await_voters(5)
+    reader.follow(OPERATIONS, 'Add nodes')
+    reader.follow(OPERATIONS, 'Remove nodes')
+    reader.await_voters(3)
+
+
+def follow_failures(reader):
+    reader.type("for host in a b; do ssh $host.example 'systemctl stop curlewd; rm -r /var/lib/private/curlew'; done")
+    reader.follow(TROUBLE, 'A quorum is lost')
+    reader.type('for host in a b; do ssh $host.example systemctl start curlewd; done')
+    reader.await_voters(3)
+
+
+@pytest.mark.long(300)
+def test_the_life_of_a_cluster(reader):
+    reader.machines.boot('a', 'b', 'c')
+    reader.follow(FIRST)
+    reader.follow(OPERATIONS, 'Move the leadership')
+    reader.follow(BACKUPS, 'Upgrade a cluster')
+    name_hosts, restart = blocks(TLS)
+    for block in (name_hosts, *blocks(FIRST, '3. Give each node a certificate'), restart):
+        reader.type(*block)
+    follow_members(reader)
+    follow_failures(reader)
+    reader.follow(TROUBLE, 'The other nodes have lost writes')
+    reader.follow(TROUBLE, 'A data directory is lost')
+    reader.type('curlew get /web/colour', ['green'])
+    follow_backups(reader)
+    assert reader.untyped(FIRST, OPERATIONS, BACKUPS, TLS, TROUBLE) == [command for command, _ in blocks(TROUBLE, 'Files are damaged')]
