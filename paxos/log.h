@@ -8,7 +8,8 @@
 
 enum {
     LOG_RING = 2 * PAXOS_WINDOW,
-    LOG_RETAINED_MAX = PAXOS_WINDOW,                     // executed entries that are kept
+    LOG_RETAINED_MAX = PAXOS_WINDOW, // executed entries that are kept
+    // With less, large values push a healthy follower out of the retained log, and it needs checkpoints.
     LOG_RETAINED_BYTES_MAX = 2 * PAXOS_WINDOW_BYTES_MAX, // of their values; they stay in memory
     // Of the values above applied, where a follower takes no more: it executes slowly, since what is undecided is
     // less than PAXOS_WINDOW_BYTES_MAX.

@@ -60,7 +60,7 @@ def test_bash_completes(curlew, filled, line, words, found):
 
 
 def test_bash_inserts_no_commands(curlew, top):
-    """Without quoting, a user who can create znodes could run commands in the shell of whoever
+    """Without quoting, a user who can create znodes could run commands in the shell of any person who
     presses Tab."""
     curlew('put', f'{top}/$(id);x')
     line = f'curlew get {top}/'
