@@ -62,6 +62,21 @@ report "$(find $folders -name '*.c' -exec awk '
     /^{/ {start = FNR} /^}/ && start {if (FNR - start > 70) print FILENAME ":" start ": " FNR - start " lines"; start = 0}' {} +)" 'function longer than 70 lines'
 
 report "$(grep -n '^```console' README.md docs/*.md)" 'examples are `sh` blocks to paste, with the output in a block without a language: see tests/rest/examples.py'
+# Phrases that show that a sentence is not plain English, each with what to write instead.
+while IFS=: read -r phrase instead; do
+    report "$(grep -rnowIE "$phrase" docs README.md SECURITY.md openapi/openapi.yaml cli/curlew.1 server/install/curlewd.8)" "write $instead"
+done <<'END'
+[Ww]hoever|Who (is|has|[a-z]+s) [^?|]*[.,]:"a client that", "a node that" or "if you"
+[Hh]e|[Hh]is|him|himself:"it" for programs, "they" for people, "you" for the reader
+stands? in (the|line):"is in the", "waits"
+behind (zxid|the reply|a write):"after"
+anew|[Ll]ikewise:"again", "in the same way"
+in clear:"unencrypted", "without TLS"
+founders?|founds|founded:"initial member", "create the cluster"
+blank (node|director|cluster)[a-z]*:"empty", "new"
+[Tt]he way back:"going back to an earlier state"
+(is|are) told:the subject and what it does, such as "the node replies"
+END
 report "$(sh tests/names.sh)" 'names in the documents that do not exist in the source'
 
 [ $violations -eq 0 ] && echo 'tidy: 1 passed'
