@@ -146,7 +146,9 @@ enum outcome {
       "The data directory is in use by another process")                                           \
     X(64, MISSING, 0, "MISSING", "missing", 500, UNKNOWN, false, "A stored file does not exist")   \
     X(65, USAGE, 0, "USAGE", "usage", 500, NOT_APPLIED, false,                                     \
-      "An option is unknown or out of range")
+      "An option is unknown or out of range")                                                      \
+    X(66, UPGRADE_UNFINISHED, 0, "UPGRADE-UNFINISHED", "upgrade-unfinished", 409, NOT_APPLIED,     \
+      true, "The cluster has not switched to the format that this needs")
 
 enum error {
 #define ERROR_ENUM(number, name, ...) ERROR_##name = (number),

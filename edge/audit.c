@@ -93,16 +93,12 @@ static void put_client(struct buffer *line, const struct audit_entry *entry, con
 
 // ---- What was to be done -----------------------------------------------------------------------
 
-static bool is_on_access(const struct op *op)
-{
-    return op->type >= OP_USER_PUT && op->type <= OP_TOKEN_DELETE;
-}
-
 // Who may do what, and how much.
 static bool changes_rules(const struct op *op)
 {
-    return is_on_access(op) || op->type == OP_SET_ACL || op->type == OP_QUOTA_PUT ||
-           op->type == OP_QUOTA_DELETE;
+    enum op_subject subject = op_subject(op->type);
+
+    return subject == ON_ACCESS || subject == ON_QUOTA || op->type == OP_SET_ACL;
 }
 
 // What is no znode.
@@ -110,7 +106,7 @@ static void put_target(struct buffer *line, const struct op *op)
 {
     char member[16];
 
-    if (is_on_access(op)) {
+    if (op_subject(op->type) == ON_ACCESS) {
         put_member(line, "target", op->access.user, op->access.user_length);
         put_id(line, "target_token", op->access.token);
     } else if (op->type == OP_SESSION_CLOSE) {

@@ -4680,6 +4680,7 @@ components:
         - disk-full
         - io
         - corrupt
+        - upgrade-unfinished
     Code:
       type: string
       description: ZooKeeper's name for the error. If ZooKeeper has no such error, the slug in upper case.

@@ -31,6 +31,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/command.c storage/state/command.h \
 	storage/state/due.c storage/state/due.h \
 	storage/state/execute.c \
+	storage/state/format.h \
 	storage/state/grants.c storage/state/grants.h \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
@@ -38,6 +39,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/live.c storage/state/live.h \
 	storage/state/member_rows.h \
 	storage/state/members.c storage/state/members.h \
+	storage/state/op_table.h \
 	storage/state/operations.c storage/state/operations.h \
 	storage/state/past.c storage/state/past.h \
 	storage/state/path.c storage/state/path.h \

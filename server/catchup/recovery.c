@@ -62,9 +62,9 @@ static enum error check_version(const struct entry *entry, struct failure *failu
     return failure_set(
         failure, ERROR_FOREIGN,
         "the journal, slot %" PRIu64
-        ": has format version %u of the state; this program reads version %d: use the "
+        ": has format version %u of the state; this program reads versions %d to %d: use the "
         "version of curlewd that wrote it, and see docs/upgrades-and-backups.md",
-        entry->slot, bytes_get_u32(entry->value->data), STATE_VERSION);
+        entry->slot, batch_format(entry->value->data), FORMAT_FIRST, FORMAT_NEWEST);
 }
 
 static enum error replay_record(void *context, const struct paxos_record *record,

@@ -35,7 +35,7 @@ struct hello genesis_hello(const struct identity *identity, const struct peer_li
                           .boot = identity->boot_count,
                           .run = identity->runs.of[identity->boot_count % PAXOS_RUNS_KEPT],
                           .runs = identity->runs,
-                          .state_version = STATE_VERSION,
+                          .state_version = FORMAT_FIRST,
                           .members = list_of(identity, list)};
 
     memcpy(hello.cluster, identity->cluster, sizeof hello.cluster);

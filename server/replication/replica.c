@@ -66,6 +66,9 @@ struct replica {
     atomic_bool retired;
     struct fitness fitness;
 
+    atomic_uint format;   // the active one, as far as this node has executed
+    uint32_t next_format; // LEADER: the next batch names it; 0: the active one
+
     uint64_t bytes_per_ms;      // of proposals; 0: no limit
     uint64_t paced_ns;          // when what was proposed is in time
     uint64_t held_until_ns;     // nothing is proposed before
@@ -93,6 +96,7 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
     fitness_expect(&replica->fitness.flush, settings->flush_us * 1000);
     replica->pending = pending_new();
     replica->deadline_ns = UINT64_MAX;
+    replica->format = FORMAT_FIRST;
     return replica;
 }
 
@@ -124,13 +128,26 @@ static void push_waiting(struct replica *replica, struct submission *submission)
     replica->waiting_bytes += submission->command->length;
 }
 
+// An older node would stop at such a command.
+static bool is_too_new(const struct replica *replica, const struct blob *encoded)
+{
+    uint32_t format = atomic_load(&replica->format);
+    struct command command;
+
+    return format < FORMAT_NEWEST &&
+           command_decode(encoded->data, encoded->length, &command) == ERROR_OK &&
+           command.format > format;
+}
+
 void replica_submit(struct replica *replica, struct submission *submission)
 {
     atomic_fetch_add(&replica->outstanding, 1);
     bool full =
         replica->waiting_count >= WAITING_MAX || replica->waiting_bytes >= WAITING_BYTES_MAX;
 
-    if (full && !submission->ordered)
+    if (is_too_new(replica, submission->command))
+        answer(replica, submission, ERROR_UPGRADE_UNFINISHED, NULL);
+    else if (full && !submission->ordered)
         answer(replica, submission, ERROR_OVERLOADED, NULL);
     else if (replica->disk_full && !submission->shrinks)
         answer(replica, submission, ERROR_DISK_FULL, NULL);
@@ -361,10 +378,12 @@ static bool propose_once(struct replica *replica, struct replica_time now)
         end = replica->sent; // the next batch is for our own commands
         bytes = BATCH_OVERHEAD;
     }
-    if ((end == replica->sent && least == 0) || bytes + least > room)
+    bool switches = replica->next_format > atomic_load(&replica->format);
+    if ((end == replica->sent && least == 0 && !switches) || bytes + least > room)
         return false;
     buffer_clear(&replica->batch);
-    batch_begin(&replica->batch);
+    batch_begin(&replica->batch, switches ? replica->next_format : atomic_load(&replica->format));
+    replica->next_format = 0;
     write_own_part(replica, end);
     forwarded_move(&replica->forwarded, &replica->batch, room);
     replica->sent = end;
@@ -391,7 +410,7 @@ static bool forward_once(struct replica *replica, const struct paxos_status *sta
     if (end == replica->sent)
         return false;
     forward_begin(&replica->batch, status->ballot);
-    batch_begin(&replica->batch);
+    batch_begin(&replica->batch, atomic_load(&replica->format));
     write_own_part(replica, end);
     forward_end(&replica->batch);
     replica->sent = end;
@@ -591,6 +610,23 @@ bool replica_change_members(struct replica *replica, const struct paxos_change *
     replica->held_until_ns = taken ? 0 : now.monotonic_ns + HELD_MS * NS_PER_MS;
     carry_out(replica, now);
     return taken;
+}
+
+void replica_switch_format(struct replica *replica, uint32_t format, struct replica_time now)
+{
+    replica->next_format = format;
+    replica_run(replica, now);
+    replica->next_format = 0;
+}
+
+void replica_note_format(struct replica *replica, uint32_t format)
+{
+    atomic_store(&replica->format, format);
+}
+
+uint32_t replica_format(const struct replica *replica)
+{
+    return atomic_load(&replica->format);
 }
 
 void replica_installed(struct replica *replica, uint64_t next)

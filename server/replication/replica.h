@@ -59,7 +59,7 @@ void replica_free(struct replica *replica);
 
 void replica_start(struct replica *replica, struct replica_time now);
 // Queues a submission; replica_run proposes or forwards it. Answers OVERLOADED at once when the queue
-// is full.
+// is full, and UPGRADE_UNFINISHED when the command needs a later format than the active one.
 void replica_submit(struct replica *replica, struct submission *submission);
 // Proposes or forwards what is waiting, as much as there is room for, and asks for the reads that wait.
 //
@@ -116,6 +116,14 @@ bool replica_change_members(struct replica *replica, const struct paxos_change *
 // Hands leadership to that voter, which is asked to campaign as soon as it is level. Nothing is proposed until then, for a
 // heartbeat at most. Returns false when this node does not lead, or the other one lacks more than what is under way.
 bool replica_hand_over(struct replica *replica, uint16_t node, struct replica_time now);
+// Proposes a batch that names this format, which switches the cluster (storage/state/format.h). Nothing happens if this node
+// does not lead or cannot propose now. The caller asks again, because its reasons may no longer hold later.
+void replica_switch_format(struct replica *replica, uint32_t format, struct replica_time now);
+// The active format of the state that readers see. Due at the start, and on the thread of replica_result before
+// the results.
+void replica_note_format(struct replica *replica, uint32_t format);
+// Thread: any.
+uint32_t replica_format(const struct replica *replica);
 // The node is about to end: hands leadership to the follower that is closest, if this node leads, and
 // from `deadline_ns` on answers whatever still waits, DRAINING or OUTCOME_UNKNOWN.
 void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica_time now);

@@ -94,12 +94,12 @@ static enum error read_header(struct source *source, const struct identity *iden
     memcpy(source->cluster, at + 12, sizeof source->cluster);
     reader_init(&reader, at + 46, POSITION_BYTES);
     position_read(&reader, &source->position);
-    if (source->position.state_version != STATE_VERSION)
+    if (!format_is_known(source->position.format))
         return failure_set(
             source->failure, ERROR_FOREIGN,
-            "%s: has format version %u of the state; this program reads version %d: use the "
+            "%s: has format version %u of the state; this program reads versions %d to %d: use the "
             "version of curlewd that wrote it, and see docs/upgrades-and-backups.md",
-            source->name, source->position.state_version, STATE_VERSION);
+            source->name, source->position.format, FORMAT_FIRST, FORMAT_NEWEST);
     error = check_owner(source, identity, slot);
     if (error != ERROR_OK)
         return error;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Batches: u32 version, then parts of u16 node, u64 boot, u64 sequence, u32 count, commands.
+// Batches: u32 format, then parts of u16 node, u64 boot, u64 sequence, u32 count, commands.
 #include "storage/state/command.h"
 
-void batch_begin(struct buffer *into)
+void batch_begin(struct buffer *into, uint32_t format)
 {
-    buffer_u32(into, STATE_VERSION);
+    buffer_u32(into, format);
 }
 
 void batch_begin_part(struct buffer *into, const struct origin *origin, uint32_t count)
@@ -23,10 +23,15 @@ void batch_add_command(struct buffer *into, const void *command, size_t length)
 enum error batch_open(const void *data, size_t length, struct reader *parts)
 {
     reader_init(parts, data, length);
-    uint32_t version = reader_u32(parts);
+    uint32_t format = reader_u32(parts);
     if (parts->failed)
         return ERROR_BAD_ARGUMENTS;
-    return version == STATE_VERSION ? ERROR_OK : ERROR_FOREIGN;
+    return format_is_known(format) ? ERROR_OK : ERROR_FOREIGN;
+}
+
+uint32_t batch_format(const void *data)
+{
+    return bytes_get_u32(data);
 }
 
 enum error batch_next_part(struct reader *parts, struct batch_part *part)

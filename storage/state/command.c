@@ -124,11 +124,6 @@ void command_encode_begin(struct buffer *into, const struct command *command)
 
 // ---- Operations on sessions --------------------------------------------------------------------
 
-static bool is_on_session(uint8_t type)
-{
-    return type >= OP_SESSION_OPEN && type <= OP_SESSION_EXTEND;
-}
-
 static bool has_binding(uint8_t type)
 {
     return type == OP_SESSION_BIND || type == OP_SESSION_UNBIND_CLOSE || type == OP_SESSION_EXTEND;
@@ -271,11 +266,6 @@ static bool place_plausible(const struct op *op)
 
 enum { INCARNATION_BYTES = 16 };
 
-static bool is_on_member(uint8_t type)
-{
-    return type >= OP_MEMBER_FOUND && type <= OP_MEMBER_WISH;
-}
-
 static void write_member(struct buffer *into, const struct member_op *member)
 {
     buffer_u16(into, member->node);
@@ -319,11 +309,6 @@ enum {
     ACCESS_NARROWED = 4,
     ACCESS_GIVEN = ACCESS_HASH | ACCESS_CHOSEN | ACCESS_NARROWED,
 };
-
-static bool is_on_access(uint8_t type)
-{
-    return type >= OP_USER_PUT && type <= OP_TOKEN_EXPIRE;
-}
 
 static void write_matches(struct buffer *into, const struct op *op)
 {
@@ -407,26 +392,8 @@ static bool has_ttl(const struct op *op)
     return op->type == OP_CREATE && (op->kind == ZNODE_TTL || op->kind == ZNODE_CONTAINER);
 }
 
-void command_encode_op(struct buffer *into, const struct op *op)
+static void write_on_path(struct buffer *into, const struct op *op)
 {
-    ASSERT(op->match_count <= COMMAND_MATCH_MAX);
-    buffer_u8(into, op->type);
-    if (is_on_session(op->type)) {
-        write_session(into, op->type, &op->session);
-        return;
-    }
-    if (is_on_member(op->type)) {
-        write_member(into, &op->member);
-        return;
-    }
-    if (op->type == OP_ENTER) {
-        write_place(into, op);
-        return;
-    }
-    if (is_on_access(op->type)) {
-        write_access(into, op);
-        return;
-    }
     bool listed = op->acl.length > 0 && op->type == OP_CREATE;
     buffer_u8(into, op->kind);
     buffer_u16(into, (uint16_t)(op->flags | (listed ? OP_LISTED : 0)));
@@ -447,15 +414,27 @@ void command_encode_op(struct buffer *into, const struct op *op)
     }
 }
 
-static bool op_takes_data(const struct op *op)
+void command_encode_op(struct buffer *into, const struct op *op)
 {
-    return op->type == OP_CREATE || op->type == OP_SET || op->type == OP_PUT;
-}
-
-static bool is_on_subtree(uint8_t type)
-{
-    return type == OP_HISTORY_KEEP || type == OP_HISTORY_FORGET ||
-           (type >= OP_QUOTA_PUT && type <= OP_QUOTA_COUNT);
+    ASSERT(op->match_count <= COMMAND_MATCH_MAX);
+    buffer_u8(into, op->type);
+    switch (op_subject(op->type)) {
+    case ON_SESSION:
+        write_session(into, op->type, &op->session);
+        break;
+    case ON_MEMBER:
+        write_member(into, &op->member);
+        break;
+    case ON_PLACE:
+        write_place(into, op);
+        break;
+    case ON_ACCESS:
+        write_access(into, op);
+        break;
+    default:
+        write_on_path(into, op);
+        break;
+    }
 }
 
 static bool addend_plausible(const struct op *op)
@@ -475,48 +454,48 @@ static bool kind_plausible(const struct op *op)
     return op->kind == ZNODE_PERSISTENT;
 }
 
-static bool op_plausible(const struct op *op, bool alone)
+static bool on_path_plausible(const struct op *op)
 {
-    if (op->type >= OP_REAP && op->type != OP_MEMBER_FOUND && !alone)
-        return false;
-    if (is_on_session(op->type))
-        return session_plausible(&op->session);
-    if (is_on_member(op->type))
-        return member_plausible(op);
-    if (op->type == OP_ENTER)
-        return place_plausible(op);
-    if (is_on_access(op->type))
-        return access_plausible(op);
     if ((op->flags & OP_NUMBERED) != 0 &&
         ((op->type != OP_CREATE && op->type != OP_SET) || op->next_sequence < 0))
         return false;
     if ((op->flags & OP_ADDS) != 0 && !addend_plausible(op))
         return false;
-    bool on_znode = (op->type >= OP_CHECK && op->type <= OP_REAP) || op->type == OP_SET_ACL;
-    return acl_plausible(op->acl) && (on_znode || is_on_subtree(op->type)) && kind_plausible(op) &&
-           (op->flags & ~OP_FLAGS) == 0 && (op->type != OP_REAP || op->match_count == 1) &&
-           (op->data_length == 0 || (op_takes_data(op) && (op->flags & OP_NULL_DATA) == 0));
+    bool takes_data = op_entry(op->type)->takes_data && (op->flags & OP_NULL_DATA) == 0;
+    return acl_plausible(op->acl) && kind_plausible(op) && (op->flags & ~OP_FLAGS) == 0 &&
+           (op->type != OP_REAP || op->match_count == 1) && (op->data_length == 0 || takes_data);
 }
 
-static void read_op(struct reader *reader, struct op *op)
+static bool op_plausible(const struct op *op, bool multi)
 {
-    *op = (struct op){.type = reader_u8(reader)};
-    if (is_on_session(op->type)) {
-        read_session(reader, op->type, &op->session);
-        return;
+    if (multi && op_entry(op->type)->multi_since == OP_ALONE)
+        return false;
+    switch (op_subject(op->type)) {
+    case ON_NOTHING:
+        return false;
+    case ON_SESSION:
+        return session_plausible(&op->session);
+    case ON_MEMBER:
+        return member_plausible(op);
+    case ON_PLACE:
+        return place_plausible(op);
+    case ON_ACCESS:
+        return access_plausible(op);
+    default:
+        return on_path_plausible(op);
     }
-    if (is_on_member(op->type)) {
-        read_member(reader, &op->member);
-        return;
-    }
-    if (op->type == OP_ENTER) {
-        read_place(reader, op);
-        return;
-    }
-    if (is_on_access(op->type)) {
-        read_access(reader, op);
-        return;
-    }
+}
+
+// The first format whose decoder accepts the operation. A new flag or a wider field adds its condition here.
+static uint32_t op_format(const struct op *op, bool multi)
+{
+    const struct op_entry *entry = op_entry(op->type);
+
+    return multi ? entry->multi_since : entry->since;
+}
+
+static void read_on_path(struct reader *reader, struct op *op)
+{
     op->kind = reader_u8(reader);
     op->flags = reader_u16(reader);
     bool listed = (op->flags & OP_LISTED) != 0;
@@ -539,6 +518,28 @@ static void read_op(struct reader *reader, struct op *op)
     if (op->type == OP_QUOTA_PUT) {
         op->quota.max_nodes = reader_u64(reader);
         op->quota.max_bytes = reader_u64(reader);
+    }
+}
+
+static void read_op(struct reader *reader, struct op *op)
+{
+    *op = (struct op){.type = reader_u8(reader)};
+    switch (op_subject(op->type)) {
+    case ON_SESSION:
+        read_session(reader, op->type, &op->session);
+        break;
+    case ON_MEMBER:
+        read_member(reader, &op->member);
+        break;
+    case ON_PLACE:
+        read_place(reader, op);
+        break;
+    case ON_ACCESS:
+        read_access(reader, op);
+        break;
+    default:
+        read_on_path(reader, op);
+        break;
     }
 }
 
@@ -597,8 +598,11 @@ enum error command_decode(const void *data, size_t length, struct command *comma
     command->ops = reader;
     for (uint32_t i = 0; i < command->op_count && !reader.failed; i++) {
         read_op(&reader, &op);
-        if (!op_plausible(&op, !command->multi))
+        if (!op_plausible(&op, command->multi))
             reader_fail(&reader);
+        uint32_t format = op_format(&op, command->multi);
+        if (format > command->format)
+            command->format = format;
     }
     return reader_done(&reader) ? ERROR_OK : ERROR_BAD_ARGUMENTS;
 }
@@ -693,7 +697,7 @@ static void read_op_result(struct reader *reader, struct op_result *op)
     }
     if ((op->flags & RESULT_HAS_NUMBER) != 0)
         op->number = (int64_t)reader_u64(reader);
-    if (op->type < OP_CHECK || op->type > OP_LAST || op->error >= ERROR_COUNT ||
+    if (op_subject(op->type) == ON_NOTHING || op->error >= ERROR_COUNT ||
         (op->flags & ~OP_RESULT_FLAGS) != 0)
         reader_fail(reader);
 }

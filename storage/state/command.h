@@ -3,9 +3,8 @@
 // answered. A result is a pure function of (state, command, slot's time), so every replica computes
 // the same; limits that execution obeys therefore travel inside the command.
 //
-// Encodings are little-endian and decode only when every byte is understood. STATE_VERSION stands for
-// them and for every rule by which commands change the state. Nodes of several releases execute one log, so
-// neither it nor the rules may change without a migration: docs/architecture.md, "What must stay the same".
+// Encodings are little-endian and decode only when every byte is understood. They only grow, with a new format
+// (format.h), because nodes of several releases execute one log.
 #pragma once
 
 #include <stdbool.h>
@@ -17,9 +16,9 @@
 #include "base/errors.h"
 #include "base/hash.h"
 #include "paxos/types.h"
+#include "storage/state/op_table.h"
 
 enum {
-    STATE_VERSION = 18,          // format of the log and the state
     COMMAND_OPS_MAX = 10000,     // bound of what a decoder accepts
     COMMAND_BYTES_MAX = 3 << 20, // of one encoded command; less than PAXOS_VALUE_MAX
     COMMAND_KEY_MAX = 255,       // bytes of an Idempotency-Key
@@ -44,49 +43,6 @@ enum znode_kind {
     ZNODE_TTL = 3,        // when it was not set for its time to live and has no children
 };
 #define TTL_MAX_MS 0xffffffffffull // rule C25; at least 1, for a container 0
-
-enum op_type {
-    OP_CHECK = 1,       // version (or existence with version -1)
-    OP_CREATE = 2,      // fails when the node exists
-    OP_SET = 3,         // fails when the node does not exist
-    OP_DELETE = 4,      // fails when the node has children
-    OP_PUT = 5,         // set, or create persistent when absent
-    OP_DELETE_TREE = 6, // the node and everything below it, at most `limit` of work
-    // What follows stands alone in its command.
-    OP_REAP = 7,         // delete a container or TTL node that is due; a leader proposes it
-    OP_SESSION_OPEN = 8, // its id is the zxid of the result
-    OP_SESSION_CLOSE = 9,
-    OP_SESSION_EXPIRE = 10, // close it if its generation is still that one, and the leader whose
-                            // clock says so has proposed it itself: one that no longer led has
-                            // heard nothing of the session since
-    OP_SESSION_BIND = 11,   // set its binding and begin the next generation
-    OP_SESSION_UNBIND_CLOSE = 12, // close it if that is still its binding
-    OP_SESSION_EXTEND = 13,       // another timeout, if that is still its binding
-    OP_ENTER = 14, // take a place in a line (places.h): its token is the zxid of the result, and so
-                   // is the id of the session that it lives with
-    OP_MEMBER_FOUND = 15, // enter a founder, under its number; all of them stand in one multi
-    OP_MEMBER_JOIN =
-        16, // enter a disk as a spare, under a new number, or its new address. Harmless to
-            // repeat
-    OP_MEMBER_GONE = 17,   // a spare leaves for good
-    OP_MEMBER_INVITE = 18, // an address may join for an hour
-    OP_MEMBER_WISH = 19,   // whether a member is to vote
-    // Of users and tokens: access.h. `admin` on / may do all of it. Who has less makes and deletes tokens of his own: what he
-    // makes has an end and can do no more than the token that he used, makes no others, and ends with it;
-    // and with a token that has grants of its own, or was made so, he deletes only that one and what it has made.
-    OP_USER_PUT = 20,       // make or replace a user
-    OP_USER_DELETE = 21,    // with his tokens
-    OP_TOKEN_MAKE = 22,     // the same text again has no effect
-    OP_TOKEN_DELETE = 23,   // with those that it has made
-    OP_TOKEN_EXPIRE = 24,   // delete it if its time is over; a leader proposes it
-    OP_HISTORY_KEEP = 25,   // keep from now on what changes at and below the path replace
-    OP_HISTORY_FORGET = 26, // and no longer
-    OP_SET_ACL = 27,        // the znode's list; `version` is that of its list
-    OP_QUOTA_PUT = 28,      // limit what there is at and below the path, or change the limit
-    OP_QUOTA_DELETE = 29,
-    OP_QUOTA_COUNT = 30, // count more of what there was when it was made; a leader proposes it
-    OP_LAST = OP_QUOTA_COUNT,
-};
 
 // What is wanted of a member. The leader sees to it: server/members/steward.h.
 enum member_wish {
@@ -263,6 +219,7 @@ struct command {
         fence_count; // Curlew-Lock: all of these places must exist when the command is executed, else
     uint64_t fence[COMMAND_FENCE_MAX]; // it fails with LOCK_LOST. Tokens
     struct who who;
+    uint32_t format;   // decoded commands: the first format that can execute it
     struct reader ops; // decoded commands: the encoded ops, read with command_next_op
 };
 
@@ -365,12 +322,15 @@ struct batch_part {
     struct reader commands; // u32 length and bytes each; read with batch_next_command
 };
 
-void batch_begin(struct buffer *into);
+// A batch names a format. The first batch that names one above the active format is the switch (format.h).
+void batch_begin(struct buffer *into, uint32_t format);
 // Starts a part; count commands follow, each by batch_add_command.
 void batch_begin_part(struct buffer *into, const struct origin *origin, uint32_t count);
 void batch_add_command(struct buffer *into, const void *command, size_t length);
-// Reads the version and checks it. Errors: BAD_ARGUMENTS (malformed), FOREIGN (another STATE_VERSION).
+// Errors: BAD_ARGUMENTS (malformed), FOREIGN (a format that this program does not know).
 enum error batch_open(const void *data, size_t length, struct reader *parts);
+// The format that a batch names. Requires that batch_open has returned OK or FOREIGN.
+uint32_t batch_format(const void *data);
 // ERROR_OK with a part, ERROR_MISSING at the end, BAD_ARGUMENTS when malformed.
 enum error batch_next_part(struct reader *parts, struct batch_part *part);
 enum error batch_next_command(struct batch_part *part, const uint8_t **command, size_t *length);

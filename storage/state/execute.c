@@ -20,15 +20,10 @@ enum {
 
 // ---- One command -------------------------------------------------------------------------------
 
-static bool is_on_member(uint8_t type)
-{
-    return type >= OP_MEMBER_FOUND && type <= OP_MEMBER_WISH;
-}
-
 // Whether it takes a zxid. Members are none of the data that clients follow.
 static bool has_changed(const struct op_result *done)
 {
-    if (is_on_member(done->type))
+    if (op_subject(done->type) == ON_MEMBER)
         return false;
     if (done->type == OP_DELETE_TREE)
         return done->deleted > 0;
@@ -65,7 +60,7 @@ static enum error run_ops(struct state *state, struct command command, const str
             return ERROR_OK;
         }
         changed |= has_changed(&op_result);
-        state->members_changed |= is_on_member(op.type);
+        state->members_changed |= op_subject(op.type) == ON_MEMBER;
         result_encode_op(&state->results, &op_result);
     }
     if (changed)
@@ -138,7 +133,7 @@ static void note_session(struct state *state, struct command command, const stru
     command_next_op(&command, &op);
     if (op.type == OP_SESSION_OPEN || (op.type == OP_ENTER && op.kind == ZNODE_EPHEMERAL))
         buffer_u64(&state->sessions, result->zxid);
-    else if (op.type > OP_SESSION_OPEN && op.type <= OP_SESSION_EXTEND)
+    else if (op_subject(op.type) == ON_SESSION)
         buffer_u64(&state->sessions, op.session.id);
 }
 
@@ -255,7 +250,9 @@ static enum error execute_command(struct state *state, const struct entry *entry
 {
     struct command command;
 
-    if (command_decode(data, length, &command) != ERROR_OK)
+    // Older nodes cannot decode a command that is too new. No node submits one (replica_submit).
+    if (command_decode(data, length, &command) != ERROR_OK ||
+        command.format > state->position.format)
         return ERROR_CORRUPT;
     struct result result = {.multi = command.multi,
                             .zxid = state->position.zxid,
@@ -425,6 +422,9 @@ static enum error execute_batch(struct state *state, const struct entry *entry,
 
     if (batch_open(entry->value->data, entry->value->length, &parts) != ERROR_OK)
         return ERROR_CORRUPT;
+    // A leader that has not executed the switch yet names the lower format after it.
+    if (batch_format(entry->value->data) > state->position.format)
+        state->position.format = batch_format(entry->value->data);
     enum error error = keys_reap(state, entry->log_time_us, REAPED_PER_ENTRY);
     if (error != ERROR_OK)
         return error;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What each change did, kept for watchers: rows of the state itself, so how far back one can look is a
 // function of the zxid, the same on every node, after every restart and in every checkpoint. Bounded by
-// constants of STATE_VERSION; the oldest changes go first.
+// constants of the format; the oldest changes go first.
 //
 // Kept is all that one zxid changed, in the order in which it happened (create: the node,
 // then its parent's children; delete likewise). Sequential, ephemeral, closed sessions, reaps: whatever

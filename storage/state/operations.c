@@ -705,46 +705,23 @@ static enum error reap(struct step *step)
 
 // ---- All ---------------------------------------------------------------------------------------
 
-// What only nodes ask by themselves. Whoever makes a command for a client and forgets to say for whom must not open a door.
-static bool is_of_nodes(uint8_t type)
-{
-    return type == OP_REAP || type == OP_SESSION_EXPIRE || type == OP_SESSION_UNBIND_CLOSE ||
-           type == OP_SESSION_EXTEND || type == OP_TOKEN_EXPIRE || type == OP_QUOTA_COUNT ||
-           (type >= OP_MEMBER_FOUND && type <= OP_MEMBER_WISH);
-}
-
-// Who may do what to sessions, users and tokens is decided where they are: no path says it.
-static bool is_on_path(uint8_t type)
-{
-    return type != OP_SESSION_OPEN && type != OP_SESSION_CLOSE && type != OP_SESSION_BIND &&
-           (type < OP_USER_PUT || type > OP_TOKEN_EXPIRE);
-}
-
-static bool is_of_operators(uint8_t type)
-{
-    return type == OP_HISTORY_KEEP || type == OP_HISTORY_FORGET || type == OP_QUOTA_PUT ||
-           type == OP_QUOTA_DELETE;
-}
-
+// A command that names no user can do only what nodes do, so a handler that forgets the user opens no door.
 static enum error check_asker(const struct step *step)
 {
     const struct principal *asker = step->stamp->asker;
+    enum op_asker allowed = op_entry(step->op->type)->asker;
 
-    if (is_of_nodes(step->op->type))
+    if (allowed == BY_NODE)
         return ERROR_OK;
     if (asker->who.kind == WHO_NODE)
         return ERROR_UNAUTHENTICATED;
-    if (is_of_operators(step->op->type))
+    if (allowed == BY_OPERATOR)
         return principal_operates(asker) ? ERROR_OK : principal_refusal(asker);
-    return is_on_path(step->op->type) ? principal_permits(asker, step->op) : ERROR_OK;
+    return allowed == BY_GRANT ? principal_permits(asker, step->op) : ERROR_OK;
 }
 
-static enum error execute(struct step *step)
+static enum error znode_execute(struct step *step)
 {
-    enum error error = check_asker(step);
-
-    if (error != ERROR_OK)
-        return error;
     switch (step->op->type) {
     case OP_CHECK:
         return check(step);
@@ -760,32 +737,38 @@ static enum error execute(struct step *step)
         return delete_tree(step);
     case OP_REAP:
         return reap(step);
-    case OP_ENTER:
-        return place_enter(step->tree, step->op, step->stamp, step->result);
-    case OP_MEMBER_FOUND:
-    case OP_MEMBER_JOIN:
-    case OP_MEMBER_GONE:
-    case OP_MEMBER_INVITE:
-    case OP_MEMBER_WISH:
-        return member_execute(step->tree, step->op, step->stamp, step->result);
-    case OP_USER_PUT:
-    case OP_USER_DELETE:
-    case OP_TOKEN_MAKE:
-    case OP_TOKEN_DELETE:
-    case OP_TOKEN_EXPIRE:
-        return access_execute(step->tree, step->op, step->stamp, step->result);
     case OP_SET_ACL:
         return set_acl(step);
-    case OP_HISTORY_KEEP:
-    case OP_HISTORY_FORGET:
-        return past_execute(step->tree, step->op, step->stamp, step->result);
-    case OP_QUOTA_PUT:
-    case OP_QUOTA_DELETE:
-    case OP_QUOTA_COUNT:
-        return quota_execute(step->tree, step->op, step->stamp, step->result);
-    default: // the decoder knows no other
-        return session_execute(step->tree, step->op, step->stamp, step->result);
+    default:
+        return ERROR_CORRUPT;
     }
+}
+
+static enum error execute(struct step *step)
+{
+    enum error error = check_asker(step);
+
+    if (error != ERROR_OK)
+        return error;
+    switch (op_subject(step->op->type)) {
+    case ON_ZNODE:
+        return znode_execute(step);
+    case ON_HISTORY:
+        return past_execute(step->tree, step->op, step->stamp, step->result);
+    case ON_QUOTA:
+        return quota_execute(step->tree, step->op, step->stamp, step->result);
+    case ON_SESSION:
+        return session_execute(step->tree, step->op, step->stamp, step->result);
+    case ON_PLACE:
+        return place_enter(step->tree, step->op, step->stamp, step->result);
+    case ON_MEMBER:
+        return member_execute(step->tree, step->op, step->stamp, step->result);
+    case ON_ACCESS:
+        return access_execute(step->tree, step->op, step->stamp, step->result);
+    case ON_NOTHING:
+        break;
+    }
+    return ERROR_CORRUPT;
 }
 
 enum error operation_execute(struct tree *tree, const struct op *op, const struct stamp *stamp,

@@ -33,7 +33,7 @@ void position_write(struct buffer *into, const struct state_position *position)
     buffer_u64(into, position->founded);
     buffer_u64(into, position->log_time_us);
     buffer_u64(into, position->wall_ms);
-    buffer_u32(into, position->state_version);
+    buffer_u32(into, position->format);
     buffer_hash128(into, position->digest);
     buffer_u64(into, position->node_count);
     buffer_u64(into, position->key_count);
@@ -59,7 +59,7 @@ void position_read(struct reader *reader, struct state_position *position)
     position->founded = reader_u64(reader);
     position->log_time_us = reader_u64(reader);
     position->wall_ms = reader_u64(reader);
-    position->state_version = reader_u32(reader);
+    position->format = reader_u32(reader);
     position->digest = reader_hash128(reader);
     position->node_count = reader_u64(reader);
     position->key_count = reader_u64(reader);

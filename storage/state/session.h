@@ -13,7 +13,7 @@
 enum {
     SESSION_TIMEOUT_MIN_MS = 500, // OP_SESSION_OPEN with another timeout: BAD_ARGUMENTS
     SESSION_TIMEOUT_MAX_MS = 24 * 3600 * 1000,
-    SESSIONS_MAX = 1000000, // above: SESSIONS_FULL (a constant of STATE_VERSION)
+    SESSIONS_MAX = 1000000, // above: SESSIONS_FULL (a constant of the format)
 };
 
 struct session_info {

@@ -35,7 +35,7 @@ static struct state *state_new(struct tables *tables)
 
 static enum error make_initial(struct state *state)
 {
-    state->position = (struct state_position){.state_version = STATE_VERSION};
+    state->position = (struct state_position){.format = FORMAT_FIRST};
     enum error error = state_begin(state);
     if (error != ERROR_OK)
         return error;
@@ -351,7 +351,7 @@ enum error state_load_end(struct state *state, const struct state_position *posi
 
     if (!hash128_equal(writer->digest, position->digest) || writer->bytes != position->data_bytes ||
         !same_counts(&state->position, position) || position->node_count == 0 ||
-        position->state_version != STATE_VERSION || position->next_id <= state->loaded_id ||
+        !format_is_known(position->format) || position->next_id <= state->loaded_id ||
         state->loaded_history.missing > 0 || state->loaded_history.zxid > position->zxid ||
         state->loaded_ephemerals + state->loaded_places != state->loaded_owned ||
         state->loaded_ephemerals != state->loaded_counted ||

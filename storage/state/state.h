@@ -26,7 +26,7 @@ struct state_position {
                  // What anybody knows of a position below it was said by another cluster
     uint64_t log_time_us; // of the entry at `applied`
     uint64_t wall_ms;
-    uint32_t state_version;
+    uint32_t format;       // the active one: format.h
     struct hash128 digest; // set digest of every row of every table but meta
     uint64_t node_count;   // znodes
     uint64_t key_count;    // idempotency keys kept

@@ -69,7 +69,7 @@ static void fuzz_batch(const uint8_t *data, size_t size)
 
     if (batch_open(data, size, &parts) != ERROR_OK)
         return;
-    batch_begin(&again);
+    batch_begin(&again, batch_format(data));
     while ((error = batch_next_part(&parts, &part)) == ERROR_OK)
         ASSERT(copy_part(&again, &part) == ERROR_MISSING);
     if (error == ERROR_MISSING)

@@ -245,7 +245,7 @@ static void execute(struct harness *harness, struct submission *submission)
     struct blob *result = NULL;
 
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, FORMAT_FIRST);
     batch_begin_part(&fixture->batch, &origin, 1);
     batch_add_command(&fixture->batch, submission->command->data, submission->command->length);
     ASSERT(execute_value(fixture, fixture->batch.data, fixture->batch.length, keep_result,

@@ -168,6 +168,7 @@ static void install(struct node *node)
     notifier_changed(node);
     ASSERT(view_open(state, &view) == ERROR_OK);
     oracle_position(node, view_position(view));
+    replica_note_format(node->replica, view_position(view)->format);
     ASSERT(view_origin(view, node->id, node->identity.boot_count, &next) == ERROR_OK);
     view_close(view);
     replica_installed(node->replica, next);
@@ -201,7 +202,9 @@ void apply_on_run(struct world *world, struct event *event)
     for (uint32_t i = 0;
          i < most && !fifo_empty(&node->apply.jobs) && first_job(node)->install == 0; i++)
         slot = execute_one(node, &outcomes);
+    uint32_t format = state_writing_position(node->state)->format;
     ASSERT(state_commit(node->state) == ERROR_OK);
+    replica_note_format(node->replica, format);
     attendance_changed(node);
     hand_out(node, &outcomes);
     steward_executed(node);

@@ -35,6 +35,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/oracle_watch.c \
 	tests/sim/past_short.c \
 	tests/sim/quota_step.c \
+	tests/sim/releases.c tests/sim/releases.h \
 	tests/sim/shadow.c tests/sim/shadow.h \
 	tests/sim/shrink.c tests/sim/shrink.h \
 	tests/sim/steward.c tests/sim/steward.h \

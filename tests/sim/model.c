@@ -48,6 +48,7 @@ struct model {
     size_t *ended;   // sessions that ended since the last comparison
     size_t ended_count;
     size_t ended_capacity;
+    uint32_t format; // the active one
     uint64_t zxid;   // of the command under way
     paxos_slot slot; // likewise
     bool silent;     // it ends a session of which nothing was heard
@@ -69,11 +70,18 @@ struct model *model_new(struct world *world)
     struct model *model = memory_zalloc(sizeof *model);
 
     model->world = world;
+    model->format = FORMAT_FIRST;
     model->access = access_model_new(world);
     model->tenants = tenant_model_new(world);
     model->by_path_size = 4096;
     model->by_path = memory_zalloc(model->by_path_size * sizeof *model->by_path);
     return model;
+}
+
+void model_enter(struct model *model, const struct entry *entry)
+{
+    if (entry->type == ENTRY_BATCH && bytes_get_u32(entry->value->data) > model->format)
+        model->format = bytes_get_u32(entry->value->data);
 }
 
 void model_free(struct model *model)
@@ -453,9 +461,9 @@ static void execute_op(struct model *model, const struct entry *entry,
     case OP_QUOTA_COUNT:
         break;
     default:
-        if (op->type > OP_MEMBER_WISH)
+        if (op_subject(op->type) == ON_ACCESS)
             access_model_execute(model->access, entry, &command->who, op, done, model->zxid);
-        else if (op->type < OP_MEMBER_FOUND) // members are none of the data
+        else if (op_subject(op->type) != ON_MEMBER) // members are none of the data
             execute_session_op(model, entry, op, done);
         break;
     }

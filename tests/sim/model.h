@@ -28,6 +28,8 @@ struct model_session {
 struct model *model_new(struct world *world);
 void model_free(struct model *model);
 
+// An entry is about to be executed. It may switch the format.
+void model_enter(struct model *model, const struct entry *entry);
 // A command of this slot was executed, for the first time, with this result. Fails the run if the result
 // cannot be.
 void model_execute(struct model *model, const struct entry *entry, const uint8_t *data,

@@ -19,6 +19,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/notifier.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/releases.h"
 #include "tests/sim/steward.h"
 #include "tests/sim/uplink.h"
 #include "tests/sim/taker.h"
@@ -282,6 +283,7 @@ void node_on_tick(struct world *world, struct event *event)
         node->tick_ns = local_ns(node);
         attendance_tick(node);
         keep_pace(node);
+        releases_tick(node);
     }
     tell_busy(node);
     replica_tick(node->replica, node_time(node));
@@ -457,6 +459,7 @@ static void look_at_position(struct node *node)
     if (view_open(node->state, &view) != ERROR_OK)
         abort();
     oracle_position(node, view_position(view));
+    replica_note_format(node->replica, view_position(view)->format);
     view_close(view);
 }
 

@@ -134,6 +134,7 @@ static void list_commands(struct replay *replay, const struct entry *entry)
     if (batch_open(entry->value->data, entry->value->length, &parts) != ERROR_OK)
         world_fail(replay->world, SIM_CORRECTNESS, "validity", "slot %" PRIu64 " is no batch",
                    entry->slot);
+    model_enter(replay->model, entry);
     while (batch_next_part(&parts, &part) == ERROR_OK) {
         while (batch_next_command(&part, &command, &length) == ERROR_OK)
             add_command(replay, command, length);

@@ -14,7 +14,6 @@
 #include "storage/state/session.h"
 
 #define LIMITS(X)                                                                                  \
-    X(OP_LAST)                                                                                     \
     X(COMMAND_OPS_MAX)                                                                             \
     X(COMMAND_BYTES_MAX)                                                                           \
     X(COMMAND_KEY_MAX)                                                                             \
@@ -61,8 +60,19 @@
     X(PAXOS_NODES_MAX)                                                                             \
     X(PAXOS_VALUE_MAX)
 
+// The last operation of the first format.
+static int last_operation(void)
+{
+    uint8_t type = OP_LAST;
+
+    while (op_entry(type)->since != FORMAT_FIRST)
+        type--;
+    return type;
+}
+
 int main(void)
 {
+    printf("OP_LAST %d\n", last_operation());
 #define PRINT(name) printf("%s %" PRId64 "\n", #name, (int64_t)(name));
     LIMITS(PRINT)
 #undef PRINT

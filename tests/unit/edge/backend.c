@@ -20,7 +20,7 @@ static struct blob *value_of(struct fake_backend *backend, const struct blob *co
     struct origin origin = {.node = 1, .boot = 1, .sequence = backend->sequence++};
     struct buffer batch = {0};
 
-    batch_begin(&batch);
+    batch_begin(&batch, FORMAT_FIRST);
     batch_begin_part(&batch, &origin, 1);
     batch_add_command(&batch, command->data, command->length);
     struct blob *value = blob_copy(batch.data, batch.length);

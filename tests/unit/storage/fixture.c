@@ -20,6 +20,7 @@ int fixture_setup(void **context)
     fixture->log_time_us = 1000;
     fixture->wall_ms = 5000;
     fixture->who.kind = WHO_OPEN;
+    fixture->format = FORMAT_FIRST;
     *context = fixture;
     return 0;
 }
@@ -56,6 +57,7 @@ struct fixture *fixture_load(struct fixture *from)
     assert_int_equal(state_load_end(loaded->state, view_position(view)), ERROR_OK);
     view_close(view);
     loaded->sequence = from->sequence;
+    loaded->format = from->format;
     loaded->log_time_us = from->log_time_us;
     loaded->wall_ms = from->wall_ms;
     return loaded;
@@ -260,7 +262,7 @@ static enum error run_command(struct fixture *fixture, bool multi, const struct 
 
     encode(&fixture->command, fixture, multi, ops, count);
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, fixture->format);
     batch_begin_part(&fixture->batch, &origin, 1);
     batch_add_command(&fixture->batch, fixture->command.data, fixture->command.length);
     assert_int_equal(execute_value(fixture, fixture->batch.data, fixture->batch.length, keep_answer,
@@ -275,7 +277,7 @@ void run_entry(struct fixture *fixture, const struct op *ops, uint32_t count)
     struct origin origin = {.node = NODE, .boot = BOOT, .sequence = fixture->sequence};
 
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, fixture->format);
     batch_begin_part(&fixture->batch, &origin, count);
     for (uint32_t i = 0; i < count; i++) {
         encode(&fixture->command, fixture, false, &ops[i], 1);

@@ -25,6 +25,7 @@ struct fixture {
     char directory[SCRATCH_PATH_MAX];
     struct state *state;
     uint64_t sequence;    // of the next command
+    uint32_t format;      // that the next entry names: set it to switch the state
     uint64_t log_time_us; // of the next entry
     uint64_t wall_ms;     // of the next entry
     struct command keyed; // key, identity, retention, capacity, actor of the next command

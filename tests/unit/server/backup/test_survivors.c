@@ -100,7 +100,7 @@ static void add_command(struct directory *directory, const struct op *ops, uint3
     struct buffer command = {0}, batch = {0};
 
     encode(&command, &unkeyed, count > 1, ops, count);
-    batch_begin(&batch);
+    batch_begin(&batch, FORMAT_FIRST);
     batch_begin_part(&batch, &origin, 1);
     batch_add_command(&batch, command.data, command.length);
     add_entry(directory, ENTRY_BATCH, blob_copy(batch.data, batch.length));

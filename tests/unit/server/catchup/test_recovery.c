@@ -114,7 +114,7 @@ static uint64_t propose_group(struct fixture *fixture, struct paxos_scalars *sca
 {
     struct buffer bytes = {0};
 
-    batch_begin(&bytes);
+    batch_begin(&bytes, FORMAT_FIRST);
     struct blob *value = blob_copy(bytes.data, bytes.length);
     for (size_t i = 0; i < GROUP_SLOTS; i++) {
         step(fixture, (struct paxos_input){.type = PAXOS_PROPOSE, .value = value});
@@ -217,7 +217,7 @@ static void the_version_of_the_log_is_named_where_it_is_another(void **context)
 
     assert_int_equal(start_node(fixture), ERROR_OK);
     lead(fixture);
-    buffer_u32(&bytes, STATE_VERSION + 1);
+    buffer_u32(&bytes, FORMAT_NEWEST + 1);
     struct blob *value = blob_copy(bytes.data, bytes.length);
     step(fixture, (struct paxos_input){.type = PAXOS_PROPOSE, .value = value});
     persist(fixture);
@@ -280,7 +280,7 @@ static void write_entries(struct fixture *fixture)
 {
     struct buffer bytes = {0};
 
-    batch_begin(&bytes);
+    batch_begin(&bytes, FORMAT_FIRST);
     struct blob *value = blob_copy(bytes.data, bytes.length);
     for (size_t i = 0; i < SMALL_GROUPS; i++) {
         step(fixture, (struct paxos_input){.type = PAXOS_PROPOSE, .value = value});

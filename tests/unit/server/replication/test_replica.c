@@ -434,7 +434,7 @@ static void receive_forwarded_of(struct fixture *fixture, uint16_t node, uint64_
     command_encode_op(&command, &op);
     replica_status(fixture->replica, &status);
     forward_begin(&frame, status.ballot);
-    batch_begin(&frame);
+    batch_begin(&frame, FORMAT_FIRST);
     batch_begin_part(&frame, &origin, 1);
     batch_add_command(&frame, command.data, command.length);
     forward_end(&frame);

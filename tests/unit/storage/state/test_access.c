@@ -286,7 +286,7 @@ static void no_write_of_a_token_follows_its_end(void **context)
     const struct who askers[] = {he, root, he};
 
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, FORMAT_FIRST);
     batch_begin_part(&fixture->batch, &origin, 3);
     for (unsigned i = 0; i < 3; i++) {
         fixture->who = askers[i];

@@ -421,7 +421,7 @@ static void encode_sample_batch(struct buffer *into)
     struct origin first = {.node = 1, .boot = 2, .sequence = 3};
     struct origin second = {.node = 4, .boot = 5, .sequence = 6};
 
-    batch_begin(into);
+    batch_begin(into, FORMAT_FIRST);
     batch_begin_part(into, &first, 2);
     batch_add_command(into, "one", 3);
     batch_add_command(into, "two!", 4);
@@ -492,10 +492,10 @@ static void batch_of_another_version_is_refused(void **context)
     struct reader parts;
 
     (void)context;
-    bytes_put_u32(version, STATE_VERSION + 1);
+    bytes_put_u32(version, FORMAT_NEWEST + 1);
     assert_int_equal(batch_open(version, sizeof version, &parts), ERROR_FOREIGN);
     assert_int_equal(batch_open(version, sizeof version - 1, &parts), ERROR_BAD_ARGUMENTS);
-    bytes_put_u32(version, STATE_VERSION);
+    bytes_put_u32(version, FORMAT_FIRST);
     assert_int_equal(batch_open(version, sizeof version, &parts), ERROR_OK);
 }
 

@@ -38,7 +38,7 @@ static struct seen execute_part(struct fixture *fixture, uint64_t boot, uint64_t
 
     encode(&fixture->command, fixture, false, &op, 1);
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, FORMAT_FIRST);
     batch_begin_part(&fixture->batch, &origin, count);
     for (uint32_t i = 0; i < count; i++)
         batch_add_command(&fixture->batch, fixture->command.data, fixture->command.length);
@@ -310,7 +310,7 @@ static struct state_position execute_batched(unsigned per_entry, unsigned per_tr
     for (unsigned i = 0; i < 60;) {
         struct origin origin = {.node = 1, .boot = 1, .sequence = i};
         buffer_clear(&fixture->batch);
-        batch_begin(&fixture->batch);
+        batch_begin(&fixture->batch, FORMAT_FIRST);
         batch_begin_part(&fixture->batch, &origin, per_entry);
         for (unsigned k = 0; k < per_entry; k++) {
             struct op op = batched_op(i++);

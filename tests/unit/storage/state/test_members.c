@@ -380,7 +380,7 @@ static int run_from(struct fixture *fixture, uint16_t node, uint64_t sequence, c
     int executed = 0;
 
     buffer_clear(&fixture->batch);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, FORMAT_FIRST);
     batch_begin_part(&fixture->batch, &origin, count);
     for (uint32_t i = 0; i < count; i++) {
         encode(&fixture->command, fixture, false, &ops[i], 1);

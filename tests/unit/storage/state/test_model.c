@@ -690,7 +690,7 @@ static void execute_entry(struct fixture *many, const struct model *model,
     struct origin origin = {.node = 1, .boot = 1, .sequence = many->sequence};
 
     buffer_clear(&many->batch);
-    batch_begin(&many->batch);
+    batch_begin(&many->batch, FORMAT_FIRST);
     batch_begin_part(&many->batch, &origin, count);
     buffer_append(&many->batch, commands->data, commands->length);
     many->log_time_us = model->now_us;

@@ -227,7 +227,7 @@ static void full_map_is_disk_full(void **context)
     op.data_length = 2 << 20;
     op.data = memory_zalloc(op.data_length);
     encode(&fixture->command, fixture, false, &op, 1);
-    batch_begin(&fixture->batch);
+    batch_begin(&fixture->batch, FORMAT_FIRST);
     batch_begin_part(&fixture->batch, &origin, 1);
     batch_add_command(&fixture->batch, fixture->command.data, fixture->command.length);
     assert_int_equal(execute_value(fixture, fixture->batch.data, fixture->batch.length, NULL, NULL),
