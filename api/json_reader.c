@@ -407,6 +407,28 @@ enum error json_get_texts(struct json_object *object, const char *name, const ch
     return ERROR_OK;
 }
 
+enum error json_get_numbers(struct json_object *object, const char *name, const char *where,
+                            int64_t *numbers, size_t most, size_t *count, struct problem *problem)
+{
+    struct json_object *array;
+
+    *count = 0;
+    if (!json_object_object_get_ex(object, name, &array))
+        return ERROR_OK;
+    if (!json_object_is_type(array, json_type_array))
+        return wrong_type(name, where, "an array of whole numbers", problem);
+    if (json_array_count(array) > most)
+        return problem_set(problem, ERROR_BAD_JSON, "\"%s\" of %s has more than %zu numbers", name,
+                           where, most);
+    for (; *count < json_array_count(array); (*count)++) {
+        struct json_object *number = json_array_at(array, *count);
+        if (!json_object_is_type(number, json_type_int))
+            return wrong_type(name, where, "an array of whole numbers", problem);
+        numbers[*count] = json_object_get_int64(number);
+    }
+    return ERROR_OK;
+}
+
 enum error json_get_int32(struct json_object *object, const char *name, const char *where,
                           int32_t *value, struct problem *problem)
 {

@@ -60,6 +60,9 @@ enum error json_get_pairs(struct json_object *object, const char *name, const ch
 enum error json_get_texts(struct json_object *object, const char *name, const char *where,
                           struct json_string_value *texts, size_t most, size_t *count,
                           enum json_presence *presence, struct problem *problem);
+// An optional member that is an array of at most `most` whole numbers.
+enum error json_get_numbers(struct json_object *object, const char *name, const char *where,
+                            int64_t *numbers, size_t most, size_t *count, struct problem *problem);
 enum error json_get_int32(struct json_object *object, const char *name, const char *where,
                           int32_t *value, struct problem *problem);
 enum error json_get_int64(struct json_object *object, const char *name, const char *where,

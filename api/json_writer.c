@@ -202,3 +202,12 @@ void json_end(struct json_writer *json)
 {
     put_byte(json, '\n');
 }
+
+void json_known_number(struct json_writer *json, const char *key, uint64_t value, bool known)
+{
+    json_key(json, key);
+    if (known)
+        json_number(json, value);
+    else
+        json_null(json);
+}

@@ -33,3 +33,5 @@ void json_boolean(struct json_writer *json, bool value);
 void json_null(struct json_writer *json);
 // Ends the document with a newline, so that a terminal stays readable.
 void json_end(struct json_writer *json);
+// A member whose value is the number, or null if that is not known.
+void json_known_number(struct json_writer *json, const char *key, uint64_t value, bool known);

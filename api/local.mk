@@ -47,6 +47,7 @@ api_libapi_a_SOURCES = \
 	api/resources/access_op.c api/resources/access_op.h \
 	api/resources/console.c api/resources/console.h \
 	api/resources/cursor.c api/resources/cursor.h \
+	api/resources/format.c api/resources/format.h \
 	api/resources/glob.c api/resources/glob.h \
 	api/resources/grants_json.c api/resources/grants_json.h \
 	api/resources/handlers.h \

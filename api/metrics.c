@@ -41,6 +41,8 @@ enum {
     KIND_OF_session_delete = KIND_SESSION,
     KIND_OF_snapshot_get = KIND_WATCH,
     KIND_OF_cluster_get = KIND_SERVICE,
+    KIND_OF_format_get = KIND_SERVICE,
+    KIND_OF_format_put = KIND_SERVICE,
     KIND_OF_leader_put = KIND_SERVICE,
     KIND_OF_members_get = KIND_SERVICE,
     KIND_OF_members_post = KIND_SERVICE,

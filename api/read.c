@@ -99,7 +99,8 @@ static void park_until(struct request *request, struct read_wait wait,
         reply_problem(request, &problem);
         return;
     }
-    wait.deadline_ns = deadline_ns;
+    if (wait.deadline_ns == 0 || wait.deadline_ns > deadline_ns)
+        wait.deadline_ns = deadline_ns;
     wait.complete = complete;
     request->read = wait;
     request->finish = then;
@@ -129,6 +130,23 @@ void read_renewed(struct request *request, uint64_t session)
 void read_until_leads(struct request *request, uint16_t node)
 {
     park(request, (struct read_wait){.leader = node});
+}
+
+void read_until_format(struct request *request, const struct format_wish *wish)
+{
+    park(request, (struct read_wait){.wish = *wish});
+}
+
+// No node ever reaches this zxid.
+void read_pause(struct request *request, uint64_t ms)
+{
+    park(request, (struct read_wait){.min_zxid = UINT64_MAX,
+                                     .deadline_ns = clock_monotonic_ns() + ms * NS_PER_MS});
+}
+
+bool read_has_paused(const struct request *request)
+{
+    return request->read_waited && request->read.min_zxid == UINT64_MAX;
 }
 
 // ---- Looking -----------------------------------------------------------------------------------

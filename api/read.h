@@ -20,6 +20,12 @@ bool read_may_hear(struct request *request);
 void read_renewed(struct request *request, uint64_t session);
 // Parks the request until that node leads, or its time is over. Its handler runs again then, with read_waited set.
 void read_until_leads(struct request *request, uint16_t node);
+// Asks the leader to switch the format, and parks the request until this node has switched or the time is over. Its handler
+// runs again then, with read.wish set.
+void read_until_format(struct request *request, const struct format_wish *wish);
+// Parks the request for this time at most. Its handler runs again then, and read_has_paused is true.
+void read_pause(struct request *request, uint64_t ms);
+bool read_has_paused(const struct request *request);
 // Parks the request until a barrier has passed, for what comes before its handler: dispatch_run comes again, and the
 // handler knows nothing of the wait.
 void read_first(struct request *request);

@@ -7,15 +7,34 @@
 
 #include "api/etag.h"
 #include "api/reply.h"
+#include "edge/upgrade.h"
 #include "storage/state/path.h"
 
 enum { SHOWN_BYTES = 300 };
+
+static void explain_format(const struct request *request, struct problem *problem)
+{
+    const struct blob *submitted = request->submission.command;
+    char why[UPGRADE_DETAIL_MAX] = "an operator can switch with `curlew upgrade`";
+    struct node_status status = {0};
+    struct command command;
+
+    command_decode(submitted->data, submitted->length, &command);
+    request->service->backend.status(request->service->backend.context, &status);
+    upgrade_is_possible(&status, &(struct format_wish){.format = command.format}, why);
+    if (status.format < command.format) // else it has switched a moment ago
+        problem_set(problem, ERROR_UPGRADE_UNFINISHED,
+                    "this needs format %u, and the cluster uses format %u: %s", command.format,
+                    status.format, why);
+}
 
 bool result_open(struct request *request, struct result *result)
 {
     struct problem problem = {0};
 
     problem.error = request->outcome;
+    if (problem.error == ERROR_UPGRADE_UNFINISHED)
+        explain_format(request, &problem);
     if (problem.error == ERROR_OK)
         problem.error = result_decode(request->result->data, request->result->length, result);
     if (problem.error != ERROR_OK) {

@@ -49,6 +49,7 @@ curlew_SOURCES = \
 	cli/words/status.c \
 	cli/words/token.c \
 	cli/words/tree.c \
+	cli/words/upgrade.c \
 	cli/words/user.c \
 	cli/words/watch.c \
 	cli/words/who.c \

@@ -77,6 +77,8 @@ export async function open(place, shell) {
 	function onState(state) {
 		if (!state.cluster) return;
 		redraw(article, make('div.title', make('h1.word', sentence(state.cluster))), make('p.soft', `Cluster ${state.cluster.cluster_id}, as n${state.cluster.node} sees it.`),
+			state.cluster.upgrade && make('p.soft', `Upgrade: ${state.cluster.upgrade.detail}.`),
+			...state.cluster.warnings.map((text) => make('p.own', `Warning: ${text}.`)),
 			table('', ['Node', 'Role', 'State', ['Behind'], ['Answers in'], 'Disk', 'Version'], make('tbody', state.cluster.members.map((member) => row(member, state.cluster)))), curves(state));
 		drawAside(state.cluster);
 	}

@@ -30,4 +30,5 @@ edge_libedge_a_SOURCES = \
 	edge/token.c edge/token.h \
 	edge/tls_front.c edge/tls_front.h \
 	edge/tunnel.c edge/tunnel.h \
-	edge/turns.c edge/turns.h
+	edge/turns.c edge/turns.h \
+	edge/upgrade.c edge/upgrade.h

@@ -14,6 +14,24 @@ enum { NODE_REASON_MAX = 320, NODE_URL_MAX = 280, NODE_VERSION_MAX = 32 };
 // Whether clients need a token there (entry.h).
 enum member_access { MEMBER_ACCESS_UNKNOWN, MEMBER_OPEN, MEMBER_CLOSED };
 
+// What a member's program can do about formats (storage/state/format.h).
+struct release {
+    uint32_t newest; // format that it knows; 0: the member has not reported yet
+    uint32_t frozen; // its format_frozen()
+    uint64_t
+        way_back_ms; // until it agrees to a switch that no operator has asked for; UINT64_MAX: never
+};
+
+// An operator's request to switch the format.
+struct format_wish {
+    uint32_t format; // 0: there is no request
+    uint8_t without_count;
+    uint16_t without[PAXOS_NODES_MAX]; // members that need not respond
+};
+
+// A member's state, compared with this node's at the same slot.
+enum likeness { LIKENESS_UNKNOWN, LIKENESS_SAME, LIKENESS_DIFFERENT };
+
 // What is known of a member. All but the first three and rtt_us is what it last told, also if it is silent since.
 struct member_status {
     uint16_t id;
@@ -32,6 +50,11 @@ struct member_status {
     uint64_t
         replaced_in_ms; // a spare votes in its place then, if it stays silent; UINT64_MAX: none does
     enum member_access access;
+    uint64_t silent_ms; // 0: it is connected and reports, or is this node; UINT64_MAX: it never did
+    struct release release;
+    struct format_wish wish; // of one of its clients; empty for this node
+    enum likeness likeness;
+    paxos_slot different_slot; // DIFFERENT: the first slot at which that was seen
 };
 
 struct node_status {
@@ -40,7 +63,8 @@ struct node_status {
     uint16_t leader; // 0 while there is none
     struct ballot ballot;
     uint64_t config_epoch;
-    uint64_t zxid; // applied here
+    uint32_t format; // the active one; 0 while the node is starting
+    uint64_t zxid;   // applied here
     paxos_slot decided;
     paxos_slot applied;
     bool serving;  // in quorum and caught up
@@ -55,3 +79,14 @@ struct node_status {
     size_t member_count; // spares included
     struct member_status members[PAXOS_NODES_MAX];
 };
+
+// NULL if there is no member with this number.
+static inline const struct member_status *node_status_member(const struct node_status *status,
+                                                             uint16_t node)
+{
+    for (size_t i = 0; i < status->member_count; i++) {
+        if (status->members[i].id == node)
+            return &status->members[i];
+    }
+    return NULL;
+}

@@ -9,6 +9,7 @@
 #include "base/blob.h"
 #include "base/errors.h"
 #include "base/fifo.h"
+#include "edge/status.h"
 
 struct submission {
     struct fifo_link link; // the backend's, while it holds the submission
@@ -36,7 +37,8 @@ struct read_wait {
                     // 0: none
     uint16_t
         leader; // not before this node leads, for which it is handed leadership; 0: whoever does
-    uint64_t deadline_ns; // clock_monotonic_ns by which it must be completed
-    // Called from any thread, once. OK, or NO_LEADER (barrier), BEHIND (min_zxid, leader), DRAINING.
+    struct format_wish wish; // not before this format is active, for which the leader is asked
+    uint64_t deadline_ns;    // clock_monotonic_ns by which it must be completed
+    // Called from any thread, once. OK, or NO_LEADER (barrier), BEHIND (min_zxid, leader, wish), DRAINING.
     void (*complete)(struct read_wait *wait, enum error error);
 };

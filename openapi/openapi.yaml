@@ -413,9 +413,10 @@ paths:
                 voters: 3
                 tolerates: 0
                 members:
-                  - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, access: closed}
-                  - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, access: closed}
-                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', ready: false, reason: node 1 has heard nothing of it for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: 0.398, disk_full: false, disk_free_bytes: 60129542144, access: closed}
+                  - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, access: closed}
+                  - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, access: closed}
+                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has heard nothing of it for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: 0.398, disk_full: false, disk_free_bytes: 60129542144, access: closed}
+                upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -477,6 +478,91 @@ paths:
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
 
+  /v1/cluster/format:
+    parameters:
+      - $ref: '#/components/parameters/CurlewSession'
+      - $ref: '#/components/parameters/Prefer'
+    get:
+      operationId: format_get
+      x-needs: user
+      tags: [cluster]
+      summary: Get the active format, and where an upgrade stands
+      description: |
+        The format is the version of the replicated state and its rules. After an upgrade of all nodes, the cluster keeps
+        the old format until it switches. Until then, each node can go back to the previous release.
+      parameters:
+        - $ref: '#/components/parameters/Consistency'
+        - $ref: '#/components/parameters/MinZxid'
+      responses:
+        '200':
+          description: The active format, and the next step.
+          headers: &state_headers
+            X-Zxid: {$ref: '#/components/headers/X-Zxid'}
+            X-Node: {$ref: '#/components/headers/X-Node'}
+            X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
+            Server-Timing: {$ref: '#/components/headers/Server-Timing'}
+            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
+            Vary: {$ref: '#/components/headers/Vary'}
+            X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Upgrade'}
+              example: {format: 18, state: waiting, next_format: 19, switch_in_ms: null, detail: 'the cluster uses format 18 and cannot switch to 19 yet: node 2 runs 0.2.0, which does not know format 19'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+    put:
+      operationId: format_put
+      x-needs: operator
+      tags: [cluster]
+      summary: Switch the cluster to a later format
+      description: |
+        Every member must respond, know the format, and have the same state. Otherwise the reply is 409
+        `upgrade-unfinished`, and names the member. All nodes switch at the same point of the log, and no request fails.
+        **A switch cannot be undone**: older releases are refused afterwards.
+
+        You can send the request to any node, and repeat it safely. The reply comes when that node has switched. After a
+        504, the switch may still happen.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/FormatWish'}
+            example: {format: 19}
+      responses:
+        '200':
+          description: The format is active.
+          headers: *v1_headers
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Upgrade'}
+              example: {format: 19, state: finished, next_format: null, switch_in_ms: null, detail: 'the cluster uses format 19, the newest of this release'}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '413': {$ref: '#/components/responses/BodyTooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedEncoding'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+
   /v1/cluster/members:
     parameters:
       - $ref: '#/components/parameters/CurlewSession'
@@ -496,14 +582,7 @@ paths:
       responses:
         '200':
           description: The members in ascending order of their numbers, and the invitations.
-          headers: &members_headers
-            X-Zxid: {$ref: '#/components/headers/X-Zxid'}
-            X-Node: {$ref: '#/components/headers/X-Node'}
-            X-Request-Id: {$ref: '#/components/headers/X-Request-Id'}
-            Server-Timing: {$ref: '#/components/headers/Server-Timing'}
-            Cache-Control: {$ref: '#/components/headers/Cache-Control'}
-            Vary: {$ref: '#/components/headers/Vary'}
-            X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
+          headers: *state_headers
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Members'}
@@ -602,7 +681,7 @@ paths:
       responses:
         '200':
           description: The member.
-          headers: *members_headers
+          headers: *state_headers
           content:
             application/json:
               schema: {$ref: '#/components/schemas/MemberRow'}
@@ -3710,6 +3789,7 @@ components:
           10,000 users, or of 1,000 tokens for this user, is reached).
         - Cluster members: `member-exists`, `last-voter`, `quorum-at-risk`, `no-peer-address`, `not-level` (the member
           cannot lead, because it is a spare or is not caught up).
+        - Upgrades: `upgrade-unfinished` (the request needs a later format, or the cluster cannot switch yet).
       headers: *problem_headers
       content: *problem_content
     Gone:
@@ -4509,7 +4589,7 @@ components:
         next: {$ref: '#/components/schemas/Next'}
     Cluster:
       type: object
-      required: [cluster_id, node, leader, ballot, config_epoch, zxid, voters, tolerates, members, warnings]
+      required: [cluster_id, node, leader, ballot, config_epoch, zxid, voters, tolerates, members, upgrade, warnings]
       properties:
         cluster_id: {type: string, pattern: '^[0-9a-f]{32}$', description: 'A random id, chosen when the cluster was created.'}
         node: {type: integer, minimum: 0, description: The number of the node that replied. It is 0 while the node is joining and has no number yet.}
@@ -4520,17 +4600,19 @@ components:
         voters: {type: integer, minimum: 1, description: The number of members that vote. More than half of them must be working.}
         tolerates: {type: integer, minimum: 0, description: The number of further voters that can fail without stopping the cluster.}
         members: {type: array, minItems: 1, maxItems: 12, description: 'The members, in ascending order of `id`.', items: {$ref: '#/components/schemas/Member'}}
+        upgrade: {oneOf: [{$ref: '#/components/schemas/Upgrade'}, {type: 'null'}], description: Null while the node is starting.}
         warnings: {type: array, items: {type: string}, description: Messages for people about risks in a cluster that is otherwise working.}
     Member:
       type: object
       description: The last status that a member reported. If the member has stopped responding, `reason` says so.
-      required: [id, role, client, peer, version, ready, reason, replaced_in_ms, zxid, lag_zxids, rtt_ms, disk_full, disk_free_bytes, access]
+      required: [id, role, client, peer, version, newest_format, ready, reason, replaced_in_ms, zxid, lag_zxids, rtt_ms, disk_full, disk_free_bytes, access]
       properties:
         id: {type: integer, minimum: 1}
         role: {enum: [leader, follower, spare], description: 'The role as this node sees it, consistent with the cluster''s `leader`. A spare does not vote.'}
         client: {type: [string, 'null'], description: 'The URL for clients, from the member''s `--listen`, with `https` if it has a certificate. Null if the member listens on all addresses, or if the URL is unknown.'}
         peer: {type: string, description: The host:port for other nodes. Empty if other nodes cannot reach the member.}
         version: {type: [string, 'null'], description: The version of the member's `curlewd`. Null if unknown.}
+        newest_format: {type: [integer, 'null'], minimum: 18, description: The newest format of the state that the member's `curlewd` knows. Null if unknown.}
         ready: {type: boolean, description: Whether the member's `/readyz` returns 200.}
         reason: {type: [string, 'null'], description: 'Why the member is not ready, for people: the message from its `/readyz`, or why this node does not know its status. Null if it is ready.'}
         replaced_in_ms: {type: [integer, 'null'], minimum: 0, description: 'The time until a spare replaces this voter if it still does not respond (`--replace-after`). Null while the member responds, or if no spare is ready.'}
@@ -4571,6 +4653,28 @@ components:
       additionalProperties: false
       properties:
         id: {type: integer, minimum: 1, maximum: 65535, description: The number of the leader.}
+    Upgrade:
+      type: object
+      required: [format, state, next_format, switch_in_ms, detail]
+      properties:
+        format: {type: integer, minimum: 18, description: The active format of the state.}
+        state:
+          enum: [finished, waiting, held, scheduled]
+          description: |
+            - `finished`: this node knows no later format.
+            - `waiting`: a member runs an older release, does not respond, or has a different state.
+            - `held`: the cluster switches only on request, because a node has `--way-back 0s` or the format is a preview.
+            - `scheduled`: the cluster switches by itself.
+        next_format: {type: [integer, 'null'], minimum: 19, description: The format after the switch. Null if the state is `finished`.}
+        switch_in_ms: {type: [integer, 'null'], minimum: 0, description: The time until the switch. Null unless the state is `scheduled`.}
+        detail: {type: string, description: The same for people.}
+    FormatWish:
+      type: object
+      required: [format]
+      additionalProperties: false
+      properties:
+        format: {type: integer, minimum: 18, description: The format to switch to. It cannot be below the active one.}
+        without: {type: array, maxItems: 12, items: {type: integer, minimum: 1, maximum: 65535}, description: 'Members that are down and need not be waited for. They can come back only with a release that knows the format.'}
     Invitation:
       type: object
       required: [peer]

@@ -13,6 +13,7 @@ server_libserver_a_SOURCES = \
 	server/node_internal.h \
 	server/node_metrics.c server/node_metrics.h \
 	server/node_ports.c \
+	server/node_upgrade.c \
 	server/options.c server/options.h \
 	server/task.c server/task.h \
 	server/backup/choice.c server/backup/choice.h \
@@ -31,6 +32,7 @@ server_libserver_a_SOURCES = \
 	server/catchup/retention.c server/catchup/retention.h \
 	server/catchup/transfer.c server/catchup/transfer.h \
 	server/catchup/transfer_frame.c server/catchup/transfer_frame.h \
+	server/members/digests.c server/members/digests.h \
 	server/members/directory.c server/members/directory.h \
 	server/members/founding.c server/members/founding.h \
 	server/members/genesis.c server/members/genesis.h \
@@ -46,6 +48,7 @@ server_libserver_a_SOURCES = \
 	server/members/start_status.c server/members/start_status.h \
 	server/members/steward.c server/members/steward.h \
 	server/members/succession.c server/members/succession.h \
+	server/members/wishes.c server/members/wishes.h \
 	server/replication/applier.c server/replication/applier.h \
 	server/replication/core_loop.c server/replication/core_loop.h \
 	server/replication/fitness.c server/replication/fitness.h \

@@ -220,10 +220,14 @@ static void start_applier(struct node *node)
 
     if (live_acquire(node->live, &live) != ERROR_OK)
         fatal_exit("the recovered state could not be read", ERROR_IO);
-    uint64_t zxid = view_position(live.view)->zxid;
+    struct state_position position = *view_position(live.view);
     live_release(node->live, &live);
-    atomic_store(&node->zxid, zxid);
-    waiters_advance(&node->waiters, zxid);
+    atomic_store(&node->zxid, position.zxid);
+    waiters_advance(&node->waiters, position.zxid);
+    digests_note(&node->digests, &position);
+    replica_note_format(node->replica, position.format);
+    if (!node_is_alone(node))
+        network_note_format(node->network, position.format);
     node->applier = applier_start(node->live, &events);
 }
 
@@ -431,7 +435,9 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     node->options = options;
     node->lobby = lobby_start(&lobby_limits);
     waiters_init(&node->waiters);
-    handover_init(&node->handover);
+    wishes_init(&node->wishes);
+    digests_init(&node->digests);
+    node->started_ns = clock_monotonic_ns();
     atomic_init(&node->disk_free_bytes, UINT64_MAX);
     enum error error = ERROR_OK;
     if (options->audit[0] != '\0')
@@ -501,7 +507,8 @@ void node_stop(struct node *node)
     registrar_free(node->registrar);
     succession_free(node->succession);
     waiters_deinit(&node->waiters);
-    handover_deinit(&node->handover);
+    wishes_deinit(&node->wishes);
+    digests_deinit(&node->digests);
     audit_drain(&node->lobby->audit);
     lobby_stop(node->lobby);
     entrance_close(&node->entrance);

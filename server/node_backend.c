@@ -55,8 +55,8 @@ static void read_later(void *context, struct read_wait *wait)
         sessions_renew(node->sessions, wait);
         return;
     }
-    if (wait->leader != 0) {
-        handover_add(&node->handover, wait);
+    if (wait->leader != 0 || wait->wish.format != 0) {
+        wishes_add(&node->wishes, wait);
         return;
     }
     if (!wait->barrier) {
@@ -109,6 +109,17 @@ static bool in_contact(void *context)
     return node_is_alone(node) || core_loop_age_us(node->loop) < CONTACT_US;
 }
 
+static struct release release_of(const struct node *node)
+{
+    uint64_t way_back_ms = node->options->way_back_ms;
+    uint64_t uptime_ms = (clock_monotonic_ns() - node->started_ns) / 1000000;
+    uint64_t left_ms = way_back_ms > uptime_ms ? way_back_ms - uptime_ms : 0;
+
+    return (struct release){.newest = FORMAT_NEWEST,
+                            .frozen = format_frozen(),
+                            .way_back_ms = way_back_ms == 0 ? UINT64_MAX : left_ms};
+}
+
 struct node_facts node_facts(struct node *node)
 {
     struct node_facts facts = {.identity = &node->identity,
@@ -123,25 +134,31 @@ struct node_facts node_facts(struct node *node)
                                .disk_free_bytes = atomic_load(&node->disk_free_bytes),
                                .client = node->client,
                                .replace_after_ms = node->options->replace_after_ms,
+                               .format = replica_format(node->replica),
+                               .release = release_of(node),
                                .now_ns = clock_monotonic_ns()};
 
     registrar_members(node->registrar, &facts.members);
     return facts;
 }
 
+void node_status(struct node *node, struct node_status *status)
+{
+    struct node_facts facts = node_facts(node);
+    struct core_loop_status loop;
+
+    core_loop_status(node->loop, &loop);
+    node_status_fill(&facts, &loop, status);
+}
+
 static void status(void *context, struct node_status *out)
 {
     struct node *node = context;
-    struct core_loop_status loop;
 
-    if (!atomic_load(&node->serving)) {
+    if (atomic_load(&node->serving))
+        node_status(node, out);
+    else
         start_status_fill(&node->start, out);
-        return;
-    }
-    struct node_facts facts = node_facts(node);
-
-    core_loop_status(node->loop, &loop);
-    node_status_fill(&facts, &loop, out);
 }
 
 static void metrics(void *context, struct buffer *text)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts of a node, for the files that put them together: node.c starts and stops them,
-// node_ports.c says what they tell each other, node_backend.c what the api asks of them.
+// node_ports.c says what they tell each other, node_backend.c what the api asks of them,
+// node_upgrade.c how they switch the format.
 #pragma once
 
 #include <stdatomic.h>
@@ -14,11 +15,12 @@
 #include "server/entrance.h"
 #include "server/node.h"
 #include "server/node_metrics.h"
-#include "server/members/handover.h"
+#include "server/members/digests.h"
 #include "server/members/node_status.h"
 #include "server/members/peer_list.h"
 #include "server/members/registrar.h"
 #include "server/members/succession.h"
+#include "server/members/wishes.h"
 #include "server/sessions/sessions.h"
 #include "server/members/start_status.h"
 #include "server/replication/waiters.h"
@@ -30,6 +32,7 @@ struct node {
     struct host_port self; // where other nodes reach this one; port 0: nowhere
     struct identity identity;
     uint64_t opening_ns; // what it took to note this start in the directory: some flushes
+    uint64_t started_ns;
     struct disk *disk;
     struct journal *journal;
     struct live *live;
@@ -52,7 +55,8 @@ struct node {
     atomic_bool serving; // the start is over; until then `start` is what is told of the node
     struct start_status start;
     struct waiters waiters;
-    struct handover handover;
+    struct wishes wishes;
+    struct digests digests;
     struct node_metrics metrics;
     atomic_uint_fast64_t zxid;
     atomic_bool draining;
@@ -85,6 +89,16 @@ void node_on_persisted(void *context, uint64_t persist_sequence, uint64_t took_n
 void node_on_room(void *context, bool full, uint64_t disk_free_bytes);
 
 struct node_facts node_facts(struct node *node);
+// Requires that the core loop exists.
+void node_status(struct node *node, struct node_status *status);
+
+// Readers see a state with this format. Thread: apply.
+void node_note_format(struct node *node, uint32_t format);
+// The core loop's port `compare`; context: the node.
+void node_on_digest(void *context, uint16_t peer, struct slot_digest theirs,
+                    struct comparison *comparison);
+// Tells the network the active format, and switches it if this node leads and a switch is due. Thread: the core loop's.
+void node_look_at_upgrade(struct node *node);
 
 // What the api asks of the node.
 struct backend node_backend(struct node *node);

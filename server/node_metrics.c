@@ -85,6 +85,13 @@ static void write_peers(struct buffer *text, const struct node_metrics_sources *
         peer_labels(labels, &status->peers[i]);
         exposition_number(text, "curlew_peer_zxid", labels, status->peers[i].report.zxid);
     }
+    exposition_family(text, "curlew_peer_state_differs", "gauge",
+                      "Whether the peer's state differs from this node's at the same slot.");
+    for (size_t i = 0; i < status->peer_count; i++) {
+        peer_labels(labels, &status->peers[i]);
+        exposition_number(text, "curlew_peer_state_differs", labels,
+                          status->peers[i].comparison.likeness == LIKENESS_DIFFERENT);
+    }
     exposition_family(text, "curlew_peer_rtt_seconds", "histogram",
                       "Round trips of reports between the loops of two nodes.");
     for (size_t i = 0; i < status->peer_count; i++) {
@@ -120,6 +127,9 @@ static void write_state(struct buffer *text, struct live *live)
     enum error error = view_ephemerals(holder.view, &ephemerals);
     live_release(live, &holder);
     exposition_gauge(text, "curlew_zxid", "Position of the state of this node.", position.zxid);
+    exposition_gauge(text, "curlew_format", "The active format of the state.", position.format);
+    exposition_gauge(text, "curlew_release_format",
+                     "The format that an upgrade to this release ends with.", format_frozen());
     exposition_gauge(text, "curlew_znodes", "Znodes, the root included.", position.node_count);
     exposition_gauge(text, "curlew_sessions", "Open sessions of the whole cluster.",
                      position.session_count);

@@ -109,13 +109,21 @@ static void on_result(void *context, const struct origin *origin, struct blob *r
     replica_result(node->replica, origin, result, committed_ns);
 }
 
+static void on_executed(void *context, const struct state_position *position)
+{
+    struct node *node = context;
+
+    digests_note(&node->digests, position);
+}
+
 // Who has the answer to a write finds its zxid in what the node tells of itself.
-static void on_committed(void *context, uint64_t duration_ns, uint64_t zxid)
+static void on_committed(void *context, uint64_t duration_ns, const struct state_position *position)
 {
     struct node *node = context;
 
     histogram_observe(&node->metrics.apply, duration_ns);
-    atomic_store(&node->zxid, zxid);
+    node_note_format(node, position->format);
+    atomic_store(&node->zxid, position->zxid);
 }
 
 static void on_applied(void *context, paxos_slot slot, uint64_t zxid)
@@ -185,6 +193,8 @@ static void on_installed(void *context)
         view_origin(live.view, node->identity.node, node->identity.boot_count, &next) != ERROR_OK)
         fatal_exit("the installed state could not be read", ERROR_IO);
     live_release(node->live, &live);
+    digests_note(&node->digests, &node->installed.position);
+    node_note_format(node, node->installed.position.format);
     on_members(node);
     if (atomic_load(&node->left)) // and its row with it: some may have been done before
         next = UINT64_MAX;
@@ -211,6 +221,7 @@ struct applier_events node_applier_events(struct node *node)
 {
     return (struct applier_events){.context = node,
                                    .result = on_result,
+                                   .executed = on_executed,
                                    .committed = on_committed,
                                    .sessions = on_sessions,
                                    .members = on_members,
@@ -415,12 +426,7 @@ struct registrar_ports node_registrar_ports(struct node *node)
 
 static void look_at_members(void *context, struct node_status *status)
 {
-    struct node *node = context;
-    struct node_facts facts = node_facts(node);
-    struct core_loop_status loop;
-
-    core_loop_status(node->loop, &loop);
-    node_status_fill(&facts, &loop, status);
+    node_status(context, status);
 }
 
 static bool change_members(void *context, const struct paxos_change *change)
@@ -457,7 +463,8 @@ static void on_tick(void *context)
 
     core_loop_look(node->loop, &status);
     waiters_expire(&node->waiters, now_ns);
-    handover_look(&node->handover, status.leader, now_ns);
+    wishes_look(&node->wishes, status.leader, replica_format(node->replica), now_ns);
+    node_look_at_upgrade(node);
     sessions_tick(node->sessions);
     registrar_tick(node->registrar);
     if (node->courier != NULL)
@@ -476,6 +483,9 @@ static void on_turn(void *context)
     struct node *node = context;
 
     sessions_turn(node->sessions);
+    // A new cluster switches before its first write, or with it.
+    if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
+        node_look_at_upgrade(node);
 }
 
 static void describe(void *context, struct report *report)
@@ -494,7 +504,10 @@ static void describe(void *context, struct report *report)
     report->disk_full = atomic_load(&node->disk_full);
     report->closed = facts.closed;
     report->busy = sessions_report_busy(node->sessions, turns_longest_ns(&node->lobby->turns));
-    report->heir = handover_heir(&node->handover);
+    report->heir = wishes_heir(&node->wishes);
+    report->wish = wishes_format(&node->wishes);
+    report->release = facts.release;
+    report->state = digests_newest(&node->digests);
 }
 
 static void on_round_trip(void *context, size_t peer, uint64_t duration_ns)
@@ -535,5 +548,6 @@ struct core_loop_ports node_loop_ports(struct node *node)
                                     .ask_install = ask_install,
                                     .install_answered = on_install_answered,
                                     .round_trip = on_round_trip,
+                                    .compare = node_on_digest,
                                     .elected = on_elected};
 }

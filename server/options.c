@@ -99,6 +99,9 @@ static const struct option_row rows[] = {
     ROW("replace-after", OPTION_DURATION, replace_after_ms, "10m", 0, 604800000, "TIME",
         "how long a voter may be unreachable or lag before a spare (a member that does not vote) "
         "replaces it; 0s: never"),
+    ROW("way-back", OPTION_DURATION, way_back_ms, "72h", 0, 31536000000, "TIME",
+        "how long this node must have run before the cluster switches to a new release's format, "
+        "after which older releases are refused; 0s: only on request"),
     ROW("allowed-host", OPTION_LIST, allowed_hosts, NULL, 0, 0, "NAME",
         "name that an open node accepts in the Host header, in addition to IP addresses, "
         "localhost, this host's name and the names in --listen, --published and --peers; a closed "

@@ -46,6 +46,7 @@ struct options {
     const char *audit;           // empty: no file; "-": standard output
     uint64_t heartbeat_ms;
     uint64_t replace_after_ms;
+    uint64_t way_back_ms;
     struct option_list allowed_hosts;
     struct option_list allowed_origins;
     uint64_t map_bytes;

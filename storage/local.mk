@@ -31,7 +31,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/command.c storage/state/command.h \
 	storage/state/due.c storage/state/due.h \
 	storage/state/execute.c \
-	storage/state/format.h \
+	storage/state/format.c storage/state/format.h \
 	storage/state/grants.c storage/state/grants.h \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \

@@ -35,6 +35,8 @@ void session_delete(struct request *request);
 void session_stream_get(struct request *request);
 void snapshot_get(struct request *request);
 void cluster_get(struct request *request);
+void format_get(struct request *request);
+void format_put(struct request *request);
 void leader_put(struct request *request);
 void members_get(struct request *request);
 void members_post(struct request *request);

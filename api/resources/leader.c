@@ -42,20 +42,11 @@ static enum error parse(const struct request *request, uint16_t *node, struct pr
     return error;
 }
 
-static const struct member_status *find(const struct node_status *status, uint16_t node)
-{
-    for (size_t i = 0; i < status->member_count; i++) {
-        if (status->members[i].id == node)
-            return &status->members[i];
-    }
-    return NULL;
-}
-
 // Whether it may lead at all. What keeps it from that now may be over soon, so it is told at the end.
 static enum error judge(const struct node_status *status, uint16_t node, bool waited,
                         struct problem *problem)
 {
-    const struct member_status *member = find(status, node);
+    const struct member_status *member = node_status_member(status, node);
 
     if (member == NULL)
         return problem_set(problem, ERROR_NO_MEMBER,

@@ -41,22 +41,13 @@ static const struct member_status *find_at(const struct node_status *status, con
     return found;
 }
 
-static const struct member_status *find_numbered(const struct node_status *status, uint16_t node)
-{
-    for (size_t i = 0; i < status->member_count; i++) {
-        if (status->members[i].id == node)
-            return &status->members[i];
-    }
-    return NULL;
-}
-
 // "n4" is the member of this number, whatever its host is called: a request that is repeated must not mean
 // another one. Everything else is the name of a host.
 static const struct member_status *find_named(const struct node_status *status, const char *name)
 {
     uint16_t node = name[0] == 'n' ? host_port_number(name + 1, strlen(name + 1)) : 0;
 
-    return node == 0 ? find_at(status, name) : find_numbered(status, node);
+    return node == 0 ? find_at(status, name) : node_status_member(status, node);
 }
 
 static void refuse_unknown(struct request *request, const struct node_status *status)
@@ -68,7 +59,7 @@ static void refuse_unknown(struct request *request, const struct node_status *st
     if (other != NULL)
         problem_set(&problem, ERROR_NO_MEMBER, "there is no member %s; the one at %s is n%u", name,
                     other->peer, (unsigned)other->id);
-    else if (find_numbered(status, host_port_number(name, strlen(name))) != NULL)
+    else if (node_status_member(status, host_port_number(name, strlen(name))) != NULL)
         problem_set(&problem, ERROR_NO_MEMBER, "there is no member %s; the one with this id is n%s",
                     name, name);
     else

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "api/http/accept.h"
+#include "api/resources/format.h"
 #include "api/resources/handlers.h"
 #include "api/openapi.h"
 #include "api/reply.h"
+#include "edge/upgrade.h"
 
 static void get_status(struct request *request, struct node_status *status)
 {
@@ -64,16 +66,6 @@ void readyz_get(struct request *request)
     reply_problem(request, &problem);
 }
 
-static void write_known_number(struct json_writer *json, const char *key, uint64_t value,
-                               bool known)
-{
-    json_key(json, key);
-    if (known)
-        json_number(json, value);
-    else
-        json_null(json);
-}
-
 static void write_known_text(struct json_writer *json, const char *key, const char *text)
 {
     json_key(json, key);
@@ -108,11 +100,12 @@ static void write_member_of_cluster(struct json_writer *json, const struct node_
     write_known_text(json, "client", member->client);
     write_member(json, "peer", member->peer);
     write_known_text(json, "version", member->version);
+    json_known_number(json, "newest_format", member->release.newest, member->release.newest != 0);
     json_key(json, "ready");
     json_boolean(json, member->reason[0] == '\0');
     write_known_text(json, "reason", member->reason);
-    write_known_number(json, "replaced_in_ms", member->replaced_in_ms,
-                       member->replaced_in_ms != UINT64_MAX);
+    json_known_number(json, "replaced_in_ms", member->replaced_in_ms,
+                      member->replaced_in_ms != UINT64_MAX);
     json_key(json, "zxid");
     json_number(json, member->zxid);
     json_key(json, "lag_zxids");
@@ -124,8 +117,8 @@ static void write_member_of_cluster(struct json_writer *json, const struct node_
         json_null(json);
     json_key(json, "disk_full");
     json_boolean(json, member->disk_full);
-    write_known_number(json, "disk_free_bytes", member->disk_free_bytes,
-                       member->disk_free_bytes != UINT64_MAX);
+    json_known_number(json, "disk_free_bytes", member->disk_free_bytes,
+                      member->disk_free_bytes != UINT64_MAX);
     write_known_text(json, "access", access_text(member->access));
     json_close(json, '}');
 }
@@ -154,8 +147,12 @@ static bool has_access(const struct node_status *status, enum member_access acce
 
 static void write_warnings(struct json_writer *json, const struct node_status *status)
 {
+    char difference[UPGRADE_DETAIL_MAX];
+
     json_key(json, "warnings");
     json_open(json, '[');
+    if (upgrade_find_difference(status, difference))
+        json_string(json, difference);
     if (has_access(status, MEMBER_OPEN) && has_access(status, MEMBER_CLOSED))
         json_string(
             json,
@@ -188,7 +185,7 @@ void cluster_get(struct request *request)
     write_cluster_id(&json, status.cluster);
     json_key(&json, "node");
     json_number(&json, status.node);
-    write_known_number(&json, "leader", status.leader, status.leader != 0);
+    json_known_number(&json, "leader", status.leader, status.leader != 0);
     snprintf(ballot, sizeof ballot, "%" PRIu64 ".%u", status.ballot.round, status.ballot.node);
     write_member(&json, "ballot", ballot);
     json_key(&json, "config_epoch");
@@ -196,6 +193,11 @@ void cluster_get(struct request *request)
     json_key(&json, "zxid");
     json_number(&json, status.zxid);
     write_members(&json, &status);
+    json_key(&json, "upgrade");
+    if (status.format != 0)
+        format_write(&json, &status);
+    else
+        json_null(&json);
     write_warnings(&json, &status);
     json_close(&json, '}');
     json_end(&json);

@@ -83,6 +83,16 @@ static void tell_cluster(struct json_object *cluster, bool well)
                json_number(cluster, "voters"));
 }
 
+// Scripts of earlier releases count the lines of a healthy cluster, so a pipe gets this one only during an upgrade.
+static void tell_upgrade(const struct call *call, struct json_object *upgrade)
+{
+    const char *state = json_text(upgrade, "state");
+    bool under_way = strcmp(state, "waiting") == 0 || strcmp(state, "scheduled") == 0;
+
+    if (under_way || (call->output.terminal && upgrade != NULL))
+        upgrade_tell(upgrade);
+}
+
 static void tell(struct call *call, struct json_object *cluster, bool well)
 {
     struct json_object *members = json_member(cluster, "members");
@@ -90,6 +100,7 @@ static void tell(struct call *call, struct json_object *cluster, bool well)
 
     tell_troubles(members);
     tell_cluster(cluster, well);
+    tell_upgrade(call, json_member(cluster, "upgrade"));
     table_init(&table, &call->output, headings);
     for (size_t i = 0; i < count_members(members); i++)
         add_member(&table, json_object_array_get_idx(members, i));

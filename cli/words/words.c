@@ -73,6 +73,10 @@ const struct word words[] = {
      "a member's preferred role: voter, spare (does not vote) or as-needed (the leader\n"
      "decides). NODE is a name from the list, such as n2.\n",
      word_members},
+    {"upgrade", "[FORMAT]", "Show where an upgrade stands, or finish it",
+     "With FORMAT, switches the cluster to that format of the state. All nodes must\n"
+     "run a release that knows it. Afterwards, older releases cannot come back.\n",
+     word_upgrade},
     {"whoami", "[PATH]", "Show the current user and its grants",
      "With PATH, shows your permission for that path and where it comes from.\n", word_whoami},
     {"user", "[NAME [/PATH=LEVEL...]]", "List, show, create, change or delete users",

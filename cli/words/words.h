@@ -5,6 +5,7 @@
 #include "cli/problem.h"
 
 struct call;
+struct json_object;
 
 struct word {
     const char *name;
@@ -38,7 +39,11 @@ enum status word_sessions(struct call *call);
 enum status word_status(struct call *call);
 enum status word_token(struct call *call);
 enum status word_tree(struct call *call);
+enum status word_upgrade(struct call *call);
 enum status word_user(struct call *call);
 enum status word_watch(struct call *call);
 enum status word_who(struct call *call);
 enum status word_whoami(struct call *call);
+
+// Prints a line about the `upgrade` of /v1/cluster.
+void upgrade_tell(struct json_object *upgrade);

@@ -119,3 +119,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the last backup is {{ $value | humanizeDuration }} old"
+      - alert: CurlewStatesDiffer
+        expr: curlew_peer_state_differs == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} and node {{ $labels.peer }} have different data at the same point of the log"
+      - alert: CurlewUpgradeUnfinished
+        expr: min(curlew_format) < max(curlew_release_format)
+        for: 7d
+        labels: {severity: info}
+        annotations:
+          summary: "the cluster has not switched to the format of its release for a week"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Layout: protocol u32, then for the one that this program speaks: cluster 16 bytes, node u16, to u16, known 16 bytes,
-// incarnation 16 bytes, boot u64, run u64, runs 16 u64, state version u32, members low u64 and high u64, port u16, host,
+// incarnation 16 bytes, boot u64, run u64, runs 16 u64, format u32, members low u64 and high u64, port u16, host,
 // serial u64, nonce 16 bytes.
 #include "paxos/net/hello.h"
 
@@ -21,7 +21,7 @@ void hello_encode(struct buffer *into, const struct introduction *introduction)
     buffer_u64(into, hello->run);
     for (size_t i = 0; i < PAXOS_RUNS_KEPT; i++)
         buffer_u64(into, hello->runs.of[i]);
-    buffer_u32(into, hello->state_version);
+    buffer_u32(into, hello->format);
     buffer_u64(into, hello->members.low);
     buffer_u64(into, hello->members.high);
     buffer_u16(into, hello->address.port);
@@ -67,7 +67,7 @@ bool hello_decode(const void *data, size_t length, struct introduction *introduc
     hello->run = reader_u64(&reader);
     for (size_t i = 0; i < PAXOS_RUNS_KEPT; i++)
         hello->runs.of[i] = reader_u64(&reader);
-    hello->state_version = reader_u32(&reader);
+    hello->format = reader_u32(&reader);
     hello->members.low = reader_u64(&reader);
     hello->members.high = reader_u64(&reader);
     get_address(&reader, &hello->address);
@@ -105,6 +105,22 @@ static void name_node(const struct hello *hello, char name[NAME_BYTES])
         snprintf(name, NAME_BYTES, "node %u", (unsigned)hello->node);
 }
 
+static bool knows_format(const struct hello *node, const struct hello *other,
+                         char sentence[SENTENCE_MAX])
+{
+    char name[NAME_BYTES], other_name[NAME_BYTES];
+
+    if (node->newest_format >= other->format)
+        return true;
+    name_node(node, name);
+    name_node(other, other_name);
+    snprintf(sentence, SENTENCE_MAX,
+             "%s runs a release that does not know format %u of this cluster: start it with the "
+             "release of %s or a later one; its data directory can stay as it is",
+             name, other->format, other_name);
+    return false;
+}
+
 bool hello_counts(const struct hello *own, bool secret, const struct introduction *theirs,
                   char sentence[SENTENCE_MAX])
 {
@@ -119,14 +135,9 @@ bool hello_counts(const struct hello *own, bool secret, const struct introductio
                  "a node that speaks protocol %u met %s, which speaks %u: run the same release on "
                  "all nodes, and see docs/upgrades-and-backups.md",
                  theirs->hello.protocol, we, PEER_PROTOCOL);
-    else if (theirs->proven && theirs->hello.state_version == own->state_version)
-        return true;
     else if (theirs->proven)
-        snprintf(sentence, SENTENCE_MAX,
-                 "%s runs a release with format version %u of the state, and %s one with version "
-                 "%u: run the same release on all nodes, and see "
-                 "docs/upgrades-and-backups.md",
-                 they, theirs->hello.state_version, we, own->state_version);
+        return knows_format(&theirs->hello, own, sentence) &&
+               knows_format(own, &theirs->hello, sentence);
     else if (secret && has_one)
         snprintf(sentence, SENTENCE_MAX,
                  "%s does not accept the secret that %s has: start all nodes with the same "

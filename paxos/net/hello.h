@@ -24,7 +24,7 @@ void hello_encode(struct buffer *into, const struct introduction *introduction);
 bool hello_decode(const void *data, size_t length, struct introduction *introduction);
 
 // Whether the other node is listened to at all: it speaks this protocol, has proved the secret if there is one, and
-// writes the same state. `secret`: this node has one. If not, says what to correct.
+// each of the two knows the other's active format. `secret`: this node has one. If not, says what to correct.
 bool hello_counts(const struct hello *own, bool secret, const struct introduction *theirs,
                   char sentence[SENTENCE_MAX]);
 // Whether they mean this very node, and know it by another number.

@@ -279,6 +279,11 @@ void peers_introduce(struct peers *peers, const struct hello *hello)
         link_restart(link_of(peers, i));
 }
 
+void peers_note_format(struct peers *peers, uint32_t format)
+{
+    peers->hello.format = format;
+}
+
 // ---- Verdicts ----------------------------------------------------------------------------------
 
 static struct link *link_by_token(const struct peers *peers, uint64_t token)

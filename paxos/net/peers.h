@@ -14,7 +14,7 @@
 // dialler; then the dialler asks its own owner, and the channel is up. An owner may take its time. The
 // sentence of the one that refuses is sent to the other, in a response 403 or a frame, so that it is
 // logged at both ends. Introductions that were meant for another node, or come from none of the others,
-// or speak an unknown protocol, or write another state, or do not prove the secret, are refused here without asking.
+// or speak an unknown protocol, or do not know the active format, or do not prove the secret, are refused here without asking.
 //
 // Bytes from a peer are untrusted: bounded, checked, never an assertion.
 //
@@ -61,11 +61,12 @@ struct hello {
     uint64_t boot;          // boot_count of this run
     uint64_t run;           // random, made at each start: tells two runs with one boot_count apart
     struct node_runs runs;  // that number of this and earlier runs
-    uint32_t state_version; // of what it writes; only equal ones understand each other
+    uint32_t format;        // the active one of its state; 0.2.0 accepts only its own
     struct hash128 members; // hash of the list of members that it was started with
     struct host_port address; // where others reach it; port 0: it does not say
-    // Last slot of its log when this run began. A header carries it, which the proof of the secret does not cover.
-    uint64_t log_end;
+    // Headers carry the rest, which the proof of the secret does not cover.
+    uint64_t log_end;       // last slot of its log when this run began
+    uint32_t newest_format; // that its program knows; `format` if it does not say
 };
 
 bool hello_is_blank(const struct hello *hello);
@@ -141,6 +142,8 @@ void peers_set(struct peers *peers, const struct peer_address *others, size_t co
 void peers_ask_again(struct peers *peers);
 // This node's hello has changed (it has joined a cluster): all connections are made anew.
 void peers_introduce(struct peers *peers, const struct hello *hello);
+// The active format for later introductions. Existing connections stay.
+void peers_note_format(struct peers *peers, uint32_t format);
 // The answers to the port `hello`. A token that is no longer valid (its connection has ended) is
 // ignored. The sentence says what the operator should do; it is logged here, not more than once a
 // minute while nothing changes, and given to the peer.

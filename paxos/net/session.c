@@ -17,7 +17,7 @@
 #include "paxos/net/outbox.h"
 
 enum {
-    LOG_END_MAX = 21,             // bytes of a slot in digits, with its NUL
+    NUMBER_MAX = 21,              // bytes of a number in a header, with its NUL
     WINDOW_BYTES = 8 << 20,       // flow control: what may be under way to us
     FRAME_PAYLOAD_MAX = 64 << 10, // of one HTTP/2 frame
     HEADER_BYTES_MAX = 8 << 10,   // of one request or response
@@ -26,6 +26,7 @@ enum {
 };
 
 static const char log_end_name[] = "curlew-log-end";
+static const char format_name[] = "curlew-newest-format";
 
 static const char *const channel_paths[PEER_CHANNELS] = {
     [PEER_HEARTBEAT] = "/paxos/heartbeat",
@@ -37,8 +38,9 @@ struct session {
     nghttp2_session *h2;
     const struct session_events *events;
     void *context;
-    uint16_t node;             // this one
-    char own_end[LOG_END_MAX]; // last slot of its log when it started, in digits
+    uint16_t node;               // this one
+    char own_end[NUMBER_MAX];    // last slot of its log when it started, in digits
+    char own_format[NUMBER_MAX]; // the newest that it knows
     bool dialled;
     bool muted;
     bool speaks;    // HTTP/2 frames have come
@@ -65,7 +67,8 @@ struct session {
     char method[8];
     char path[32];
     int status;
-    char log_end[LOG_END_MAX];   // empty: the other node does not say
+    char log_end[NUMBER_MAX];    // empty: the other node does not say
+    char format[NUMBER_MAX];     // likewise
     char sentence[SENTENCE_MAX]; // of a response that is not 200
     size_t sentence_length;
 };
@@ -91,11 +94,11 @@ static void keep_sentence(struct session *session, const uint8_t *data, size_t l
     session->sentence[session->sentence_length] = '\0';
 }
 
-static uint64_t read_log_end(const char *digits)
+static uint64_t read_number(const char *digits, uint64_t otherwise)
 {
     bool known = digits[0] != '\0' && digits[strspn(digits, "0123456789")] == '\0';
 
-    return known ? strtoull(digits, NULL, 10) : LOG_END_UNKNOWN;
+    return known ? strtoull(digits, NULL, 10) : otherwise;
 }
 
 // What a process has written still comes when it is dead, maybe after its successor's introduction. So a
@@ -106,7 +109,9 @@ static void tell_hello(struct session *session)
         (!session->dialled && !session->answers))
         return;
     session->told = true;
-    session->theirs.hello.log_end = read_log_end(session->log_end);
+    struct hello *hello = &session->theirs.hello;
+    hello->log_end = read_number(session->log_end, LOG_END_UNKNOWN);
+    hello->newest_format = (uint32_t)read_number(session->format, hello->format);
     session->events->hello(session->context, session->channel, &session->theirs);
 }
 
@@ -258,6 +263,8 @@ static int on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint
         keep_value(session->path, sizeof session->path, value, value_length);
     if (name_length == sizeof log_end_name - 1 && memcmp(name, log_end_name, name_length) == 0)
         keep_value(session->log_end, sizeof session->log_end, value, value_length);
+    if (name_length == sizeof format_name - 1 && memcmp(name, format_name, name_length) == 0)
+        keep_value(session->format, sizeof session->format, value, value_length);
     if (name_length == 7 && memcmp(name, ":status", 7) == 0 && value_length == 3)
         session->status = (value[0] - '0') * 100 + (value[1] - '0') * 10 + (value[2] - '0');
     return 0;
@@ -326,8 +333,9 @@ static void respond(struct session *session, const char *status, const char *typ
 {
     const nghttp2_nv headers[] = {header(":status", status), header("content-type", type),
                                   session->talking ? header(log_end_name, session->own_end)
-                                                   : header("allow", "POST")};
-    size_t header_count = session->talking || strcmp(status, "405") == 0 ? 3 : 2;
+                                                   : header("allow", "POST"),
+                                  header(format_name, session->own_format)};
+    size_t header_count = session->talking ? 4 : strcmp(status, "405") == 0 ? 3 : 2;
     const nghttp2_data_provider provider = {.read_callback = read_outbox};
     bool bare = strcmp(session->method, "HEAD") == 0;
 
@@ -543,6 +551,7 @@ static struct session *session_new(const struct hello *own, bool dialled,
 
     session->node = own->node;
     snprintf(session->own_end, sizeof session->own_end, "%" PRIu64, own->log_end);
+    snprintf(session->own_format, sizeof session->own_format, "%u", own->newest_format);
     session->dialled = dialled;
     session->secret = secret;
     if (secret != NULL)
@@ -571,7 +580,8 @@ struct session *session_dial(const struct hello *own, enum peer_channel channel,
                                   header(":authority", authority),
                                   header(":path", channel_paths[channel]),
                                   header("content-type", "application/octet-stream"),
-                                  header(log_end_name, session->own_end)};
+                                  header(log_end_name, session->own_end),
+                                  header(format_name, session->own_format)};
     const nghttp2_data_provider provider = {.read_callback = read_outbox};
 
     session->channel = channel;

@@ -35,7 +35,8 @@ struct hello genesis_hello(const struct identity *identity, const struct peer_li
                           .boot = identity->boot_count,
                           .run = identity->runs.of[identity->boot_count % PAXOS_RUNS_KEPT],
                           .runs = identity->runs,
-                          .state_version = FORMAT_FIRST,
+                          .format = FORMAT_FIRST, // until the state is read
+                          .newest_format = FORMAT_NEWEST,
                           .members = list_of(identity, list)};
 
     memcpy(hello.cluster, identity->cluster, sizeof hello.cluster);

@@ -517,6 +517,11 @@ size_t network_queued(const struct network *network, uint16_t node, enum peer_ch
     return peers_queued(network->peers, node, channel);
 }
 
+void network_note_format(struct network *network, uint32_t format)
+{
+    peers_note_format(network->peers, format);
+}
+
 void network_flush(struct network *network)
 {
     peers_flush(network->peers);

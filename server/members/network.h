@@ -56,6 +56,8 @@ bool network_find_moved(const struct network *network, struct joiner *moved,
                         char address[HOST_PORT_MAX]);
 // Who belongs to the cluster, by the state: they are noted in the identity, then let in and dialled.
 void network_follow(struct network *network, const struct members *members);
+// The active format, for nodes that connect from now on.
+void network_note_format(struct network *network, uint32_t format);
 // The handles are gone when the loop has run.
 void network_close(struct network *network, uint64_t linger_ms);
 void network_free(struct network *network);

@@ -204,6 +204,8 @@ static void fill_self(const struct node_facts *facts, const struct core_loop_sta
 {
     member->heard_ns = facts->now_ns;
     member->zxid = facts->zxid;
+    member->release = facts->release;
+    member->likeness = LIKENESS_SAME;
     member->disk_full = facts->disk_full;
     member->access = access_of(facts->closed);
     member->disk_free_bytes = facts->disk_free_bytes;
@@ -225,16 +227,31 @@ static void explain_silence(const struct node_facts *facts, const struct core_lo
                  (unsigned)facts->identity->node, (facts->now_ns - peer->heard_ns) / 1000000000);
 }
 
+// A node that is shutting down or has disconnected counts as silent immediately: it may come back with another release.
+static uint64_t silent_ms_of(const struct node_facts *facts, const struct core_loop_peer *peer)
+{
+    if (peer == NULL || peer->heard_ns == 0)
+        return UINT64_MAX;
+    if (!heard_lately(facts, peer))
+        return (facts->now_ns - peer->heard_ns) / 1000000;
+    return peer->connection.connected && !peer->report.draining ? 0 : 1;
+}
+
 static void fill_peer(const struct node_facts *facts, const struct core_loop_status *loop,
                       const struct core_loop_peer *peer, struct member_status *member)
 {
     uint64_t applied = loop->paxos.applied;
 
     member->disk_free_bytes = member->lag_slots = UINT64_MAX;
+    member->silent_ms = silent_ms_of(facts, peer);
     if (peer != NULL && peer->heard_ns != 0) {
         const struct report *report = &peer->report;
         member->heard_ns = peer->heard_ns;
         member->zxid = report->zxid;
+        member->release = report->release;
+        member->wish = report->wish;
+        member->likeness = peer->comparison.likeness;
+        member->different_slot = peer->comparison.different_slot;
         member->lag_slots = applied > report->applied ? applied - report->applied : 0;
         member->rtt_us = peer->round_trip_us;
         member->disk_full = report->disk_full;
@@ -341,6 +358,7 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
                                    .leader = loop->paxos.leader,
                                    .ballot = loop->paxos.ballot,
                                    .config_epoch = loop->paxos.members.epoch,
+                                   .format = facts->format,
                                    .zxid = facts->zxid,
                                    .decided = loop->paxos.decided,
                                    .applied = loop->paxos.applied,

@@ -21,6 +21,8 @@ struct node_facts {
     const char *client;       // where clients reach this node; empty: unknown
     uint64_t
         replace_after_ms; // a voter that was silent for so long changes places with a spare; 0: never
+    uint32_t format;      // the active one
+    struct release release;
     uint64_t now_ns;
 };
 

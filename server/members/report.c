@@ -16,6 +16,38 @@ enum {
     FLAG_CLOSED = 32
 };
 
+static void write_tail(const struct report *report, struct buffer *into)
+{
+    buffer_u32(into, report->release.newest);
+    buffer_u32(into, report->release.frozen);
+    buffer_u64(into, report->release.way_back_ms);
+    buffer_u64(into, report->state.slot);
+    buffer_u64(into, report->state.digest);
+    buffer_u32(into, report->wish.format);
+    buffer_u8(into, report->wish.without_count);
+    for (size_t i = 0; i < report->wish.without_count; i++)
+        buffer_u16(into, report->wish.without[i]);
+}
+
+static void read_tail(struct reader *reader, struct report *report)
+{
+    if (reader_done(reader)) {
+        report->release = (struct release){.newest = FORMAT_18, .frozen = FORMAT_18};
+        return;
+    }
+    report->release.newest = reader_u32(reader);
+    report->release.frozen = reader_u32(reader);
+    report->release.way_back_ms = reader_u64(reader);
+    report->state.slot = reader_u64(reader);
+    report->state.digest = reader_u64(reader);
+    report->wish.format = reader_u32(reader);
+    report->wish.without_count = reader_u8(reader);
+    if (report->wish.without_count > PAXOS_NODES_MAX)
+        reader_fail(reader);
+    for (size_t i = 0; i < report->wish.without_count && !reader->failed; i++)
+        report->wish.without[i] = reader_u16(reader);
+}
+
 void report_encode(const struct report *report, struct buffer *into)
 {
     buffer_clear(into);
@@ -40,6 +72,7 @@ void report_encode(const struct report *report, struct buffer *into)
     buffer_string(into, report->client, strlen(report->client));
     buffer_string(into, report->reason, strlen(report->reason));
     buffer_u16(into, report->heir);
+    write_tail(report, into);
     buffer_seal(into);
 }
 
@@ -84,6 +117,7 @@ enum error report_decode(const void *data, size_t length, struct report *report)
     read_text(&reader, report->client, sizeof report->client);
     read_text(&reader, report->reason, sizeof report->reason);
     report->heir = reader_u16(&reader);
+    read_tail(&reader, report);
     bool right = !reader.failed && kind == FRAME_REPORT && role <= PAXOS_LEADER;
     return right ? ERROR_OK : ERROR_CORRUPT;
 }

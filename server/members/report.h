@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // What nodes tell each other about themselves, a few times a second, for people and for the age of local
-// reads. Nothing of it matters to consensus, but for whom a leader hands over to.
+// reads. Nothing of it matters to consensus, but for whom a leader hands over to and when it switches the format.
 #pragma once
 
 #include "edge/status.h"
 #include "base/bytes.h"
 #include "base/errors.h"
 #include "paxos/paxos.h"
+#include "server/members/digests.h"
 
 struct report {
     enum paxos_role role;
@@ -34,6 +35,10 @@ struct report {
     char reason[NODE_REASON_MAX];
     uint16_t
         heir; // whom a client of this node wants to lead instead of the ballot's owner; 0: nobody
+    // The tail, which 0.2.0 neither sends nor reads.
+    struct release release;
+    struct slot_digest state;
+    struct format_wish wish;
 };
 
 // How long a report of this node and the peer's next one were on their way together; 0: unknown.

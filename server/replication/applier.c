@@ -133,19 +133,20 @@ static void execute_run(struct applier *applier, struct fifo *jobs)
         ASSERT(slot == 0 || job->entry.slot == slot + 1);
         applier->committed_ns = job->committed_ns;
         require(state_execute(state, &job->entry, keep_outcome, applier));
+        applier->events.executed(applier->events.context, state_writing_position(state));
         slot = job->entry.slot;
         blob_unref(job->entry.value);
         free(job);
     } while (!fifo_empty(jobs) && first_job(jobs)->install == 0 && clock_monotonic_ns() < until_ns);
-    uint64_t zxid = state_writing_position(state)->zxid;
+    struct state_position position = *state_writing_position(state);
     require(state_commit(state));
-    applier->events.committed(applier->events.context, clock_monotonic_ns() - began_ns, zxid);
+    applier->events.committed(applier->events.context, clock_monotonic_ns() - began_ns, &position);
     if (state_changed_sessions(state) > 0)
         applier->events.sessions(applier->events.context, state);
     if (state_changed_members(state))
         applier->events.members(applier->events.context);
     hand_out(applier);
-    applier->events.applied(applier->events.context, slot, zxid);
+    applier->events.applied(applier->events.context, slot, position.zxid);
 }
 
 static void *run(void *argument)

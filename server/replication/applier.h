@@ -12,8 +12,10 @@ struct applier_events {
     // The result of a command, which was handed over at committed_ns; see replica_result.
     void (*result)(void *context, const struct origin *origin, struct blob *result,
                    uint64_t committed_ns);
-    // A transaction took so long, and readers see the state at this zxid; before its results.
-    void (*committed)(void *context, uint64_t duration_ns, uint64_t zxid);
+    // An entry was executed; readers do not see it yet.
+    void (*executed)(void *context, const struct state_position *position);
+    // A transaction took so long, and readers see the state at this position; before its results.
+    void (*committed)(void *context, uint64_t duration_ns, const struct state_position *position);
     // state_changed_sessions tells of some, which readers see; before the results.
     void (*sessions)(void *context, const struct state *state);
     // Members (storage/state/members.h) may have changed, and readers see it; before the results.

@@ -424,12 +424,12 @@ static void tick(struct core_loop *loop, uint64_t now_ns)
 {
     loop->tick_ns = now_ns;
     loop->ticked = true;
+    publish_peers(loop);
     loop->ports.tick(loop->ports.context);
     if (loop->network == NULL)
         return;
     send_reports(loop);
     keep_pace(loop, now_ns);
-    publish_peers(loop);
 }
 
 static void tick_replica(struct core_loop *loop)
@@ -487,6 +487,7 @@ void core_loop_report(struct core_loop *loop, uint16_t from, const struct report
         return;
     peer->report = *report;
     peer->heard_ns = clock_monotonic_ns();
+    loop->ports.compare(loop->ports.context, from, report->state, &peer->comparison);
     uint64_t round_trip_us = report_round_trip_us(report, peer->heard_ns / 1000);
     if (round_trip_us > 0) {
         peer->round_trip_us = round_trip_us;

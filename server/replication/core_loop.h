@@ -24,6 +24,9 @@ struct core_loop_ports {
     void (*install_answered)(void *context, bool accepted);
     // A report went to the peer of this place and was answered. Thread: the loop's.
     void (*round_trip)(void *context, size_t peer, uint64_t duration_ns);
+    // A peer has reported the digest of its state: updates the comparison. Thread: the loop's.
+    void (*compare)(void *context, uint16_t peer, struct slot_digest theirs,
+                    struct comparison *comparison);
     // Another leader is known than before. Thread: the loop's.
     void (*elected)(void *context);
 };
@@ -77,6 +80,7 @@ struct core_loop_peer {
     size_t place; // below PAXOS_NODES_MAX, its own while it is a member
     struct peer_state connection;
     struct report report;
+    struct comparison comparison;
     uint64_t heard_ns;      // when that came; 0: never
     uint64_t round_trip_us; // the last that was measured; 0: none
     uint64_t given_bytes;   // handed to its control and bulk connections so far

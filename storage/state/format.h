@@ -18,11 +18,21 @@ enum {
 
     FORMAT_FIRST = FORMAT_18,
     FORMAT_NEWEST = FORMAT_19, // that this program executes
-    // The newest format that never changes again. A cluster switches to a later one only on request.
-    FORMAT_FROZEN = FORMAT_18,
 };
 
 static inline bool format_is_known(uint32_t format)
 {
     return format >= FORMAT_FIRST && format <= FORMAT_NEWEST;
+}
+
+// The newest format that never changes again. A later one is a preview: a cluster switches to it only on request, and no
+// release promises to open its data.
+uint32_t format_frozen(void);
+
+// The first release that knew a format. Requires one below FORMAT_NEWEST.
+static inline const char *format_release(uint32_t format)
+{
+    static const char *const releases[FORMAT_NEWEST - FORMAT_FIRST] = {"0.2.0"};
+
+    return releases[format - FORMAT_FIRST];
 }

@@ -144,6 +144,15 @@ class Daemon:
             time.sleep(0.005)
         raise TimeoutError(f'not ready ({last}):\n{self.log()}')
 
+    def switch_format(self, number=19, headers=None):
+        """Switches the node to this format of the state."""
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=START_DEADLINE_S)
+        connection.request('PUT', '/v1/cluster/format', f'{{"format":{number}}}', headers or {})
+        reply = connection.getresponse()
+        assert reply.status == 200, reply.read()
+        connection.close()
+        return self
+
     def alive(self):
         return self.process is not None and self.process.poll() is None
 

@@ -18,7 +18,7 @@ GROUPED = re.compile(r'\bby \(([^)]*)\)')
 # Which come from Prometheus itself.
 TARGET_LABELS = {'instance', 'job'}
 # Families that a cluster of one has no samples of, with their labels.
-OF_PEERS = {'curlew_peer_connected': {'peer'}, 'curlew_peer_zxid': {'peer'},
+OF_PEERS = {'curlew_peer_connected': {'peer'}, 'curlew_peer_zxid': {'peer'}, 'curlew_peer_state_differs': {'peer'},
             'curlew_peer_rtt_seconds': {'peer', 'le'}}
 
 

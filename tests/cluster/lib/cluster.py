@@ -2,6 +2,7 @@
 """Real daemons in namespaces of their own: started, stopped, killed, asked how they are. Everything that
 waits has a deadline, and says how every node is when it passes."""
 import concurrent.futures
+import json
 import os
 import pathlib
 import re
@@ -150,6 +151,13 @@ class Node:
         """What /v1/cluster says; None if nothing."""
         reply = self.ask('GET', '/v1/cluster', timeout_s=2)
         return reply.json if reply is not None and reply.status == 200 else None
+
+    def switch_format(self, number=19, without=()):
+        """Switches the cluster to this format of the state. The node has switched on return."""
+        def switched():
+            reply = self.ask('PUT', '/v1/cluster/format', json.dumps({'format': number, 'without': list(without)}).encode())
+            return reply is not None and reply.status == 200
+        self.cluster.wait(switched, f'{self} switches to format {number}')
 
     def is_ready(self):
         reply = self.ask('GET', '/readyz', timeout_s=2)

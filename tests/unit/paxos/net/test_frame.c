@@ -109,7 +109,7 @@ static struct introduction sample(void)
                                         .to = 1,
                                         .boot = 5,
                                         .run = 6,
-                                        .state_version = 7,
+                                        .format = 7,
                                         .members = {8, 9}};
     memset(introduction.hello.cluster, 'c', 16);
     memset(introduction.hello.incarnation, 'i', 16);
@@ -165,7 +165,7 @@ static void misdirected_introductions_do_not_suit(void **state)
 
 static void who_speaks_otherwise_or_proves_nothing_does_not_count(void **state)
 {
-    struct hello own = {.protocol = PEER_PROTOCOL, .node = 1, .state_version = 7};
+    struct hello own = {.protocol = PEER_PROTOCOL, .node = 1, .format = 7, .newest_format = 8};
     struct introduction theirs = sample();
     char sentence[SENTENCE_MAX];
 
@@ -179,11 +179,16 @@ static void who_speaks_otherwise_or_proves_nothing_does_not_count(void **state)
     assert_false(hello_counts(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "a new node does not accept the secret that node 2 has"));
     theirs.proven = true;
+    theirs.hello.newest_format = 7;
     assert_true(hello_counts(&own, true, &theirs, sentence));
-    own.state_version = 8;
+    own.format = 8;
     assert_false(hello_counts(&own, true, &theirs, sentence));
-    assert_non_null(strstr(sentence, "node 2 runs a release with format version 7"));
-    assert_non_null(strstr(sentence, "and a new node one with version 8"));
+    assert_non_null(strstr(sentence, "node 2 runs a release that does not know format 8"));
+    theirs.hello.newest_format = 9; // and has not executed the switch yet
+    assert_true(hello_counts(&own, true, &theirs, sentence));
+    theirs.hello.format = 9;
+    assert_false(hello_counts(&own, true, &theirs, sentence));
+    assert_non_null(strstr(sentence, "a new node runs a release that does not know format 9"));
     theirs.hello.protocol = 0;
     assert_false(hello_counts(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "protocol 0"));

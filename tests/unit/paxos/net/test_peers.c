@@ -330,17 +330,29 @@ static void another_protocol_is_refused(void **state)
     assert_false(party_connected(party, 1, 2));
 }
 
+static void a_node_that_knows_the_active_format_is_accepted(void **state)
+{
+    struct party *party = *state;
+
+    party->count = 2;
+    party->members[1].hello.newest_format = 1;
+    party->members[2].hello.format = party->members[2].hello.newest_format = 1;
+    party_start(party, 1);
+    party_start(party, 2);
+    WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
+}
+
 // Both say it, whoever has dialled.
 static void another_state_is_refused(void **state)
 {
     struct party *party = *state;
 
     party->count = 2;
-    party->members[2].hello.state_version = 1;
+    party->members[2].hello.format = party->members[2].hello.newest_format = 1;
     party_start(party, 1);
     party_start(party, 2);
-    WAIT_FOR(party, strstr(party_refusal(party, 1, 2), "node 2 runs a release with") != NULL &&
-                        strstr(party_refusal(party, 2, 1), "of the state") != NULL);
+    WAIT_FOR(party, strstr(party_refusal(party, 1, 2), "node 1 runs a release that") != NULL &&
+                        strstr(party_refusal(party, 2, 1), "does not know format 1") != NULL);
     assert_false(party_connected(party, 1, 2));
     assert_int_equal(party->members[1].questions + party->members[2].questions, 0);
 }
@@ -550,6 +562,7 @@ int main(void)
         TEST(an_unknown_node_is_refused),
         TEST(another_protocol_is_refused),
         TEST(another_state_is_refused),
+        TEST(a_node_that_knows_the_active_format_is_accepted),
         TEST(a_lost_node_is_noticed_at_once_and_found_again),
         TEST(a_node_is_found_without_the_name_service),
         TEST(a_new_introduction_makes_all_connections_anew),

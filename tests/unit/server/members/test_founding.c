@@ -65,7 +65,7 @@ static void choose_places(struct founder *founder)
         member->self.port = (uint16_t)(founder->self.port + node - 1);
         member->hello.address = founder->self;
         member->hello.address.port = member->self.port;
-        member->hello.state_version = FORMAT_FIRST;
+        member->hello.format = member->hello.newest_format = FORMAT_FIRST;
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whoever waits for a leader is told when it leads, or when his time is over, and only one is wanted at a time.
 #include "server/members/handover.h"
+#include "server/members/wishes.h"
 
 #include "tests/unit/cmocka_test.h"
 
@@ -12,49 +13,49 @@ static void note(struct read_wait *wait, enum error error)
     answers[wait - waits] = error;
 }
 
-static void add(struct handover *handover, size_t at, uint16_t leader, uint64_t deadline_ns)
+static void add(struct wishes *wishes, size_t at, uint16_t leader, uint64_t deadline_ns)
 {
     answers[at] = ERROR_COUNT;
     waits[at] = (struct read_wait){.leader = leader, .deadline_ns = deadline_ns, .complete = note};
-    handover_add(handover, &waits[at]);
+    wishes_add(wishes, &waits[at]);
 }
 
 static void wishes_come_true_one_after_the_other(void **state)
 {
-    struct handover handover;
+    struct wishes wishes;
 
     (void)state;
-    handover_init(&handover);
-    assert_int_equal(handover_heir(&handover), 0);
-    add(&handover, 0, 2, 100);
-    add(&handover, 1, 3, 100);
-    add(&handover, 2, 2, 100);
-    handover_look(&handover, 1, 50);
+    wishes_init(&wishes);
+    assert_int_equal(wishes_heir(&wishes), 0);
+    add(&wishes, 0, 2, 100);
+    add(&wishes, 1, 3, 100);
+    add(&wishes, 2, 2, 100);
+    wishes_look(&wishes, 1, FORMAT_FIRST, 50);
     assert_int_equal(answers[0], ERROR_COUNT);
-    assert_int_equal(handover_heir(&handover), 2);
-    handover_look(&handover, 2, 60);
+    assert_int_equal(wishes_heir(&wishes), 2);
+    wishes_look(&wishes, 2, FORMAT_FIRST, 60);
     assert_int_equal(answers[0], ERROR_OK);
     assert_int_equal(answers[1], ERROR_COUNT);
     assert_int_equal(answers[2], ERROR_OK);
-    assert_int_equal(handover_heir(&handover), 3);
-    handover_look(&handover, 3, 100); // at the last moment
+    assert_int_equal(wishes_heir(&wishes), 3);
+    wishes_look(&wishes, 3, FORMAT_FIRST, 100); // at the last moment
     assert_int_equal(answers[1], ERROR_OK);
-    assert_int_equal(handover_heir(&handover), 0);
-    handover_deinit(&handover);
+    assert_int_equal(wishes_heir(&wishes), 0);
+    wishes_deinit(&wishes);
 }
 
 static void who_waits_too_long_is_told_so(void **state)
 {
-    struct handover handover;
+    struct wishes wishes;
 
     (void)state;
-    handover_init(&handover);
-    add(&handover, 0, 2, 100);
-    add(&handover, 1, 3, 200);
-    handover_look(&handover, 0, 100);
+    wishes_init(&wishes);
+    add(&wishes, 0, 2, 100);
+    add(&wishes, 1, 3, 200);
+    wishes_look(&wishes, 0, FORMAT_FIRST, 100);
     assert_int_equal(answers[0], ERROR_BEHIND);
     assert_int_equal(answers[1], ERROR_COUNT);
-    handover_deinit(&handover);
+    wishes_deinit(&wishes);
     assert_int_equal(answers[1], ERROR_DRAINING);
 }
 

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+// A silent member blocks the switch even if it knew the format when it last reported: it may have gone back since.
+#include "edge/upgrade.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS };
+
+// Returns false, for the callers that refuse something.
+static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(text, UPGRADE_DETAIL_MAX, format, arguments);
+    va_end(arguments);
+    return false;
+}
+
+// ---- Whether a switch is possible ----------------------------------------------------------------
+
+static bool is_left_out(const struct format_wish *wish, uint16_t node)
+{
+    for (size_t i = 0; i < wish->without_count; i++) {
+        if (wish->without[i] == node)
+            return true;
+    }
+    return false;
+}
+
+static bool refuse_silent(const struct member_status *member, char why[UPGRADE_DETAIL_MAX])
+{
+    char silence[48] = "is not responding";
+
+    if (member->silent_ms != UINT64_MAX && member->silent_ms >= 1000)
+        snprintf(silence, sizeof silence, "has not responded for %" PRIu64 " s",
+                 member->silent_ms / 1000);
+    return say(why,
+               "node %u %s, and may run an older release: start it, remove it, or name it in "
+               "\"without\"",
+               (unsigned)member->id, silence);
+}
+
+static bool is_able(const struct node_status *status, const struct member_status *member,
+                    uint32_t format, char why[UPGRADE_DETAIL_MAX])
+{
+    unsigned node = member->id;
+
+    if (member->silent_ms != 0)
+        return refuse_silent(member, why);
+    if (member->release.newest < format)
+        return say(why, "node %u runs %s, which does not know format %u", node, member->version,
+                   format);
+    if (member->likeness == LIKENESS_DIFFERENT)
+        return say(why, "node %u has a different state than node %u", node, (unsigned)status->node);
+    // An empty cluster does not wait for the comparison, because the first write would come first.
+    if (member->likeness == LIKENESS_UNKNOWN && status->zxid != 0)
+        return say(why, "the states of nodes %u and %u are not compared yet: one is catching up",
+                   node, (unsigned)status->node);
+    return true;
+}
+
+bool upgrade_is_possible(const struct node_status *status, const struct format_wish *wish,
+                         char why[UPGRADE_DETAIL_MAX])
+{
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        bool excused = member->silent_ms != 0 && is_left_out(wish, member->id);
+        if (!excused && !is_able(status, member, wish->format, why))
+            return false;
+    }
+    return true;
+}
+
+// ---- Where an upgrade stands ---------------------------------------------------------------------
+
+static bool has_older_member(const struct node_status *status, uint32_t format)
+{
+    for (size_t i = 0; i < status->member_count; i++) {
+        uint32_t newest = status->members[i].release.newest;
+        if (newest != 0 && newest < format)
+            return true;
+    }
+    return false;
+}
+
+// The member that agrees last to a switch that no operator has asked for. UINT64_MAX in *wait_ms: it never does.
+static uint16_t find_slowest(const struct node_status *status, uint32_t format, uint64_t *wait_ms)
+{
+    uint16_t slowest = 0;
+
+    *wait_ms = 0;
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct release *release = &status->members[i].release;
+        uint64_t ms = release->frozen < format ? UINT64_MAX : release->way_back_ms;
+        if (ms > *wait_ms) {
+            *wait_ms = ms;
+            slowest = status->members[i].id;
+        }
+    }
+    return slowest;
+}
+
+static void schedule(const struct node_status *status, uint64_t wait_ms, struct upgrade *upgrade)
+{
+    uint64_t ms = status->zxid == 0 ? 0 : wait_ms;
+    bool hours = ms >= 2 * HOUR_MS, minutes = ms >= 2 * MINUTE_MS;
+    uint64_t unit_ms = hours ? HOUR_MS : minutes ? MINUTE_MS : 1000;
+
+    upgrade->state = UPGRADE_SCHEDULED;
+    upgrade->switch_in_ms = ms;
+    say(upgrade->detail,
+        "the cluster switches from format %u to %u in %" PRIu64
+        " %s; until then, a node can go back to %s",
+        status->format, upgrade->next, ms / unit_ms,
+        hours     ? "h"
+        : minutes ? "min"
+                  : "s",
+        format_release(status->format));
+}
+
+static void hold(const struct node_status *status, uint16_t holder, struct upgrade *upgrade)
+{
+    char reason[48] = "it is a preview";
+
+    if (holder != 0)
+        snprintf(reason, sizeof reason, "node %u holds the switch back", (unsigned)holder);
+    upgrade->state = UPGRADE_HELD;
+    say(upgrade->detail,
+        "the cluster uses format %u, so a node can go back to %s; it switches to format %u only on "
+        "request, because %s",
+        status->format, format_release(status->format), upgrade->next, reason);
+}
+
+void upgrade_describe(const struct node_status *status, uint32_t frozen, struct upgrade *upgrade)
+{
+    bool preview = frozen <= status->format;
+    const struct format_wish wish = {.format = preview ? FORMAT_NEWEST : frozen};
+    char why[UPGRADE_DETAIL_MAX];
+    uint64_t wait_ms;
+
+    *upgrade = (struct upgrade){.state = UPGRADE_FINISHED};
+    if (status->format >= FORMAT_NEWEST) {
+        say(upgrade->detail, "the cluster uses format %u, the newest of this release",
+            status->format);
+        return;
+    }
+    upgrade->next = wish.format;
+    uint16_t slowest = find_slowest(status, wish.format, &wait_ms);
+    // A node that is down is not news about an upgrade that nobody has planned.
+    bool planned = !preview || has_older_member(status, wish.format);
+    if (planned && !upgrade_is_possible(status, &wish, why)) {
+        upgrade->state = UPGRADE_WAITING;
+        say(upgrade->detail, "the cluster uses format %u and cannot switch to %u yet: %s",
+            status->format, wish.format, why);
+    } else if (preview || wait_ms == UINT64_MAX) {
+        hold(status, preview ? 0 : slowest, upgrade);
+    } else {
+        schedule(status, wait_ms, upgrade);
+    }
+}
+
+// ---- States that differ --------------------------------------------------------------------------
+
+bool upgrade_find_difference(const struct node_status *status, char text[UPGRADE_DETAIL_MAX])
+{
+    const struct member_status *other = NULL;
+    unsigned same = 0, different = 0; // `same` includes this node
+
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        same += member->likeness == LIKENESS_SAME;
+        if (member->likeness == LIKENESS_DIFFERENT && different++ == 0)
+            other = member;
+    }
+    if (other == NULL)
+        return false;
+    unsigned own = status->node, odd = same > different ? other->id : own;
+    char advice[96] = "too few nodes agree to tell which is right";
+    if (same > different || (same == 1 && different > 1))
+        snprintf(advice, sizeof advice, "node %u differs from most nodes", odd);
+    say(text,
+        "node %u has a different state than node %u, since slot %" PRIu64
+        " or before; %s: see docs/troubleshooting.md, The states differ",
+        (unsigned)other->id, own, other->different_slot, advice);
+    return true;
+}

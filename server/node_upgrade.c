@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// A node's part in an upgrade: it compares its state with those of its peers, and as the leader
+// switches the format when the rules of edge/upgrade.h allow it.
+#include <inttypes.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "edge/upgrade.h"
+#include "server/node_internal.h"
+
+void node_note_format(struct node *node, uint32_t format)
+{
+    uint32_t before = replica_format(node->replica);
+
+    if (format == before)
+        return;
+    replica_note_format(node->replica, format);
+    log_write(LOG_INFO, "the cluster has switched its format", "before=%u now=%u", before, format);
+}
+
+void node_on_digest(void *context, uint16_t peer, struct slot_digest theirs,
+                    struct comparison *comparison)
+{
+    struct node *node = context;
+    bool known = comparison->likeness == LIKENESS_DIFFERENT;
+
+    digests_compare(&node->digests, theirs, comparison);
+    if (!known && comparison->likeness == LIKENESS_DIFFERENT)
+        log_write(LOG_ERROR, "a peer has a different state",
+                  "peer=%u slot=%" PRIu64
+                  " action=\"see docs/troubleshooting.md, The states differ\"",
+                  (unsigned)peer, comparison->different_slot);
+}
+
+static bool is_granted(const struct node_status *status, const struct format_wish *wish)
+{
+    char why[UPGRADE_DETAIL_MAX];
+
+    return wish->format > status->format && upgrade_is_possible(status, wish, why);
+}
+
+// The format to switch to now; 0: none.
+static uint32_t choose_format(struct node *node, const struct node_status *status)
+{
+    struct format_wish own = wishes_format(&node->wishes);
+    struct upgrade upgrade;
+
+    if (is_granted(status, &own))
+        return own.format;
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        if (member->silent_ms == 0 && is_granted(status, &member->wish))
+            return member->wish.format;
+    }
+    upgrade_describe(status, format_frozen(), &upgrade);
+    return upgrade.state == UPGRADE_SCHEDULED && upgrade.switch_in_ms == 0 ? upgrade.next : 0;
+}
+
+void node_look_at_upgrade(struct node *node)
+{
+    struct paxos_status paxos;
+    struct node_status status;
+
+    if (!node_is_alone(node))
+        network_note_format(node->network, replica_format(node->replica));
+    core_loop_look(node->loop, &paxos);
+    if (replica_format(node->replica) >= FORMAT_NEWEST || !paxos.serving ||
+        atomic_load(&node->draining))
+        return;
+    node_status(node, &status);
+    uint32_t format = choose_format(node, &status);
+    struct replica_time now = {.monotonic_ns = clock_monotonic_ns(), .wall_ms = clock_wall_ms()};
+    if (format != 0)
+        replica_switch_format(node->replica, format, now);
+}
