@@ -6,6 +6,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/api_watching_watch.c \
 	$(MUTATED)/api_watching_watch_read.c \
 	$(MUTATED)/edge_hub_keys.c \
+	$(MUTATED)/edge_upgrade.c \
 	$(MUTATED)/paxos_acceptor.c \
 	$(MUTATED)/paxos_election.c \
 	$(MUTATED)/paxos_epochs.c \

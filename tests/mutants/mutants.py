@@ -33,6 +33,15 @@ MUTANTS = [
      'note->promise = promise_to(paxos, message); note->promised = false;'
      ' if (paxos->step.output->message_count < PAXOS_MESSAGES_OUT_MAX)'
      ' paxos->step.output->messages[paxos->step.output->message_count++] = note->promise;'),
+    ('checkpoint_forgets_the_format', 'storage/state/state.c', S,
+     'state->position = *position;', 'state->position = *position; state->position.format = FORMAT_FIRST;'),
+    ('lower_format_turns_the_rules_back', 'storage/state/execute.c', E,
+     'batch_format(entry->value->data) > state->position.format', 'true'),
+    ('switch_skips_spares', 'edge/upgrade.c', E, '!excused', '!excused && !member->spare'),
+    ('switch_skips_silent_members', 'edge/upgrade.c', E, 'is_left_out(wish, member->id)', 'true'),
+    ('switch_skips_old_members', 'edge/upgrade.c', E, 'member->release.newest < format', 'false'),
+    ('hello_names_the_newest_format', 'server/replication/replica.c', S,
+     'return atomic_load(&replica->format);', 'return FORMAT_NEWEST;'),
     ('vote_before_it_is_durable', 'paxos/acceptor.c', S,
      'append_from(paxos, message, same);\n        paxos__note(paxos)->accepted = true;',
      'append_from(paxos, message, same); struct paxos_message *vote ='

@@ -9,6 +9,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/notifier.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/releases.h"
 #include "tests/sim/steward.h"
 
 struct job {
@@ -96,16 +97,32 @@ static void keep_outcome(void *context, const struct origin *origin, struct blob
         (struct result_of){.origin = *origin, .result = blob_ref(result)};
 }
 
+// Whether the node's release can do the next job. A checkpoint shows its format only when it is loaded.
+static bool knows_next(const struct node *node)
+{
+    const struct entry *entry = &first_job(node)->entry;
+
+    return entry->type != ENTRY_BATCH || releases_knows(node, batch_format(entry->value->data));
+}
+
+static void end_outdated(struct node *node)
+{
+    world_count(node->world, COUNT_OUTDATED);
+    node_fatal(node, ERROR_FOREIGN);
+}
+
 static paxos_slot execute_one(struct node *node, struct outcomes *outcomes)
 {
     struct job *job = CONTAINER_OF(fifo_pop(&node->apply.jobs), struct job, link);
     paxos_slot slot = job->entry.slot;
+    uint32_t format = state_writing_position(node->state)->format;
 
     outcomes->hash = 0;
     enum error error = state_execute(node->state, &job->entry, keep_outcome, outcomes);
     if (error != ERROR_OK)
         world_fail(node->world, SIM_CORRECTNESS, "executes", "node %u cannot execute slot %lu: %s",
                    node->id, slot, error_entry(error)->title);
+    releases_executed(node, format, state_writing_position(node->state)->format);
     oracle_executed(node, slot, state_writing_position(node->state), outcomes->hash);
     if (outcomes->skipped > 0)
         oracle_skipped(node, slot);
@@ -162,6 +179,11 @@ static void install(struct node *node)
         node_fatal(node, ERROR_CORRUPT);
         return;
     }
+    if (!releases_knows(node, info.position.format)) {
+        state_close(state);
+        end_outdated(node);
+        return;
+    }
     live_replace(node->live, state);
     node->state = state;
     attendance_installed(node);
@@ -197,10 +219,15 @@ void apply_on_run(struct world *world, struct event *event)
         install(node);
         return;
     }
+    if (!knows_next(node)) {
+        end_outdated(node);
+        return;
+    }
     uint32_t most = 1 + choose(choices_of(world), 8);
     ASSERT(state_begin(node->state) == ERROR_OK);
-    for (uint32_t i = 0;
-         i < most && !fifo_empty(&node->apply.jobs) && first_job(node)->install == 0; i++)
+    for (uint32_t i = 0; i < most && !fifo_empty(&node->apply.jobs) &&
+                         first_job(node)->install == 0 && knows_next(node);
+         i++)
         slot = execute_one(node, &outcomes);
     uint32_t format = state_writing_position(node->state)->format;
     ASSERT(state_commit(node->state) == ERROR_OK);

@@ -13,6 +13,7 @@
 #include "tests/sim/attendance.h"
 #include "tests/sim/introductions.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/releases.h"
 #include "tests/sim/uplink.h"
 
 struct packet {
@@ -23,6 +24,7 @@ struct packet {
     enum peer_channel channel;
     uint32_t connection; // number of the connection that it was sent over
     struct node_met who;
+    struct release_hello release;
     bool outcast; // the sender is one
     bool arrived; // waited at the receiver already: no cut link stops it
     size_t length;
@@ -166,6 +168,7 @@ static struct packet *wrap(const struct world *world, uint16_t from, uint16_t to
                               .channel = channel,
                               .connection = world->network->connections[from][to][channel],
                               .who = introduction_of(&world->nodes[from]),
+                              .release = releases_hello(&world->nodes[from]),
                               .outcast = world->nodes[from].outcast,
                               .length = length};
     memcpy(packet->bytes, data, length);
@@ -267,7 +270,9 @@ void network_deliver(struct world *world, struct event *event)
         world_count(world, COUNT_LOST);
         return;
     }
-    if (*known_run != packet->from_run && !introduction_passes(node, &packet->who, packet->outcast))
+    if (*known_run != packet->from_run &&
+        (!releases_meet(node, packet->release) ||
+         !introduction_passes(node, &packet->who, packet->outcast)))
         return;
     *known_run = packet->from_run;
     if (world->swarm.replays > 0) {

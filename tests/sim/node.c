@@ -460,6 +460,7 @@ static void look_at_position(struct node *node)
         abort();
     oracle_position(node, view_position(view));
     replica_note_format(node->replica, view_position(view)->format);
+    releases_start(node, view_position(view)->format);
     view_close(view);
 }
 

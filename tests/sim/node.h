@@ -52,6 +52,8 @@ struct node {
     struct disk *older_disk;    // a copy, NULL if there is none
     bool wiped;                 // it has left for good, and nothing is on its disk any more
     bool halted;                // refused to start
+    uint64_t old_until_ns;      // it runs the old release before: releases.h
+    uint64_t started_ns;        // of this run
 
     bool up;
     uint32_t run; // +1 per start of the process

@@ -1,12 +1,173 @@
 // SPDX-License-Identifier: Apache-2.0
-// The seed decides when the leader switches: at once, in the middle of the faults, or never.
+// Both releases run the same code. The old one knows only the first format: it never switches, refuses peers that have, and ends
+// when it meets a later format. The new one has frozen the newest format. Its leader decides with the shipped rules, as in
+// server/node_upgrade.c. The seed alone chooses the story, so that the stream of choices is the same with and without it.
 #include "tests/sim/releases.h"
+
+#include "base/assert.h"
+#include "edge/upgrade.h"
+#include "storage/state/members.h"
+#include "tests/sim/network.h"
+
+enum {
+    STORIES =
+        5, // 0: all nodes are new; 1 to 3: after so many quarters of the faults; 4: one never is
+    NEVER = 4,
+    WAY_BACK_MS = 100,
+    RELAPSE_MS = 150, // of a node that goes back late
+};
+
+static uint64_t story_of(const struct world *world)
+{
+    return world->seed % STORIES;
+}
+
+// Otherwise the cluster waits for the timers and for all members.
+static bool operator_asks(const struct world *world)
+{
+    return story_of(world) != NEVER && world->seed / STORIES % 4 != 0;
+}
+
+static uint32_t newest_of(const struct node *node)
+{
+    return node->world->now_ns < node->old_until_ns ? FORMAT_FIRST : FORMAT_NEWEST;
+}
+
+bool releases_knows(const struct node *node, uint32_t format)
+{
+    return format <= newest_of(node);
+}
+
+// An old node becomes a new one without a restart, because the other faults bring enough restarts.
+void releases_start(struct node *node, uint32_t format)
+{
+    const struct world *world = node->world;
+    const uint64_t drawn[] = {world->seed, node->id, node->run};
+    uint64_t dice = hash64(drawn, sizeof drawn, 0) % 6;
+    uint64_t story = story_of(world);
+    uint64_t upgraded_ns = story == NEVER ? UINT64_MAX : world->swarm.faults_ns / 4 * story;
+
+    node->started_ns = world->now_ns;
+    node->old_until_ns = 0;
+    if (format > FORMAT_FIRST) // the old release refuses to start
+        return;
+    if (world->now_ns < upgraded_ns && (dice < 3 || node->id == 1))
+        node->old_until_ns = upgraded_ns;
+    else if (node->run > 1 && dice == 0)
+        node->old_until_ns = world->now_ns + RELAPSE_MS * MILLISECOND_NS;
+}
+
+// ---- The switch ----------------------------------------------------------------------------------
+
+static void see_member(const struct node *leader, const struct node *other,
+                       struct node_status *status)
+{
+    const struct world *world = leader->world;
+    uint64_t uptime_ms = (world->now_ns - other->started_ns) / MILLISECOND_NS;
+    bool heard = other == leader || (other->up && !other->outcast &&
+                                     network_passes(leader->world, other->index, leader->index));
+
+    status->members[status->member_count++] = (struct member_status){
+        .id = other->id,
+        .spare = !paxos_members_name(&leader->status.members, other->id),
+        .silent_ms = !heard,
+        .likeness = LIKENESS_SAME,
+        .release = {.newest = newest_of(other),
+                    .frozen = newest_of(other),
+                    .way_back_ms = uptime_ms < WAY_BACK_MS ? WAY_BACK_MS - uptime_ms : 0}};
+}
+
+static void see(struct node *leader, struct node_status *status)
+{
+    const struct world *world = leader->world;
+    struct members members;
+    struct view *view;
+
+    ASSERT(view_open(leader->state, &view) == ERROR_OK);
+    ASSERT(view_members(view, &members) == ERROR_OK);
+    *status = (struct node_status){.node = leader->id,
+                                   .format = replica_format(leader->replica),
+                                   .zxid = view_position(view)->zxid};
+    view_close(view);
+    for (size_t i = 0; i < world->swarm.nodes; i++) {
+        if (members.count == 0 || members_find(&members, world->nodes[i].id) != NULL)
+            see_member(leader, &world->nodes[i], status);
+    }
+}
+
+static bool is_due(const struct world *world, const struct node_status *status)
+{
+    struct format_wish wish = {.format = FORMAT_NEWEST};
+    char why[UPGRADE_DETAIL_MAX];
+    struct upgrade upgrade;
+
+    for (size_t i = 0; i < status->member_count; i++)
+        wish.without[wish.without_count++] = status->members[i].id;
+    if (operator_asks(world))
+        return upgrade_is_possible(status, &wish, why);
+    upgrade_describe(status, FORMAT_NEWEST, &upgrade);
+    return upgrade.state == UPGRADE_SCHEDULED && upgrade.switch_in_ms == 0;
+}
+
+// No member may be locked out, unless it is silent and the operator has accepted that.
+static void check_switch(struct node *leader, const struct node_status *status)
+{
+    struct world *world = leader->world;
+
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        bool silent = member->silent_ms != 0;
+        if (silent ? !operator_asks(world) : member->release.newest < FORMAT_NEWEST)
+            world_fail(world, SIM_CORRECTNESS, "switch", "node %u switches although node %u is %s",
+                       leader->id, member->id, silent ? "silent" : "old");
+    }
+}
 
 void releases_tick(struct node *node)
 {
-    const struct world *world = node->world;
-    uint64_t quarters = world->seed % 5;
+    struct node_status status;
 
-    if (quarters < 4 && world->now_ns >= world->swarm.faults_ns / 4 * quarters)
-        replica_switch_format(node->replica, FORMAT_NEWEST, node_time(node));
+    if (!node->status.serving || replica_format(node->replica) >= newest_of(node))
+        return;
+    see(node, &status);
+    if (!is_due(node->world, &status))
+        return;
+    check_switch(node, &status);
+    node->world->switches = true;
+    world_log(node->world, node, "switches to format %d", FORMAT_NEWEST);
+    replica_switch_format(node->replica, FORMAT_NEWEST, node_time(node));
+}
+
+void releases_executed(struct node *node, uint32_t before, uint32_t after)
+{
+    if (after < before || (after > before && !node->world->switches))
+        world_fail(node->world, SIM_CORRECTNESS, "format", "node %u goes from format %u to %u",
+                   node->id, before, after);
+    if (after > before)
+        world_count(node->world, COUNT_SWITCHED);
+    if (newest_of(node) < FORMAT_NEWEST)
+        world_count(node->world, COUNT_OLD_ENTRIES);
+}
+
+// ---- Connections ---------------------------------------------------------------------------------
+
+struct release_hello releases_hello(const struct node *node)
+{
+    uint32_t format = node->replica != NULL ? replica_format(node->replica) : FORMAT_FIRST;
+
+    return (struct release_hello){.format = format, .newest = newest_of(node)};
+}
+
+bool releases_meet(struct node *receiver, struct release_hello theirs)
+{
+    struct release_hello own = releases_hello(receiver);
+
+    if (theirs.newest >= own.format && own.newest >= theirs.format)
+        return true;
+    if (!receiver->world->switches)
+        world_fail(receiver->world, SIM_CORRECTNESS, "introductions",
+                   "node %u and another refuse each other's format before the switch",
+                   receiver->id);
+    world_count(receiver->world, COUNT_REFUSED_RELEASES);
+    return false;
 }

@@ -272,6 +272,10 @@ struct epochs;
     N(CAMPAIGNS, campaigns)                                                                        \
     N(LEADERS, leaders)                                                                            \
     N(EPOCHS, changes_of_voters)                                                                   \
+    N(OLD_ENTRIES, entries_of_old_nodes)                                                           \
+    N(SWITCHED, switches_executed)                                                                 \
+    N(REFUSED_RELEASES, refused_releases)                                                          \
+    N(OUTDATED, old_nodes_ended)                                                                   \
     N(SLOTS, slots_decided)                                                                        \
     N(WRITES_OK, writes_acknowledged)                                                              \
     N(WRITES_REFUSED, writes_refused)                                                              \
@@ -320,6 +324,7 @@ struct world {
     struct ambush ambushes[AMBUSHES_MAX];
     bool calm;          // the last blow was struck
     bool healing;       // faults are over
+    bool switches;      // a leader has decided to switch the format
     bool in_part;       // only the core is healed
     bool whole_core;    // ... and has no link to the rest, so all of it must converge
     bool only_reads;    // ... nobody writes any more, which must go well too
