@@ -338,7 +338,7 @@ run_check() {
     begin_run
     require_packages "${build_packages[@]}" "${test_packages[@]}"
     # The failures of test_operations.py need a minute, and so does the build of the first release.
-    [[ " $*" == *tests/* ]] || set -- tests/{rest,cli,zookeeper,upgrades} --ignore=tests/{rest/test_operations,upgrades/test_rolling,upgrades/test_old_copies}.py "$@"
+    [[ " $*" == *tests/* ]] || set -- tests/{rest,cli,zookeeper,upgrades} --ignore=tests/{rest/test_operations,upgrades/test_rolling,upgrades/test_switch,upgrades/test_old_copies}.py "$@"
     check_choice -m 'not long and not optimised' "$@"
     measure_machine 'Three minutes'
     build_stage

@@ -1,5 +1,8 @@
 # These print what has to stay the same from release to release. make.py also builds them with the sources of a release.
 noinst_PROGRAMS += tests/upgrades/replay tests/upgrades/limits
 tests_upgrades_replay_LDADD = $(SERVER_LIBS)
+noinst_PROGRAMS += tests/upgrades/next_release
+tests_upgrades_next_release_SOURCES = tests/upgrades/next_release.c server/main.c
+tests_upgrades_next_release_LDADD = $(curlewd_LDADD)
 # Not the whole directory: `make dist` would also take what was built in it.
 EXTRA_DIST += tests/upgrades/18 $(wildcard $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)

@@ -1,28 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes of the first release are upgraded one by one, and go back, while all kinds of clients work. No client may notice."""
+"""Three nodes of the first release are upgraded one by one, go back, are upgraded again and switch their format, while all kinds
+of clients work. No client may notice."""
 import contextlib
 import math
+import threading
 
 import pytest
 
 import alone
+import mixed
 import released
 from bystanders import PLACE, Kazoo, LongCommand, Repeater, ShortCommands
-from cluster import CLIENT_PORT, Cluster
+from cluster import Node
 from command import Curlew, command
 from crowd import Crowd
-from daemon import binary
 from history import OK, REFUSED
-from loopback import Loopback
+
+REPORTS_S = 0.06  # about the time until the leader has heard of a request, and acts
 
 
 @pytest.fixture
 def cluster(tmp_path):
     """Three nodes of the first release."""
-    program = released.build() / 'curlewd'
-    with contextlib.closing(Cluster(3, tmp_path / 'cluster', network=Loopback(3))) as made:
-        for node in made:
-            node.program = program
+    with contextlib.closing(mixed.make(tmp_path, [mixed.old()] * 3)) as made:
         yield made.start()
 
 
@@ -36,27 +36,44 @@ def persistent_crowd(cluster):
     return crowd
 
 
-def replace(cluster, program):
+def replace(cluster, program, end):
     """Ends each node and starts it with this program, the leader last. Yields it when all are ready."""
     while left := [node for node in cluster if node.program != program]:
         leader = cluster.leader()
         node = min(left, key=lambda node: node is leader)
-        node.terminate()
+        end(node)
         node.program = program
         node.spawn()
         cluster.wait_ready()
         yield node
 
 
-def test_nobody_notices_an_upgrade_and_the_way_back(cluster, tmp_path):
-    old, crowd = released.build(), persistent_crowd(cluster)
-    urls = [f'http://{node.address}:{CLIENT_PORT}' for node in cluster]
-    curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (old / 'curlew', command())]
+def switch(cluster, end):
+    """Switches the format. The leader ends at about the same moment: before, during or after the switch. Yields each node."""
+    leader = cluster.leader()
+    asked = cluster.others(leader)[0]
+    asking = threading.Thread(target=mixed.ask_to_switch, args=[asked])
+    asking.start()
+    asking.join(REPORTS_S)
+    end(leader)
+    leader.spawn()
+    cluster.wait_ready()
+    asking.join()
+    asked.switch_format()
+    for node in cluster:
+        mixed.wait_upgrade(node, 'finished')
+        yield node
+
+
+@pytest.mark.parametrize('end', [Node.terminate, Node.kill], ids=['stopped', 'killed'])
+def test_no_client_notices_an_upgrade_going_back_and_the_switch(cluster, tmp_path, end):
+    crowd, urls = persistent_crowd(cluster), [mixed.url(node) for node in cluster]
+    curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (released.build() / 'curlew', command())]
     short = [ShortCommands(cluster, curlew, tmp_path) for curlew in curlews]
     repeater, lasting = Repeater(cluster), []
-    for program in (binary(), old / 'curlewd'):
+    for step in (*(replace(cluster, program, end) for program in (mixed.new(), mixed.old(), mixed.new())), switch(cluster, end)):
         lasting += [Kazoo(cluster), *(LongCommand(cluster, curlew) for curlew in curlews)]
-        for node in replace(cluster, program):
+        for node in step:
             crowd.workload.forgive(node)
             crowd.workload.wait_progress([node])
             crowd.workload.wait_progress(writes=100)
@@ -70,3 +87,4 @@ def test_nobody_notices_an_upgrade_and_the_way_back(cluster, tmp_path):
     writes = [op for op in crowd.workload.ops() if op.is_write]
     assert all(op.outcome in (OK, REFUSED) for op in writes), 'a write has failed for good'
     assert any(op.attempts > 1 for op in writes), 'no client had to repeat a write'
+    assert [node.status()['warnings'] for node in cluster] == [[]] * 3

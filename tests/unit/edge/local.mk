@@ -40,3 +40,6 @@ tests_unit_edge_test_tls_front_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS
 check_PROGRAMS += tests/unit/edge/test_root_token
 tests_unit_edge_test_root_token_SOURCES = tests/unit/edge/test_root_token.c tests/lib/scratch.h
 tests_unit_edge_test_root_token_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/edge/test_upgrade
+tests_unit_edge_test_upgrade_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)

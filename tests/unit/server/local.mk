@@ -46,6 +46,9 @@ check_PROGRAMS += tests/unit/server/members/test_founding
 tests_unit_server_members_test_founding_SOURCES = tests/unit/server/members/test_founding.c $(PEERS_FIXTURE)
 tests_unit_server_members_test_founding_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/members/test_digests
+tests_unit_server_members_test_digests_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/server/members/test_handover
 tests_unit_server_members_test_handover_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 

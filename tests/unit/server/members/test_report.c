@@ -2,6 +2,7 @@
 // How old the state of a node may be: never told younger than it is.
 #include "server/members/report.h"
 
+#include "base/hash_bytes.h"
 #include "tests/unit/cmocka_test.h"
 
 static void age_is_unknown_before_a_leader_was_heard_and_caught_up_with(void **state)
@@ -93,6 +94,42 @@ static void a_report_comes_back_as_it_was(void **state)
     buffer_deinit(&frame);
 }
 
+// Seals the report again, with `change` bytes more or fewer at its end.
+static enum error decode_resized(const struct report *report, int change, struct report *back)
+{
+    struct buffer frame = {0}, empty = {0};
+
+    buffer_seal(&empty);
+    report_encode(report, &frame);
+    frame.length -= empty.length + (size_t)(change < 0 ? -change : 0);
+    buffer_zero(&frame, (size_t)(change > 0 ? change : 0));
+    buffer_seal(&frame);
+    enum error error = report_decode(frame.data, frame.length, back);
+    buffer_deinit(&frame);
+    buffer_deinit(&empty);
+    return error;
+}
+
+static void the_tail_may_be_missing_or_longer(void **state)
+{
+    enum { TAIL_BYTES = 39 };
+    const struct report report = {.release = {.newest = 21, .frozen = 20, .way_back_ms = 1},
+                                  .state = {.slot = 2, .digest = 3},
+                                  .wish = {.format = 19, .without_count = 1, .without = {4}}};
+    struct report back;
+
+    (void)state;
+    assert_int_equal(decode_resized(&report, 5, &back), ERROR_OK);
+    assert_memory_equal(&back.release, &report.release, sizeof back.release);
+    assert_memory_equal(&back.state, &report.state, sizeof back.state);
+    assert_true(back.wish.format == 19 && back.wish.without_count == 1 &&
+                back.wish.without[0] == 4);
+    assert_int_equal(decode_resized(&report, -1, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -TAIL_BYTES, &back), ERROR_OK);
+    assert_int_equal(back.release.newest, FORMAT_18);
+    assert_true(back.state.slot == 0 && back.wish.format == 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +138,7 @@ int main(void)
         cmocka_unit_test(a_round_trip_leaves_out_how_long_the_peer_held_it),
         cmocka_unit_test(an_impossible_echo_is_no_round_trip),
         cmocka_unit_test(a_report_comes_back_as_it_was),
+        cmocka_unit_test(the_tail_may_be_missing_or_longer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

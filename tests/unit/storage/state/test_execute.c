@@ -494,6 +494,25 @@ static void view_key_finds_the_kept_outcome(void **context)
     blob_unref(blob);
 }
 
+static void the_format_rises_with_a_batch_and_never_falls(void **context)
+{
+    struct fixture *fixture = *context;
+
+    assert_int_equal(run(fixture, op_put("/a", "1")), ERROR_OK);
+    struct state_position before = position_of(fixture);
+    assert_int_equal(before.format, FORMAT_18);
+    buffer_clear(&fixture->batch);
+    batch_begin(&fixture->batch, FORMAT_19);
+    assert_int_equal(execute_value(fixture, fixture->batch.data, fixture->batch.length, NULL, NULL),
+                     ERROR_OK);
+    assert_int_equal(position_of(fixture).format, FORMAT_19);
+    assert_true(hash128_equal(position_of(fixture).digest, before.digest));
+    assert_int_equal(run(fixture, op_put("/a", "2")), ERROR_OK); // in a batch that names 18
+    void *loaded = fixture_load(fixture);
+    assert_int_equal(position_of(loaded).format, FORMAT_19);
+    fixture_teardown(&loaded);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
@@ -502,6 +521,7 @@ int main(void)
         TEST(origin_command_behind_a_gap_has_no_effect),
         TEST(origin_of_a_new_boot_starts_at_zero),
         TEST(state_of_another_history_lacks_commands),
+        TEST(the_format_rises_with_a_batch_and_never_falls),
         TEST(leader_start_only_moves_the_position),
         TEST(last_entry_of_an_epoch_names_who_decides_behind_it),
         TEST(entry_that_does_not_follow_is_refused),

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: Apache-2.0
+"""curlew upgrade, and the line about upgrades in curlew status."""
+import json
+
+import pytest
+
+from command import Curlew
+from terminal import at_terminal
+
+
+def format_of(curlew):
+    return json.loads(curlew('upgrade', '--json'))['format']
+
+
+@pytest.mark.parametrize('words', [['now'], ['19x'], [''], ['1234567'], ['--without', 'n3'], ['19', '--without', ''],
+                                   ['19', '--without', 'n3,'], ['19', '--without', 'c.example'], ['19', '20']])
+def test_wrong_arguments_change_nothing(curlew, words):
+    assert curlew.run('upgrade', *words).returncode == 64
+    assert format_of(curlew) == 18
+
+
+def test_the_node_refuses_what_it_does_not_know(curlew):
+    assert 'a format that this node knows: 18 to 19' in curlew.run('upgrade', '20').stderr
+    assert 'node 4, which is not a member' in curlew.run('upgrade', '19', '--without', 'n1,4').stderr
+    assert format_of(curlew) == 18
+
+
+def test_a_dry_run_only_tells(curlew):
+    assert curlew('upgrade', '--dry-run', '19').startswith('would switch to format 19')
+    assert format_of(curlew) == 18
+
+
+def test_status_keeps_its_lines_in_a_pipe(curlew):
+    assert 'Upgrade' not in curlew('status')
+    assert 'Upgrade: the cluster uses format 18' in at_terminal(curlew.environ, 'status')[1]
+
+
+def test_a_terminal_is_asked_before_the_switch(start, tmp_path):
+    curlew = Curlew(f'http://127.0.0.1:{start().port}', home=tmp_path)
+    at_terminal(curlew.environ, 'upgrade', '19', answers=[('[y/N]', 'n\n')])
+    assert format_of(curlew) == 18
+    at_terminal(curlew.environ, 'upgrade', '19', answers=[('[y/N]', 'y\n')])
+    assert curlew('upgrade') == 'Upgrade: the cluster uses format 19, the newest of this release.\n'

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The format of a cluster of one, and requests that cannot switch it. Clusters of several releases: tests/upgrades."""
+import json
+
+import pytest
+
+from client import Client, expect
+
+FORMAT = '/v1/cluster/format'
+
+
+def test_a_new_cluster_keeps_the_released_format(api):
+    upgrade = expect(api.request('GET', FORMAT), 200).json
+    assert upgrade == {'format': 18, 'state': 'held', 'next_format': 19, 'switch_in_ms': None, 'detail': upgrade['detail']}
+    cluster = expect(api.request('GET', '/v1/cluster'), 200).json
+    assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 19)
+    assert expect(api.request('PUT', FORMAT, b'{"format":18}'), 200).json == upgrade
+
+
+@pytest.mark.parametrize('body', [
+    b'', b'19', b'{}', b'{"format":17}', b'{"format":20}', b'{"format":4294967315}', b'{"format":"19"}', b'{"format":19.0}',
+    b'{"format":19,"force":true}', b'{"format":19,"without":3}', b'{"format":19,"without":["n3"]}', b'{"format":19,"without":[0]}',
+    b'{"format":19,"without":[65537]}', b'{"format":19,"without":null}', json.dumps({'format': 19, 'without': [1] * 13}).encode()])
+def test_a_wrong_body_changes_nothing(api, body):
+    expect(api.request('PUT', FORMAT, body), 400, 'bad-json')
+    assert api.request('GET', FORMAT).json['format'] == 18
+
+
+def test_only_members_can_be_left_out(api):
+    assert 'node 3, which is not a member' in expect(api.request('PUT', FORMAT, b'{"format":19,"without":[3]}'), 404, 'no-member').json['detail']
+    assert api.request('GET', FORMAT).json['format'] == 18
+
+
+def test_preconditions_do_not_apply(api):
+    expect(api.request('PUT', FORMAT, b'{"format":19}', headers={'If-Match': '"1"'}), 400, 'bad-header')
+
+
+def test_the_switch_survives_a_crash_and_cannot_be_undone(start):
+    node = start()
+    api = Client(node.port)
+    zxid = expect(api.request('PUT', '/v1/znodes/a', b'1'), 201).json['stat']['mzxid']
+    for _ in range(2):
+        assert expect(api.request('PUT', FORMAT, b'{"format":19}'), 200).json['state'] == 'finished'
+    node.kill()
+    api = Client(node.start().port)
+    assert expect(api.request('GET', FORMAT), 200).json['format'] == 19
+    assert 'cannot go back to 18' in expect(api.request('PUT', FORMAT, b'{"format":18}'), 400, 'bad-arguments').json['detail']
+    assert expect(api.request('PUT', '/v1/znodes/a', b'2'), 200).json['stat']['mzxid'] == zxid + 1

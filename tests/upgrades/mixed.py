@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Clusters whose nodes run different releases."""
+import json
+import pathlib
+
+import released
+from cluster import CLIENT_PORT, Cluster, Node
+from daemon import binary
+from http_client import Reply
+from loopback import Loopback
+
+FORMAT = '/v1/cluster/format'
+REFUSALS = 'this node (is not accepted by|does not accept) another one'  # log lines of nodes that refuse each other
+
+
+def old() -> pathlib.Path:
+    return released.build() / 'curlewd'
+
+
+def new() -> pathlib.Path:
+    return pathlib.Path(binary())
+
+
+def next_release() -> pathlib.Path:
+    """Today's program with a frozen format: next_release.c."""
+    return new().parent / 'tests/upgrades/next_release'
+
+
+def make(directory: pathlib.Path, programs: list[pathlib.Path], founders: int | None = None) -> Cluster:
+    """One node for each program. None of them runs yet."""
+    cluster = Cluster(len(programs), directory / 'cluster', network=Loopback(len(programs)), founders=founders)
+    for node, program in zip(cluster, programs):
+        node.program = program
+    return cluster
+
+
+def url(node: Node) -> str:
+    return f'http://{node.address}:{CLIENT_PORT}'
+
+
+def restart(node: Node, program: pathlib.Path) -> None:
+    """Stops the node if it runs, starts it with this program, and waits until it is ready."""
+    if node.alive():
+        node.terminate()
+    node.program = program
+    node.spawn()
+    node.cluster.wait_ready([node])
+
+
+def ask_to_switch(node: Node, **more: list[int]) -> Reply:
+    return node.ask('PUT', FORMAT, json.dumps({'format': 19, **more}).encode())
+
+
+def wait_upgrade(node: Node, state: str, words: str = '') -> dict:
+    """Waits until the node shows this state of the upgrade, with these words in its detail."""
+    def shown() -> dict | None:
+        upgrade = (node.status() or {}).get('upgrade')
+        return upgrade if upgrade and upgrade['state'] == state and words in upgrade['detail'] else None
+    return node.cluster.wait(shown, f'{node} shows an upgrade that is {state}: "{words}"')
+
+
+def wait_logged(node: Node, words: str) -> None:
+    node.cluster.wait(lambda: words in node.log.read_text(errors='replace'), f'{node} logs "{words}"')

@@ -1,0 +1,256 @@
+# SPDX-License-Identifier: Apache-2.0
+"""When a cluster switches its format, what becomes of the nodes that were not there, and what operators read when it cannot."""
+import json
+import shutil
+import subprocess
+
+import pytest
+
+import mixed
+from command import Curlew
+from daemon import environment
+from http_client import znode
+from mixed import REFUSALS, ask_to_switch, new, next_release, old, restart, wait_logged, wait_upgrade
+from pace import patience
+
+LARGE = b'x' * 900_000
+
+
+@pytest.fixture
+def start(tmp_path):
+    """Starts the founders, and writes one znode."""
+    made = []
+
+    def started(*programs, founders=None, options=(), write=True):
+        cluster = mixed.make(tmp_path, list(programs), founders)
+        made.append(cluster)
+        for number in cluster.founders:
+            cluster[number].options = list(options)
+            cluster[number].spawn()
+        cluster.wait_ready(cluster[number] for number in cluster.founders)
+        if write:
+            put(cluster[1], '/before')
+        return cluster
+    yield started
+    try:
+        made[0].check_logs()
+    finally:
+        made[0].close()
+
+
+def put(node, path, value=b'1'):
+    node.cluster.wait(lambda: node.ask('PUT', znode(path), value).status in (200, 201), f'{node} writes {path}')
+
+
+def has_switched(node):
+    """The node has the data from before, and takes part under the new format."""
+    wait_upgrade(node, 'finished', 'uses format 19')
+    put(node, '/after')
+    assert node.ask('GET', znode('/before')).json['data'] == '1'
+    node.cluster.wait(lambda: node.status()['warnings'] == [], f'{node} has no warning')
+
+
+def refusal(node, **more):
+    reply = ask_to_switch(node, **more)
+    assert (reply.status, reply.json['type'], reply.json['outcome']) == (409, '/problems/upgrade-unfinished', 'not_applied'), reply
+    return reply.json['detail']
+
+
+def invite(cluster, node):
+    assert cluster[1].ask('POST', '/v1/cluster/members', json.dumps({'peer': node.peer}).encode()).status == 201
+    node.expected_faults = REFUSALS
+
+
+def fails_to_start(node, program):
+    """Returns what the program logs before it ends with status 78."""
+    node.program = program
+    done = subprocess.run(node.command(), capture_output=True, text=True, env=environment(), timeout=patience(20), check=False)
+    assert done.returncode == 78, done.stderr
+    return done.stderr
+
+
+# ---- On request ----
+
+def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
+    cluster = start(new(), old(), new())
+    words = 'node 2 runs 0.2.0, which does not know format 19'
+    wait_upgrade(cluster[3], 'waiting', words)
+    assert [member['newest_format'] for member in cluster[3].status()['members']] == [19, 18, 19]
+    assert words in refusal(cluster[3], without=[2])
+    assert words in Curlew(mixed.url(cluster[3]), home=tmp_path)('status')
+    restart(cluster[2], new())
+    assert wait_upgrade(cluster[3], 'held', 'a node can go back to 0.2.0')['format'] == 18
+
+
+def test_a_follower_asks_the_leader(start):
+    cluster = start(new(), new(), new())
+    reply = ask_to_switch(cluster.others(cluster.leader())[0])
+    assert (reply.status, reply.json['format'], reply.json['state']) == (200, 19, 'finished'), reply
+    for node in cluster:
+        assert node.ask('GET', mixed.FORMAT).json['format'] == 19
+        wait_logged(node, 'msg="the cluster has switched its format" before=18 now=19')
+
+
+def test_an_old_spare_prevents_the_switch(start):
+    cluster = start(new(), new(), new(), old(), founders=3)
+    invite(cluster, cluster[4])
+    restart(cluster[4], old())
+    wait_upgrade(cluster[1], 'waiting', 'node 8 runs 0.2.0')
+    assert 'node 8 runs 0.2.0' in refusal(cluster[1])
+    restart(cluster[4], new())
+    cluster[4].switch_format()
+    for node in cluster:
+        has_switched(node)
+
+
+@pytest.mark.parametrize('far', [False, True], ids=['from the log', 'from a checkpoint'])
+def test_a_node_that_was_away_comes_back_with_the_new_release(start, far):
+    cluster = start(new(), new(), old())
+    away = cluster[3]
+    wait_upgrade(cluster[1], 'waiting', 'node 3 runs 0.2.0')
+    away.kill()
+    cluster.leader(cluster.others(away))
+    wait_upgrade(cluster[1], 'waiting', 'node 3 has not responded for')
+    assert 'may run an older release: start it, remove it, or name it in "without"' in refusal(cluster[1])
+    cluster[1].switch_format(without=[3])
+    first = min(file.name for file in (away.directory / 'journal').iterdir())
+    for node in cluster.others(away) if far else ():
+        cluster.wait(lambda: not (node.directory / 'journal' / first).exists() or put(node, '/large', LARGE),
+                     f'{node} drops the start of its journal', 60)
+    for node in cluster:
+        node.expected_faults = REFUSALS
+    away.spawn()
+    for node in cluster[1], away:
+        wait_logged(node, 'node 3 runs a release that does not know format 19 of this cluster: start it with the release of node')
+    assert not away.is_ready()
+    restart(away, new())
+    has_switched(away)
+    assert ('a checkpoint of another node was installed' in away.log.read_text()) == far
+
+
+def test_an_old_node_that_receives_the_switch_ends_and_loses_nothing(start):
+    cluster = start(new(), new(), old())
+    late = cluster[3]
+    late.pause()
+    cluster.leader(cluster.others(late))
+    cluster[1].switch_format(without=[3])
+    for node in cluster:
+        node.expected_faults = REFUSALS + '|the live state could not be changed'
+    late.resume()
+    cluster.wait(lambda: not late.alive() or 'does not know format 19' in late.log.read_text(), 'the old node is out')
+    if not late.alive():
+        assert late.process.returncode == 71
+        assert 'has format version 19 of the state' in fails_to_start(late, old())
+        late.process = None  # its end was expected
+    restart(late, new())
+    has_switched(late)
+
+
+def test_the_old_release_refuses_a_switched_directory_and_backup(start):
+    node, = start(new())
+    node.switch_format()
+    node.terminate()
+    assert 'has format version 19 of the state; this program reads version 18' in fails_to_start(node, old())
+    restart(node, new())
+    has_switched(node)
+    backup = node.ask('GET', '/v1/snapshot').body
+    checks = [subprocess.run([program, 'check', '-'], input=backup, capture_output=True, check=False) for program in (old(), new())]
+    assert checks[0].returncode != 0 and b'has format version 19 of the state' in checks[0].stderr
+    assert checks[1].returncode == 0
+
+
+def test_the_old_release_restores_a_backup_from_before_the_switch(start):
+    node, = start(new())
+    backup = node.ask('GET', '/v1/snapshot').body
+    node.switch_format()
+    node.terminate()
+    shutil.rmtree(node.directory)
+    subprocess.run([old(), 'restore', '-', '--data-dir', node.directory], input=backup, capture_output=True, check=True)
+    restart(node, old())
+    assert node.ask('GET', znode('/before')).json['data'] == '1'
+
+
+def test_an_empty_node_joins_a_switched_cluster_only_with_the_new_release(start):
+    cluster = start(new(), new(), new(), old(), founders=3)
+    cluster[1].switch_format()
+    joiner = cluster[4]
+    invite(cluster, joiner)
+    for node in cluster:
+        node.expected_faults = REFUSALS
+    for node in cluster.others(joiner):
+        wait_upgrade(node, 'finished')
+    joiner.spawn()
+    wait_logged(joiner, 'a new node runs a release that does not know format 19')
+    assert len(cluster[1].status()['members']) == 3
+    restart(joiner, new())
+    has_switched(joiner)
+    assert joiner.status()['node'] == 8
+
+
+def test_a_lost_directory_is_replaced_after_the_switch(start):
+    cluster = start(new(), new(), new())
+    cluster[1].switch_format()
+    cluster[3].kill()
+    shutil.rmtree(cluster[3].directory)
+    cluster[3].expected_faults = REFUSALS
+    restart(cluster[3], new())
+    has_switched(cluster[3])
+
+
+# ---- By itself ----
+
+@pytest.mark.parametrize('size', [1, 3])
+def test_an_empty_cluster_switches_immediately(start, size):
+    for node in start(*[next_release()] * size, write=False):
+        wait_upgrade(node, 'finished')
+
+
+def test_the_cluster_switches_when_all_nodes_have_run_for_their_time(start, tmp_path):
+    cluster = start(old(), old(), old())
+    for node, way_back in zip(cluster, ('1s', '1s', '72h')):
+        node.environ = {'CURLEW_WAY_BACK': way_back}
+        restart(node, next_release())
+    upgrade = wait_upgrade(cluster[1], 'scheduled', 'switches from format 18 to 19 in 71 h; until then, a node can go back to 0.2.0')
+    assert 71 * 3600_000 < upgrade['switch_in_ms'] <= 72 * 3600_000
+    assert upgrade['detail'] in Curlew(mixed.url(cluster[1]), home=tmp_path)('status')
+    metrics = cluster[1].ask('GET', '/metrics').body.decode()
+    assert '\ncurlew_format 18\n' in metrics and '\ncurlew_release_format 19\n' in metrics
+    cluster[3].environ = {'CURLEW_WAY_BACK': '0s'}
+    restart(cluster[3], old())  # which ignores the variable
+    wait_upgrade(cluster[1], 'waiting', 'node 3 runs 0.2.0')
+    restart(cluster[3], next_release())
+    wait_upgrade(cluster[1], 'held', 'node 3 holds the switch back')
+    cluster[3].environ = {'CURLEW_WAY_BACK': '1s'}
+    restart(cluster[3], next_release())
+    for node in cluster:
+        has_switched(node)
+
+
+def test_a_preview_becomes_active_only_on_request(start):
+    cluster = start(next_release(), new(), next_release(), options=['--way-back', '1ms'])
+    wait_upgrade(cluster[1], 'held', 'node 2 holds the switch back')
+    wait_upgrade(cluster[2], 'held', 'it is a preview')
+    cluster[1].switch_format()
+
+
+# ---- States that differ ----
+
+def test_a_changed_rule_is_noticed_and_prevents_the_switch(start, tmp_path):
+    cluster = start(new(), new(), new())
+    odd = cluster[3]
+    for node in cluster:
+        node.expected_faults = 'a peer has a different state'
+    odd.environ = {'OTHER_RULE': '1'}
+    restart(odd, next_release())
+    for number in range(5):
+        put(cluster[1], f'/{number}')
+    for node in cluster:
+        cluster.wait(lambda: 'node 3 differs from most nodes' in ''.join(node.status()['warnings']), f'{node} warns')
+        wait_logged(node, 'level=error msg="a peer has a different state"')
+    assert 'curlew_peer_state_differs{peer="3"} 1\n' in cluster[1].ask('GET', '/metrics').body.decode()
+    assert 'node 3 has a different state than node 1, since slot' in Curlew(mixed.url(cluster[1]), home=tmp_path).run('status').stdout.decode()
+    assert 'node 3 has a different state than node 1' in refusal(cluster[1])
+    restart(odd, new())  # as the manual says: the start rebuilds its state
+    cluster[1].switch_format()
+    for node in cluster:
+        has_switched(node)
