@@ -9,6 +9,7 @@
 #include "api/reply.h"
 #include "edge/upgrade.h"
 #include "storage/state/path.h"
+#include "storage/state/quota.h"
 
 enum { SHOWN_BYTES = 300 };
 
@@ -273,4 +274,24 @@ void result_tell_owner(const struct request *request, struct problem *problem)
     problem_set(problem, problem->error, "%.*s exists already, and ends with session %s",
                 (int)(problem->path_length < SHOWN_BYTES ? problem->path_length : SHOWN_BYTES),
                 problem->path, owner);
+}
+
+// The result has only the operation. If the quota has been removed since, the sentence stays.
+void result_name_quota(const struct request *request, struct problem *problem)
+{
+    struct live_view live;
+    struct quota quota;
+
+    if (problem->error != ERROR_QUOTA_EXCEEDED ||
+        live_acquire(request->service->live, &live) != ERROR_OK)
+        return;
+    enum error error = view_quota(live.view, problem->path, problem->path_length, &quota);
+    live_release(request->service->live, &live);
+    if (error != ERROR_OK)
+        return;
+    int shown = (int)(quota.path_length < SHOWN_BYTES ? quota.path_length : SHOWN_BYTES);
+    problem_set(problem, problem->error,
+                "the transaction would exceed the quota of %.*s: GET /v1/quotas%.*s shows its "
+                "limits and usage",
+                shown, quota.path, shown, quota.path);
 }

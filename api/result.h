@@ -17,3 +17,5 @@ void result_explain(struct problem *problem, enum error error, const struct op *
                     const struct op_result *outcome, bool multi);
 // Where an ephemeral was in the way of a create: adds whose it is.
 void result_tell_owner(const struct request *request, struct problem *problem);
+// If a quota has refused a multi: names the quota, because a multi can touch several.
+void result_name_quota(const struct request *request, struct problem *problem);

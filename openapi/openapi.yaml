@@ -894,6 +894,9 @@ paths:
         - the error code for the failed operation;
         - `RUNTIMEINCONSISTENCY` for later operations, which were not tried.
 
+        With format 19, quotas are checked after the last operation. If one is exceeded, the failed operation is the one
+        from which the usage stayed too high.
+
         Reads (`get`, `children`) all see the state at the same zxid.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
@@ -2564,6 +2567,9 @@ paths:
       description: |
         A write that would exceed the quota gets `403 quota-exceeded`, for every user. A write that reduces the usage is
         never refused. The znode must exist, and it counts towards its own quota. Only values count as bytes.
+
+        With format 19, only the usage at the end of a multi counts. It may be as high as the limit, or as the usage
+        before the multi. With format 18, each operation of a multi must fit.
 
         The cluster first counts the existing subtree, which takes a few seconds for a million znodes. Until then, no
         write is refused.

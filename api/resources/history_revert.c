@@ -354,6 +354,7 @@ static void refuse(struct request *request, const struct result *result)
         command_next_op(&command, &op);
     if (result->failed_op < command.op_count)
         result_explain(&problem, result->error, &op, NULL, true);
+    result_name_quota(request, &problem);
     reply_problem(request, &problem);
 }
 

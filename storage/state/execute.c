@@ -11,6 +11,7 @@
 #include "storage/state/line.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/operations.h"
+#include "storage/state/quota_rows.h"
 #include "storage/state/sessions.h"
 
 enum {
@@ -46,6 +47,7 @@ static enum error run_ops(struct state *state, struct command command, const str
     buffer_clear(&state->results);
     for (uint32_t i = 0; i < command.op_count; i++) {
         command_next_op(&command, &op);
+        state->tree.quotas.op = i;
         enum error error = operation_execute(&state->tree, &op, stamp, &op_result);
         if (operation_error_is_fatal(error))
             return error;
@@ -66,6 +68,25 @@ static enum error run_ops(struct state *state, struct command command, const str
     if (changed)
         result->zxid = stamp->zxid;
     return ERROR_OK;
+}
+
+// Like run_ops. With format 19, quotas judge only the end of a multi. A single operation either
+// grows or shrinks a subtree, so it gets the same answer before it writes anything.
+static enum error run_within_quotas(struct state *state, const struct command *command,
+                                    const struct stamp *stamp, struct result *result,
+                                    struct op_result *failed)
+{
+    state->tree.quotas.deferred = state->position.format >= FORMAT_19 && command->op_count > 1;
+    enum error error = run_ops(state, *command, stamp, result, failed);
+    uint32_t exceeding = quota_judge(&state->tree);
+
+    if (error == ERROR_OK && result->error == ERROR_OK && exceeding != UINT32_MAX) {
+        result->error = ERROR_QUOTA_EXCEEDED;
+        result->failed_op = exceeding;
+        result->zxid = state->position.zxid;
+        *failed = (struct op_result){.error = ERROR_QUOTA_EXCEEDED};
+    }
+    return error;
 }
 
 // The stat that goes with a refused precondition must be one that exists: in a multi the op may
@@ -104,6 +125,7 @@ static enum error write_failure(struct state *state, struct command command, uin
             if (error != ERROR_OK)
                 return error;
             op_result = *failed;
+            op_result.type = op.type;
             op_result.flags &= RESULT_HAS_STAT;
         }
         result_encode_op(&state->results, &op_result);
@@ -158,7 +180,7 @@ static enum error run(struct state *state, const struct command *command, struct
     state->tree.changes.user = state->asker.name;
     if (undoable)
         transaction_mark(&state->writer);
-    enum error error = run_ops(state, *command, &stamp, result, &failed);
+    enum error error = run_within_quotas(state, command, &stamp, result, &failed);
     if (error != ERROR_OK)
         return error;
     if (result->error == ERROR_OK) {

@@ -14,6 +14,7 @@
 enum {
     FORMAT_18 = 18, // the first release
     // 19 changes these rules:
+    // - Quotas judge the end of a multi, not each of its operations (quota.c).
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,

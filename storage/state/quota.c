@@ -21,6 +21,19 @@ struct counted {
     struct buffer mark; // empty: nothing was counted yet
 };
 
+// The znodes or the bytes of a subtree during one multi.
+struct measure {
+    uint64_t allowed;     // at the end
+    uint32_t above_since; // the operation that last took the usage above that; UINT32_MAX: it fits
+};
+
+struct tally {
+    struct measure nodes;
+    struct measure bytes;
+    size_t path_length;
+    char path[QUOTA_PATH_MAX];
+};
+
 // ---- Rows --------------------------------------------------------------------------------------
 
 // Of the path's first bytes, if it is longer than a key.
@@ -114,6 +127,71 @@ static bool exceeds(uint64_t there, int64_t more, uint64_t most)
     return more > 0 && there + (uint64_t)more > most;
 }
 
+static struct measure measure_begin(uint64_t there, uint64_t most)
+{
+    return (struct measure){.allowed = there > most ? there : most, .above_since = UINT32_MAX};
+}
+
+static void measure_note(struct measure *measure, uint64_t usage, uint32_t op)
+{
+    if (usage <= measure->allowed)
+        measure->above_since = UINT32_MAX;
+    else if (measure->above_since == UINT32_MAX)
+        measure->above_since = op;
+}
+
+// Finds or adds the quota's tally. There are at most QUOTAS_MAX, and no multi changes a limit.
+static struct tally *tally_of(struct buffer *list, const struct quota *quota)
+{
+    struct tally *tally;
+
+    for (size_t end = list->length; end > 0; end -= sizeof *tally) {
+        tally = (struct tally *)(void *)(list->data + end) - 1;
+        if (tally->path_length == quota->path_length &&
+            memcmp(tally->path, quota->path, quota->path_length) == 0)
+            return tally;
+    }
+    tally = (void *)buffer_reserve(list, sizeof *tally);
+    list->length += sizeof *tally;
+    *tally = (struct tally){.nodes = measure_begin(quota->nodes, quota->max_nodes),
+                            .bytes = measure_begin(quota->bytes, quota->max_bytes),
+                            .path_length = quota->path_length};
+    memcpy(tally->path, quota->path, quota->path_length);
+    return tally;
+}
+
+// `quota` has the usage before the change.
+static enum error admit(struct quota_tallies *tallies, const struct quota *quota, int nodes,
+                        int64_t bytes)
+{
+    if (!tallies->deferred)
+        return exceeds(quota->nodes, nodes, quota->max_nodes) ||
+                       exceeds(quota->bytes, bytes, quota->max_bytes)
+                   ? ERROR_QUOTA_EXCEEDED
+                   : ERROR_OK;
+    struct tally *tally = tally_of(&tallies->list, quota);
+    measure_note(&tally->nodes, quota->nodes + (uint64_t)(int64_t)nodes, tallies->op);
+    measure_note(&tally->bytes, quota->bytes + (uint64_t)bytes, tallies->op);
+    return ERROR_OK;
+}
+
+uint32_t quota_judge(struct tree *tree)
+{
+    struct buffer *list = &tree->quotas.list;
+    uint32_t first = UINT32_MAX;
+
+    for (size_t at = 0; at < list->length; at += sizeof(struct tally)) {
+        const struct tally *tally = (const void *)(list->data + at);
+        if (tally->nodes.above_since < first)
+            first = tally->nodes.above_since;
+        if (tally->bytes.above_since < first)
+            first = tally->bytes.above_since;
+    }
+    buffer_deinit(list);
+    tree->quotas.deferred = false;
+    return first;
+}
+
 enum error quota_note(struct tree *tree, const char *path, size_t length, int nodes, int64_t bytes)
 {
     struct counted counted = {0};
@@ -124,10 +202,8 @@ enum error quota_note(struct tree *tree, const char *path, size_t length, int no
     enum error error = find(tree->transaction, path, length, quota, &counted.mark);
     bool ahead = error == ERROR_OK && quota->counting &&
                  path_order(path, length, (const char *)counted.mark.data, counted.mark.length) > 0;
-    if (error == ERROR_OK && !quota->counting &&
-        (exceeds(quota->nodes, nodes, quota->max_nodes) ||
-         exceeds(quota->bytes, bytes, quota->max_bytes)))
-        error = ERROR_QUOTA_EXCEEDED;
+    if (error == ERROR_OK && !quota->counting)
+        error = admit(&tree->quotas, quota, nodes, bytes);
     if (error == ERROR_OK && !ahead) {
         quota->nodes += (uint64_t)(int64_t)nodes;
         quota->bytes += (uint64_t)bytes;

@@ -91,6 +91,13 @@ struct past_lines {
     struct buffer data; // scratch
 };
 
+// The quotas that the current command has touched, if they judge only its end (quota_rows.h).
+struct quota_tallies {
+    bool deferred;
+    uint32_t op;        // index of the operation that is being executed
+    struct buffer list; // quota.c has the type of the elements
+};
+
 // The tree under change.
 struct tree {
     struct transaction *transaction;
@@ -100,6 +107,7 @@ struct tree {
     struct buffer doomed;            // blobs to remove when the command has succeeded: id, length
     struct changes changes;          // for the history
     struct past_lines past;
+    struct quota_tallies quotas;
     uint64_t work; // node_work of what the command has changed so far
 };
 

@@ -522,7 +522,7 @@ void model_execute(struct model *model, const struct entry *entry, const uint8_t
     check_fence(model, entry, &command, result);
     check_refusal(model, command, result);
     access_model_check(model->access, command, result);
-    tenant_model_execute(model->tenants, entry, command, result);
+    tenant_model_execute(model->tenants, entry, model->format, command, result);
     if (result->error != ERROR_OK)
         return;
     model->zxid = result->zxid;

@@ -58,7 +58,8 @@ struct trial {
     const struct who *who;
     uint64_t zxid;
     const struct op *op;
-    size_t at; // place of its path
+    size_t at;     // place of its path
+    bool deferred; // quotas judge only the end of the command
     struct op_result result;
 };
 
@@ -162,15 +163,16 @@ static size_t quota_over(const struct trial *trial, size_t at)
     return at;
 }
 
-static void add_up(const struct tenant_model *model, size_t top, uint64_t *nodes, uint64_t *bytes)
+static void add_up(const struct tenant_model *model, const struct tenancy *tenancy, size_t top,
+                   uint64_t *nodes, uint64_t *bytes)
 {
-    const struct tenant_quota *quota = &model->now.quotas[top];
+    const struct tenant_quota *quota = &tenancy->quotas[top];
     size_t end = quota->counting ? quota->counted + 1 : end_of(model, top);
 
     *nodes = *bytes = 0;
     for (size_t i = top; i < end; i++) {
-        *nodes += model->now.znodes[i].exists;
-        *bytes += model->now.znodes[i].exists ? model->now.znodes[i].bytes : 0;
+        *nodes += tenancy->znodes[i].exists;
+        *bytes += tenancy->znodes[i].exists ? tenancy->znodes[i].bytes : 0;
     }
 }
 
@@ -180,14 +182,33 @@ static enum error grow(const struct trial *trial, size_t at, uint64_t more_nodes
     size_t top = quota_over(trial, at);
     uint64_t nodes, bytes;
 
-    if (top == ROOT || trial->now->quotas[top].counting)
+    if (trial->deferred || top == ROOT || trial->now->quotas[top].counting)
         return ERROR_OK;
     const struct tenant_quota *quota = &trial->now->quotas[top];
-    add_up(trial->model, top, &nodes, &bytes);
+    add_up(trial->model, trial->now, top, &nodes, &bytes);
     return (more_nodes > 0 && nodes + more_nodes > quota->max_nodes) ||
                    (more_bytes > 0 && bytes + more_bytes > quota->max_bytes)
                ? ERROR_QUOTA_EXCEEDED
                : ERROR_OK;
+}
+
+// One bit for the znodes and one for the bytes of each subtree: they are above both the limit and
+// what they were before the command.
+static uint64_t excess(const struct tenant_model *model, const struct tenancy *before)
+{
+    uint64_t bits = 0, nodes, bytes, nodes_before, bytes_before;
+
+    _Static_assert(2 * TENANT_ZNODES <= 64, "two bits for each znode");
+    for (size_t top = 0; top < TENANT_ZNODES; top++) {
+        const struct tenant_quota *quota = &before->quotas[top];
+        if (!quota->exists || quota->counting)
+            continue;
+        add_up(model, before, top, &nodes_before, &bytes_before);
+        add_up(model, &model->now, top, &nodes, &bytes);
+        bits |= (uint64_t)(nodes > quota->max_nodes && nodes > nodes_before) << 2 * top;
+        bits |= (uint64_t)(bytes > quota->max_bytes && bytes > bytes_before) << (2 * top + 1);
+    }
+    return bits;
 }
 
 static void count_some(const struct trial *trial, struct tenant_quota *quota)
@@ -548,18 +569,30 @@ static void check_done(const struct trial *trial, const struct op_result *done)
                 trial->result.flags & flags);
 }
 
+// `number`: of the operation that must fail, or UINT32_MAX.
 static void check_error(const struct trial *trial, const struct result *result, uint32_t number,
                         enum error error)
 {
-    bool fails = error != ERROR_OK, fits = result->error == error && result->failed_op == number;
-
-    if (fails ? !fits : result->error != ERROR_OK && result->failed_op == number)
+    if (result->failed_op != number || (number != UINT32_MAX && result->error != error))
         DIFFERS(trial->model,
-                "operation %u on %.*s, number %u of slot %" PRIu64
-                ", is answered with %s (of number %d) instead of %s",
-                trial->op->type, (int)trial->op->path_length, trial->op->path, number,
-                trial->entry->slot, error_entry((enum error)result->error)->slug,
-                (int)result->failed_op, error_entry(error)->slug);
+                "a command of slot %" PRIu64
+                " up to operation %u on %.*s"
+                " is answered with %s (of number %d) instead of %s (of number %d)",
+                trial->entry->slot, trial->op->type, (int)trial->op->path_length, trial->op->path,
+                error_entry((enum error)result->error)->slug, (int)result->failed_op,
+                error_entry(error)->slug, (int)number);
+}
+
+// The first operation from which one excess lasted to the end, or UINT32_MAX. `after` has the
+// excess after each operation.
+static uint32_t first_to_exceed(const uint64_t *after, uint32_t count)
+{
+    uint64_t lasting = UINT64_MAX;
+    uint32_t first = UINT32_MAX;
+
+    while (count > 0 && (lasting &= after[--count]) != 0)
+        first = count;
+    return first;
 }
 
 static bool is_on_history(const struct op *op)
@@ -567,19 +600,22 @@ static bool is_on_history(const struct op *op)
     return op->type == OP_HISTORY_KEEP || op->type == OP_HISTORY_FORGET;
 }
 
-void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
+void tenant_model_execute(struct tenant_model *model, const struct entry *entry, uint32_t format,
                           struct command command, const struct result *result)
 {
     struct trial trial = {.model = model,
                           .now = &model->now,
                           .entry = entry,
                           .who = &command.who,
+                          .deferred = format >= FORMAT_19,
                           .zxid = result->zxid};
     const struct tenancy before = model->now;
     struct result results = *result;
     enum error error = ERROR_OK;
+    uint32_t failed = UINT32_MAX;
+    uint64_t after[TENANT_OPS_MAX];
     struct op_result done;
-    struct op op;
+    struct op op = {0};
 
     for (uint32_t i = 0; i < command.op_count && error == ERROR_OK; i++) {
         command_next_op(&command, &op);
@@ -589,11 +625,17 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
         if (trial.at == ROOT && !is_on_history(&op))
             return; // not theirs
         error = execute(&trial);
-        check_error(&trial, result, i, error);
+        failed = error != ERROR_OK ? i : UINT32_MAX;
+        after[i] = excess(model, &before);
         result_next_op(&results, &done);
         if (result->error == ERROR_OK)
             check_done(&trial, &done);
     }
+    if (error == ERROR_OK && trial.deferred && op_subject(op.type) == ON_ZNODE) {
+        failed = first_to_exceed(after, command.op_count);
+        error = failed != UINT32_MAX ? ERROR_QUOTA_EXCEEDED : ERROR_OK;
+    }
+    check_error(&trial, result, failed, error);
     if (error != ERROR_OK)
         model->now = before;
 }
@@ -641,7 +683,7 @@ static bool compare_quota(void *context, const struct quota *found)
     if (place_of(model, found->path, found->path_length) != quotas->at)
         DIFFERS(model, "%.*s has a quota out of order", (int)found->path_length, found->path);
     const struct tenant_quota *expected = &model->now.quotas[quotas->at];
-    add_up(model, quotas->at, &nodes, &bytes);
+    add_up(model, &model->now, quotas->at, &nodes, &bytes);
     if (found->nodes != nodes || found->bytes != bytes || found->counting != expected->counting ||
         found->max_nodes != expected->max_nodes || found->max_bytes != expected->max_bytes)
         DIFFERS(model,

@@ -13,7 +13,7 @@ struct tenant_model *tenant_model_new(struct world *world);
 void tenant_model_free(struct tenant_model *model);
 // A command was executed, for the first time. Fails the run if it is one of theirs, or about a kept history, and the result is not
 // what it should be.
-void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
+void tenant_model_execute(struct tenant_model *model, const struct entry *entry, uint32_t format,
                           struct command command, const struct result *result);
 // Fails the run if the state has other znodes, lists or quotas there than it should.
 void tenant_model_compare(const struct tenant_model *model, struct view *view);

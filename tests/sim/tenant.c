@@ -11,7 +11,6 @@
 #include "storage/state/session.h"
 
 enum {
-    OPS_MAX = 4,
     DATA_USUAL = 60,
     DATA_MAX_BYTES = 2500, // more than a row holds
     LIMIT_NONE = 1000,
@@ -140,6 +139,26 @@ static struct op make_change(struct world *world, struct text *text)
     return op;
 }
 
+// Deletes a znode that an earlier operation of the multi has written, or empties its value. So the
+// multi can exceed a quota in the middle and still fit at the end.
+static struct op make_relief(struct world *world, const struct op *earlier)
+{
+    return (struct op){.type = choose(&world->choices, 2) == 1 ? OP_DELETE : OP_SET,
+                       .path = earlier->path,
+                       .path_length = earlier->path_length,
+                       .version = -1};
+}
+
+// Operation number `i` of a multi.
+static struct op make_part(struct world *world, const struct op *ops, uint32_t i, struct text *text)
+{
+    uint32_t kind = choose(&world->choices, 16);
+
+    if (kind >= 10 && i > 0)
+        return make_relief(world, &ops[choose(&world->choices, i)]);
+    return make_change(world, text);
+}
+
 static struct op make_quota(struct world *world, struct text *text)
 {
     struct op op = on_subtree(world, OP_QUOTA_PUT, text);
@@ -264,10 +283,10 @@ static struct who asker(struct world *world, uint32_t client, uint8_t digest[6])
 
 bool tenant_begin(struct world *world, uint32_t client, struct operation *operation)
 {
-    struct text texts[OPS_MAX] = {0};
+    struct text texts[TENANT_OPS_MAX] = {0};
     struct command command = {.op_count = 1};
     struct buffer encoded = {0};
-    struct op ops[OPS_MAX];
+    struct op ops[TENANT_OPS_MAX];
     uint8_t key[8], digest[6];
 
     if (world->swarm.tenants == 0 || !choose_chance(&world->choices, world->swarm.tenants))
@@ -282,9 +301,9 @@ bool tenant_begin(struct world *world, uint32_t client, struct operation *operat
     if (kind == 0)
         ops[0] = make_alone(world, &texts[0]);
     else if (kind == 1)
-        command.op_count = 2 + choose(&world->choices, OPS_MAX - 1);
+        command.op_count = 2 + choose(&world->choices, TENANT_OPS_MAX - 1);
     for (uint32_t i = 0; i < command.op_count && kind > 0; i++)
-        ops[i] = make_change(world, &texts[i]);
+        ops[i] = kind == 1 ? make_part(world, ops, i, &texts[i]) : make_change(world, &texts[i]);
     command.multi = command.op_count > 1;
     command_encode_begin(&encoded, &command);
     for (uint32_t i = 0; i < command.op_count; i++)

@@ -11,6 +11,7 @@ enum {
     TENANT_SUBTREE = 1 + TENANT_NAMES + TENANT_NAMES * TENANT_NAMES,
     TENANT_ZNODES = TENANT_TOPS * TENANT_SUBTREE,
     TENANT_PATH_BYTES = 16,
+    TENANT_OPS_MAX = 4, // of one command
 };
 
 // The path of a znode that tenants may make, by its place in the order of paths.

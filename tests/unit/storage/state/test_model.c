@@ -690,7 +690,7 @@ static void execute_entry(struct fixture *many, const struct model *model,
     struct origin origin = {.node = 1, .boot = 1, .sequence = many->sequence};
 
     buffer_clear(&many->batch);
-    batch_begin(&many->batch, FORMAT_FIRST);
+    batch_begin(&many->batch, many->format);
     batch_begin_part(&many->batch, &origin, count);
     buffer_append(&many->batch, commands->data, commands->length);
     many->log_time_us = model->now_us;
@@ -750,6 +750,8 @@ static void run_seed(uint64_t seed, const char *big, struct reached *reached)
         uint32_t count = 1 + next_random(&random, PER_ENTRY);
         model->now_us += next_random(&random, 8000);
         model->wall_ms = one->wall_ms = 5000 + entry;
+        if (entry == ENTRIES / 2)
+            one->format = many->format = loaded->format = FORMAT_19;
         buffer_clear(&commands);
         for (uint32_t i = 0; i < count; i++) {
             struct command_maker maker = random_command(&random, model);

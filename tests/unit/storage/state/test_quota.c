@@ -100,6 +100,107 @@ static void nothing_is_left_of_what_was_refused(void **context)
     check_count(fixture, "/q");
 }
 
+// The multi must be refused at this operation, and leave no trace.
+#define ASSERT_REFUSED_AT(fixture, number, ...)                                                    \
+    assert_refused_at(fixture, number, (const struct op[]){__VA_ARGS__},                           \
+                      sizeof((const struct op[]){__VA_ARGS__}) / sizeof(struct op))
+
+static void assert_refused_at(struct fixture *fixture, uint32_t number, const struct op *ops,
+                              uint32_t count)
+{
+    struct state_position before = position_of(fixture);
+
+    assert_int_equal(run_multi(fixture, ops, count), ERROR_QUOTA_EXCEEDED);
+    assert_int_equal(fixture->last.result.failed_op, number);
+    assert_int_equal(fixture->last.result.zxid, before.zxid);
+    for (uint32_t i = 0; i < count; i++) {
+        enum error others = i < number ? ERROR_OK : ERROR_RUNTIME_INCONSISTENCY;
+        assert_int_equal(fixture->last.ops[i].type, ops[i].type);
+        assert_int_equal(fixture->last.ops[i].error, i == number ? ERROR_QUOTA_EXCEEDED : others);
+    }
+    struct state_position after = position_of(fixture);
+    assert_int_equal(after.zxid, before.zxid);
+    assert_int_equal(after.data_bytes, before.data_bytes);
+    assert_int_equal(after.node_count, before.node_count);
+}
+
+// Two znodes with five bytes, and these limits.
+static void plant(struct fixture *fixture, uint64_t nodes, uint64_t bytes)
+{
+    RUN_MULTI(fixture, op_create("/q", ""), op_create("/q/a", "12345"));
+    assert_int_equal(limit(fixture, "/q", nodes, bytes), ERROR_OK);
+}
+
+static void format_18_judges_each_operation_and_19_the_end(void **context)
+{
+    struct fixture *fixture = *context;
+    const struct op replace[] = {op_create("/q/b", "12345"), op_delete("/q/a", -1)};
+    const struct op move[] = {op_set("/q", "123", -1), op_set("/q/b", "12", -1)};
+
+    plant(fixture, 2, 5);
+    assert_refused_at(fixture, 0, replace, 2);
+    assert_refused_at(fixture, 0, move, 2);
+    fixture->format = FORMAT_19;
+    assert_int_equal(run_multi(fixture, replace, 2), ERROR_OK);
+    assert_int_equal(run_multi(fixture, move, 2), ERROR_OK);
+    check_count(fixture, "/q");
+    assert_int_equal(run(fixture, op_create("/q/c", "")), ERROR_QUOTA_EXCEEDED);
+    ASSERT_REFUSED_AT(fixture, 0, op_create("/q/c", ""));
+}
+
+static void the_failed_operation_begins_the_excess_that_lasts(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    plant(fixture, 3, 6);
+    ASSERT_REFUSED_AT(fixture, 1, op_create("/q/b", ""), op_create("/q/c", ""),
+                      op_create("/q/d", ""), op_delete("/q/b", -1), op_create("/other", ""));
+    ASSERT_REFUSED_AT(fixture, 2, op_set("/q", "12", -1), op_set("/q", "", -1),
+                      op_set("/q/a", "1234567", -1), op_check("/q", -1));
+    // The znodes fit again at the end, and the bytes do not.
+    ASSERT_REFUSED_AT(fixture, 1, op_flagged(op_create("/q/b/c", ""), OP_PARENTS),
+                      op_set("/q", "12", -1), op_delete("/q/b/c", -1));
+    // Another error comes first, and the next command does not inherit the excess.
+    assert_int_equal(RUN_MULTI(fixture, op_set("/q", "12", -1), op_delete("/none", -1)),
+                     ERROR_NO_NODE);
+    assert_int_equal(RUN_MULTI(fixture, op_create("/x", ""), op_create("/y", "")), ERROR_OK);
+    check_count(fixture, "/q");
+}
+
+static void a_subtree_above_its_quota_may_end_as_it_began(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    plant(fixture, 1, 1);
+    assert_int_equal(RUN_MULTI(fixture, op_create("/q/b", "12345"), op_delete("/q/a", -1)),
+                     ERROR_OK);
+    assert_int_equal(RUN_MULTI(fixture, op_delete("/q/b", -1), op_create("/q/a", "1234")),
+                     ERROR_OK);
+    ASSERT_REFUSED_AT(fixture, 1, op_delete("/q/a", -1), op_create("/q/b", "12345"));
+    ASSERT_REFUSED_AT(fixture, 1, op_set("/q/a", "", -1), op_create("/q/b", ""));
+    check_count(fixture, "/q");
+}
+
+static void room_in_one_subtree_does_not_help_another(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    plant(fixture, 2, 5);
+    RUN_MULTI(fixture, op_create("/r", ""), op_create("/r/a", ""));
+    limit(fixture, "/r", 2, 5);
+    ASSERT_REFUSED_AT(fixture, 1, op_delete("/q/a", -1), op_create("/r/b", ""));
+    ASSERT_REFUSED_AT(fixture, 1, op_set("/q/a", "", -1), op_create("/r/b", ""),
+                      op_create("/q/b", ""));
+    assert_int_equal(RUN_MULTI(fixture, op_create("/q/b", ""), op_create("/r/b", ""),
+                               op_delete("/q/a", -1), op_delete("/r/a", -1)),
+                     ERROR_OK);
+    check_count(fixture, "/q");
+    check_count(fixture, "/r");
+}
+
 static void none_is_inside_another(void **context)
 {
     struct fixture *fixture = *context;
@@ -170,6 +271,9 @@ static void a_large_subtree_is_counted_while_it_changes(void **context)
     fill(fixture);
     assert_int_equal(limit(fixture, "/q", 1, 1), ERROR_OK);
     assert_true(quota_of(fixture, "/q").counting);
+    fixture->format = FORMAT_19; // no multi is refused before the count is complete
+    assert_int_equal(RUN_MULTI(fixture, op_create("/q/000/x", ""), op_create("/q/x", "")),
+                     ERROR_OK);
     for (; quota_of(fixture, "/q").counting; steps++) {
         for (unsigned i = 0; i < 50; i++)
             change_something(fixture);
@@ -188,6 +292,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_would_be_too_much_is_refused, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(nothing_is_left_of_what_was_refused, fixture_setup,
+                                        fixture_teardown),
+        cmocka_unit_test_setup_teardown(format_18_judges_each_operation_and_19_the_end,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(the_failed_operation_begins_the_excess_that_lasts,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(a_subtree_above_its_quota_may_end_as_it_began,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(room_in_one_subtree_does_not_help_another, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(none_is_inside_another, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(a_large_subtree_is_counted_while_it_changes, fixture_setup,
