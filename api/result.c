@@ -130,7 +130,12 @@ static void explain_version(struct problem *problem, const struct op *op,
 {
     struct subject path = subject_of(op);
 
-    if (problem->has_current)
+    if (op->type == OP_SET_ACL)
+        problem_set(problem, ERROR_BAD_VERSION,
+                    "the access list of %.*s is not at version %" PRId32
+                    ": GET /v1/acl/... shows its \"aversion\"",
+                    path.length, path.text, op->version);
+    else if (problem->has_current)
         problem_set(problem, ERROR_BAD_VERSION, "%.*s is at version %" PRId32 ", you gave %" PRId32,
                     path.length, path.text, outcome->stat.version, op->version);
     else

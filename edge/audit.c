@@ -101,6 +101,18 @@ static bool changes_rules(const struct op *op)
     return subject == ON_ACCESS || subject == ON_QUOTA || op->type == OP_SET_ACL;
 }
 
+// Takes operations from the command up to the next one that changes rules. `op_count` counts down.
+static bool next_rule(struct command *command, struct op *op)
+{
+    while (command->op_count > 0) {
+        command->op_count--;
+        command_next_op(command, op);
+        if (changes_rules(op))
+            return true;
+    }
+    return false;
+}
+
 // What is no znode.
 static void put_target(struct buffer *line, const struct op *op)
 {
@@ -143,20 +155,43 @@ static void put_paths(struct buffer *line, struct command *command, struct op *o
         buffer_printf(line, ",\"operations\":%" PRIu32, command->op_count);
 }
 
-static void put_deed(struct buffer *line, const struct audit_entry *entry, struct command *command,
-                     struct op *op)
+// The access lists that a multi sets. "paths" does not show them, and may end before them.
+static void put_lists(struct buffer *line, struct command command, size_t most)
+{
+    uint32_t count = 0;
+    size_t bytes = 0;
+    struct op op;
+
+    while (command.multi && next_rule(&command, &op)) {
+        bytes += op.path_length;
+        if (++count == 1 || (count <= PATHS_MAX && bytes <= most)) {
+            buffer_text(line, count == 1 ? ",\"acl_paths\":[" : ",");
+            put_text(line, op.path, op.path_length < most ? op.path_length : most);
+        }
+    }
+    if (count > 0)
+        buffer_printf(line, "],\"acl_operations\":%" PRIu32, count);
+}
+
+static void put_deed(struct buffer *line, const struct audit_entry *entry,
+                     const struct command *command)
 {
     size_t most = entry->refused ? REFUSED_BYTES_MAX : PATHS_BYTES_MAX;
+    struct command rest = *command;
+    struct op op = {0};
 
+    if (rest.op_count > 0)
+        command_next_op(&rest, &op);
     put_member(line, "operation", entry->operation, strlen(entry->operation));
-    if (entry->command != NULL && op->path_length > 0) {
-        put_paths(line, command, op, most);
+    if (entry->command != NULL && op.path_length > 0) {
+        put_paths(line, &rest, &op, most);
     } else if (entry->command != NULL) {
-        put_target(line, op);
+        put_target(line, &op);
     } else if (entry->path_length > 0) {
         put_first_path(line, entry->path, entry->path_length, most);
         buffer_u8(line, ']');
     }
+    put_lists(line, *command, most / 2); // so that the longest line fits into the file's queue
 }
 
 static void put_outcome(struct buffer *line, const struct audit_entry *entry)
@@ -175,7 +210,7 @@ static void put_outcome(struct buffer *line, const struct audit_entry *entry)
 }
 
 static void write_line(struct audit *audit, const struct audit_entry *entry,
-                       struct command *command, struct op *op, uint64_t left_out)
+                       const struct command *command, uint64_t left_out)
 {
     struct buffer line = {0};
     char time[TIMESTAMP_MAX];
@@ -183,7 +218,7 @@ static void write_line(struct audit *audit, const struct audit_entry *entry,
     timestamp_write(time);
     buffer_printf(&line, "{\"ts\":\"%s\",\"node\":%u", time, atomic_load(&audit->node));
     put_client(&line, entry, entry->command != NULL ? &command->who : &entry->principal->who);
-    put_deed(&line, entry, command, op);
+    put_deed(&line, entry, command);
     put_outcome(&line, entry);
     if (left_out > 0)
         buffer_printf(&line, ",\"refusals_left_out\":%" PRIu64, left_out);
@@ -194,7 +229,7 @@ static void write_line(struct audit *audit, const struct audit_entry *entry,
 
 // ---- Without a file ----------------------------------------------------------------------------
 
-static void log_rules(const struct audit_entry *entry, const struct op *op)
+static void log_rule(const struct audit_entry *entry, const struct op *op)
 {
     char address[INET6_ADDRSTRLEN];
     const char *name = entry->principal->name;
@@ -210,6 +245,21 @@ static void log_rules(const struct audit_entry *entry, const struct op *op)
               log_quote(target, text), name[0] != '\0' ? name : "-", address, entry->zxid);
 }
 
+// One line for each change, and one for the rest of a large multi.
+static void log_rules(const struct audit_entry *entry, struct command command)
+{
+    uint32_t count = 0;
+    struct op op;
+
+    while (next_rule(&command, &op)) {
+        if (++count <= PATHS_MAX)
+            log_rule(entry, &op);
+    }
+    if (count > PATHS_MAX)
+        log_write(LOG_INFO, "the same transaction set more access lists",
+                  "count=%" PRIu32 " zxid=%" PRIu64, count - PATHS_MAX, entry->zxid);
+}
+
 void audit_note(struct audit *audit, const struct audit_entry *entry)
 {
     struct command command = {0};
@@ -219,14 +269,17 @@ void audit_note(struct audit *audit, const struct audit_entry *entry)
     if (entry->refused)
         counter_add(&audit->refused, 1);
     if (entry->command != NULL &&
-        command_decode(entry->command->data, entry->command->length, &command) == ERROR_OK)
-        command_next_op(&command, &op);
+        command_decode(entry->command->data, entry->command->length, &command) != ERROR_OK)
+        command = (struct command){0};
+    struct command rest = command;
+    if (rest.op_count > 0)
+        command_next_op(&rest, &op);
     if (op.type == OP_SESSION_BIND && entry->error == ERROR_OK)
         return; // another connection of the same client
-    if (audit->file == NULL && entry->error == ERROR_OK && changes_rules(&op))
-        log_rules(entry, &op);
+    if (audit->file == NULL && entry->error == ERROR_OK)
+        log_rules(entry, command);
     if (audit->file == NULL ||
         (entry->refused && !log_pace_allows(&audit->pace, REFUSALS_PER_S, &left_out)))
         return;
-    write_line(audit, entry, &command, &op, left_out);
+    write_line(audit, entry, &command, left_out);
 }

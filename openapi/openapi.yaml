@@ -886,8 +886,8 @@ paths:
       description: |
         A multi contains either writes or reads, not both.
 
-        Writes (`check`, `create`, `set`, `delete`) are applied together at one zxid. Each operation sees the effects of
-        the earlier ones. If an operation fails, nothing is applied, and the reply has the status that this operation
+        Writes (`check`, `create`, `set`, `delete`, `set_acl`) are applied together at one zxid. Each operation sees the
+        effects of the earlier ones. If an operation fails, nothing is applied, and the reply has the status that it
         would get on its own. `failed_op` is its index, and `results` has a code for every operation:
 
         - `OK` for earlier operations, which were rolled back;
@@ -4286,6 +4286,7 @@ components:
               - $ref: '#/components/schemas/CreateOp'
               - $ref: '#/components/schemas/SetOp'
               - $ref: '#/components/schemas/DeleteOp'
+              - $ref: '#/components/schemas/SetAclOp'
               - $ref: '#/components/schemas/GetOp'
               - $ref: '#/components/schemas/ChildrenOp'
     CheckOp:
@@ -4339,6 +4340,18 @@ components:
         path: {$ref: '#/components/schemas/Path'}
         version: {$ref: '#/components/schemas/OpVersion'}
         mzxid: {$ref: '#/components/schemas/OpMzxid'}
+    SetAclOp:
+      type: object
+      description: |
+        Sets the access list of a znode, like `PUT /v1/acl/{path}`. The new list applies to the later operations of the
+        multi. This operation needs format 19; with format 18, the multi gets `409 upgrade-unfinished`.
+      required: [op, path, acl]
+      additionalProperties: false
+      properties:
+        op: {const: set_acl}
+        path: {$ref: '#/components/schemas/Path'}
+        acl: {$ref: '#/components/schemas/Acl'}
+        version: {$ref: '#/components/schemas/OpVersion', description: 'The expected `aversion`. If it is -1 or absent, any version matches.'}
     GetOp:
       type: object
       required: [op, path]
@@ -4384,12 +4397,12 @@ components:
     MultiResult:
       type: object
       description: |
-        The result of one operation. `create` and `set` return the `stat` after that operation. `get` returns `stat`,
-        `data` and `encoding`. `children` returns `stat` and `children`. A read of a znode that does not exist returns
-        `code` instead.
+        The result of one operation. `create`, `set` and `set_acl` return the `stat` after that operation. `get` returns
+        `stat`, `data` and `encoding`. `children` returns `stat` and `children`. A read of a znode that does not exist
+        returns `code` instead.
       required: [op, path]
       properties:
-        op: {enum: [check, create, set, delete, get, children]}
+        op: {enum: [check, create, set, delete, set_acl, get, children]}
         path: {$ref: '#/components/schemas/Path'}
         code: {$ref: '#/components/schemas/Code'}
         stat: {$ref: '#/components/schemas/Stat'}
@@ -4847,7 +4860,7 @@ components:
             type: object
             required: [code]
             properties:
-              op: {enum: [check, create, set, delete, get, children]}
+              op: {enum: [check, create, set, delete, set_acl, get, children]}
               path: {$ref: '#/components/schemas/Path'}
               code: {$ref: '#/components/schemas/Code'}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the state that the request was checked against.}

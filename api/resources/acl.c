@@ -51,12 +51,7 @@ static void refuse(struct request *request, const struct op *op, enum error erro
 {
     struct problem problem = {0};
 
-    if (error == ERROR_BAD_VERSION)
-        problem_set(&problem, error,
-                    "the access list of %.300s is not at version %d: GET tells its \"aversion\"",
-                    request_path(request), (int)op->version);
-    else
-        result_explain(&problem, error, op, NULL, false);
+    result_explain(&problem, error, op, NULL, false);
     access_explain(request, &problem);
     reply_problem(request, &problem);
 }

@@ -23,6 +23,8 @@ static const char *name_of(uint8_t type)
         return multi_op_name(MULTI_SET);
     case OP_DELETE:
         return multi_op_name(MULTI_DELETE);
+    case OP_SET_ACL:
+        return multi_op_name(MULTI_SET_ACL);
     default:
         UNREACHABLE();
     }
@@ -66,7 +68,7 @@ static void write_results(struct json_writer *json, struct command command, stru
         if (result->error != ERROR_OK) {
             json_key(json, "code");
             json_string(json, error_entry(outcome.error)->code);
-        } else if ((op.type == OP_CREATE || op.type == OP_SET) &&
+        } else if ((op.type == OP_CREATE || op.type == OP_SET || op.type == OP_SET_ACL) &&
                    (outcome.flags & RESULT_HAS_STAT) != 0) {
             reply_write_stat(json, &outcome.stat);
         }

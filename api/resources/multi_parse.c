@@ -13,7 +13,7 @@
 
 enum {
     WHERE_MAX = 32,
-    KINDS = 6,
+    KINDS = 7,
     MEMBERS_MAX = 12,
     STAT_MEMBERS = 11,
     LISTED_MAX = 4, // entries of an access list that each operation may have if all have one
@@ -39,6 +39,7 @@ static const struct kind kinds[KINDS] = {
                    false,
                    {"op", "path", "data", "encoding", "version", "mzxid", "next_sequence"}},
     [MULTI_DELETE] = {"delete", OP_DELETE, false, {"op", "path", "version", "mzxid"}},
+    [MULTI_SET_ACL] = {"set_acl", OP_SET_ACL, false, {"op", "path", "acl", "version"}},
     [MULTI_GET] = {"get", 0, true, {"op", "path"}},
     [MULTI_CHILDREN] = {"children", 0, true, {"op", "path"}},
 };
@@ -65,7 +66,8 @@ static enum error parse_kind(struct json_object *object, const char *where,
         }
     }
     return problem_set(problem, ERROR_BAD_JSON,
-                       "\"op\" of %s must be check, create, set, delete, get or children", where);
+                       "\"op\" of %s must be check, create, set, delete, set_acl, get or children",
+                       where);
 }
 
 static enum error parse_path(struct json_object *object, const char *where, struct op *op,
@@ -259,6 +261,8 @@ static enum error parse_op(struct json_object *object, const char *where,
     if (error == ERROR_OK)
         error =
             acl_json_read(object, where, limits->asker, list, &into->op.acl, &presence, problem);
+    if (error == ERROR_OK && into->type == MULTI_SET_ACL && presence == JSON_ABSENT)
+        error = problem_set(problem, ERROR_BAD_JSON, "%s has no \"acl\"", where);
     if (error == ERROR_OK && (into->type == MULTI_CREATE || into->type == MULTI_SET))
         error = parse_data(object, where, into->type == MULTI_SET, &into->op, decoded, problem);
     return error == ERROR_OK ? check_value(&into->op, where, limits->value_bytes, problem) : error;

@@ -11,6 +11,7 @@ enum multi_op_type {
     MULTI_CREATE,
     MULTI_SET,
     MULTI_DELETE,
+    MULTI_SET_ACL,
     MULTI_GET,
     MULTI_CHILDREN
 };

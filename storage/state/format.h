@@ -15,6 +15,7 @@ enum {
     FORMAT_18 = 18, // the first release
     // 19 changes these rules:
     // - Quotas judge the end of a multi, not each of its operations (quota.c).
+    // - A multi can set access lists (op_table.h).
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,

@@ -89,7 +89,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
     /* Stops keeping them. */                                                                      \
     X(26, HISTORY_FORGET, HISTORY, OPERATOR, 18, OP_ALONE, false)                                  \
     /* Sets the znode's access list. `version` is that of the list. */                             \
-    X(27, SET_ACL, ZNODE, GRANT, 18, OP_ALONE, false)                                              \
+    X(27, SET_ACL, ZNODE, GRANT, 18, 19, false)                                                    \
     /* Sets or changes the limits of a subtree. */                                                 \
     X(28, QUOTA_PUT, QUOTA, OPERATOR, 18, OP_ALONE, false)                                         \
     X(29, QUOTA_DELETE, QUOTA, OPERATOR, 18, OP_ALONE, false)                                      \

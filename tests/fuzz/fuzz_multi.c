@@ -5,6 +5,7 @@
 
 #include "api/resources/multi_parse.h"
 #include "base/assert.h"
+#include "storage/state/acl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -16,7 +17,9 @@ static void check_op(const struct multi *multi, const struct multi_op *op)
     ASSERT(op->op.path != NULL);
     ASSERT((op->op.data == NULL) == (op->op.data_length == 0));
     if (!read)
-        ASSERT(op->op.type >= OP_CHECK && op->op.type <= OP_DELETE);
+        ASSERT(op_subject(op->op.type) == ON_ZNODE &&
+               op_entry(op->op.type)->multi_since != OP_ALONE);
+    ASSERT(acl_plausible(op->op.acl));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

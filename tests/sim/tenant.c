@@ -139,6 +139,15 @@ static struct op make_change(struct world *world, struct text *text)
     return op;
 }
 
+static struct op make_set_acl(struct world *world, struct text *text)
+{
+    struct op op = on_path(world, OP_SET_ACL, text);
+
+    op.acl = make_list(world, text);
+    op.version = (int32_t)choose(&world->choices, 4) == 3 ? 0 : -1;
+    return op;
+}
+
 // Deletes a znode that an earlier operation of the multi has written, or empties its value. So the
 // multi can exceed a quota in the middle and still fit at the end.
 static struct op make_relief(struct world *world, const struct op *earlier)
@@ -149,14 +158,21 @@ static struct op make_relief(struct world *world, const struct op *earlier)
                        .version = -1};
 }
 
-// Operation number `i` of a multi.
+// Operation number `i` of a multi. Before format 19, nodes refuse a multi that sets an access list.
 static struct op make_part(struct world *world, const struct op *ops, uint32_t i, struct text *text)
 {
     uint32_t kind = choose(&world->choices, 16);
 
     if (kind >= 10 && i > 0)
         return make_relief(world, &ops[choose(&world->choices, i)]);
-    return make_change(world, text);
+    if (kind < 8 || kind >= 10)
+        return make_change(world, text);
+    struct op op = make_set_acl(world, text);
+    if (i > 0) { // a znode that probably exists
+        op.path = ops[i - 1].path;
+        op.path_length = ops[i - 1].path_length;
+    }
+    return op;
 }
 
 static struct op make_quota(struct world *world, struct text *text)
@@ -235,12 +251,8 @@ static struct op make_alone(struct world *world, struct text *text)
     uint32_t kind = choose(&world->choices, 40);
     struct op op;
 
-    if (kind < 8) {
-        op = on_path(world, OP_SET_ACL, text);
-        op.acl = make_list(world, text);
-        op.version = (int32_t)choose(&world->choices, 4) == 3 ? 0 : -1;
-        return op;
-    }
+    if (kind < 8)
+        return make_set_acl(world, text);
     if (kind < 14)
         return make_quota(world, text);
     if (kind < 16)

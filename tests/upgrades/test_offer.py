@@ -18,6 +18,8 @@ ACCEPTED = dict.fromkeys([
     ', is 10000, or as many as fit into a quarter of the memory if that is fewer',
     ", is an eighth of the process's memory limit, from 4MiB to 1GiB",
 ], '`curlewd --help` describes the same default in other words')
+ACCEPTED["op: enum was ['check', 'create', 'set', 'delete', 'get', 'children'], is ['check', 'create', 'set', 'delete', 'set_acl', 'get',"] = \
+    'a result repeats the operation of the request, so a client sees `set_acl` only if it has sent it'
 
 
 def unexpected(lines, accepted):

@@ -323,6 +323,74 @@ static void lists_are_part_of_a_checkpoint(void **context)
     fixture_teardown((void **)&other);
 }
 
+// ---- In a multi --------------------------------------------------------------------------------
+
+static void a_multi_that_sets_a_list_needs_format_19(void **context)
+{
+    struct fixture *fixture = *context;
+    const struct op ops[] = {op_acl("/a", list_of("sasl:web:r"), -1), op_create("/b", "")};
+    struct command command;
+
+    for (uint32_t count = 0; count <= 2; count++) { // 0: no multi
+        encode(&fixture->command, fixture, count > 0, ops, count > 0 ? count : 1);
+        assert_int_equal(command_decode(fixture->command.data, fixture->command.length, &command),
+                         ERROR_OK);
+        assert_int_equal(command.format, count > 0 ? FORMAT_19 : FORMAT_18);
+    }
+}
+
+static void later_operations_of_a_multi_obey_the_new_list(void **context)
+{
+    struct fixture *fixture = *context;
+    const struct acl closed = list_of("world:anyone:ra"), all = {0};
+
+    fixture->format = FORMAT_19;
+    run(fixture, op_create("/a", ""));
+    assert_int_equal(RUN_MULTI(fixture, op_acl("/a", closed, 0), op_set("/a", "x", -1)),
+                     ERROR_NO_AUTH);
+    assert_int_equal(fixture->last.result.failed_op, 1);
+    assert_int_equal(RUN_MULTI(fixture, op_acl("/a", closed, 0), op_acl("/a", all, 0)),
+                     ERROR_BAD_VERSION);
+    uint64_t zxid = position_of(fixture).zxid;
+    assert_int_equal(RUN_MULTI(fixture, op_check("/a", 0), op_acl("/a", closed, 0)), ERROR_OK);
+    assert_int_equal(position_of(fixture).zxid, zxid + 1);
+    assert_int_equal(stat_of(fixture, "/a").mzxid, zxid);
+    assert_int_equal(RUN_MULTI(fixture, op_acl("/a", all, 1), op_create("/a/b", ""),
+                               op_set("/a", "x", 0), op_acl("/a", closed, 2)),
+                     ERROR_OK);
+    struct stat_fields stat = stat_of(fixture, "/a");
+    assert_true(same_stat(&fixture->last.ops[3].stat, &stat));
+    assert_int_equal(stat.aversion, 3);
+    assert_int_equal(stat.mzxid, zxid + 2);
+    assert_int_equal(run(fixture, op_set("/a", "y", -1)), ERROR_NO_AUTH);
+}
+
+static void a_failed_multi_restores_lists_and_their_counts(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    RUN_MULTI(fixture, op_create("/a", ""), op_create("/b", ""), op_create("/c", ""));
+    size_t none = count_lists(fixture);
+    const struct acl hiding = list_of("world:anyone:wa"), other = list_of("world:anyone:rwa");
+    assert_int_equal(RUN_MULTI(fixture, op_acl("/a", hiding, 0), op_acl("/b", hiding, 0)),
+                     ERROR_OK);
+    uint64_t bytes = bytes_of(fixture);
+    // The row of the first list is removed, and added again under another id.
+    assert_int_equal(RUN_MULTI(fixture, op_acl("/a", other, 1), op_acl("/b", other, 1),
+                               op_acl("/c", hiding, 0), op_set("/a", "", 7)),
+                     ERROR_BAD_VERSION);
+    assert_int_equal(fixture->last.ops[3].flags & RESULT_HAS_STAT, 0); // /a is hidden again
+    assert_int_equal(bytes_of(fixture), bytes);
+    assert_int_equal(stat_of(fixture, "/c").aversion, 0);
+    struct fixture *loaded = fixture_load(fixture); // which checks the counts
+    assert_int_equal(run(loaded, op_delete("/a", -1)), ERROR_OK);
+    assert_int_equal(count_lists(loaded), none + 1);
+    assert_int_equal(run(loaded, op_delete("/b", -1)), ERROR_OK);
+    assert_int_equal(count_lists(loaded), none);
+    fixture_teardown((void **)&loaded);
+}
+
 // ---- Views -------------------------------------------------------------------------------------
 
 static bool note_child(void *context, const struct znode *node)
@@ -402,6 +470,22 @@ static void the_history_hides_what_a_list_hid_then_or_hides_now(void **context)
     protect(fixture, "/a", "sasl:web:r");
     run_as(fixture, root, op_delete("/a", -1));
     assert_history(fixture, start, "/a /a! /a! ");
+}
+
+static void a_change_in_a_multi_keeps_the_list_of_its_operation(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    run(fixture, op_create("/a", ""));
+    uint64_t start = position_of(fixture).zxid;
+    assert_int_equal(RUN_MULTI(fixture, op_set("/a", "open", -1),
+                               op_acl("/a", list_of("world:anyone:wa"), -1),
+                               op_set("/a", "secret", -1)),
+                     ERROR_OK);
+    assert_history(fixture, start, "/a! /a! ");
+    protect(fixture, "/a", "world:anyone:cdrwa");
+    assert_history(fixture, start, "/a /a! ");
 }
 
 // ---- Random lists ------------------------------------------------------------------------------
@@ -563,8 +647,12 @@ int main(void)
         WITH_STATE(a_refused_condition_tells_no_stat_of_what_is_hidden),
         WITH_STATE(equal_lists_are_one_and_unused_ones_go),
         WITH_STATE(lists_are_part_of_a_checkpoint),
+        WITH_STATE(a_multi_that_sets_a_list_needs_format_19),
+        WITH_STATE(later_operations_of_a_multi_obey_the_new_list),
+        WITH_STATE(a_failed_multi_restores_lists_and_their_counts),
         WITH_STATE(a_view_reads_for_a_stranger_until_it_is_told),
         WITH_STATE(the_history_hides_what_a_list_hid_then_or_hides_now),
+        WITH_STATE(a_change_in_a_multi_keeps_the_list_of_its_operation),
         WITH_STATE(random_lists_answer_as_the_naive_evaluator),
     };
 

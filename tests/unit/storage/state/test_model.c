@@ -483,6 +483,7 @@ static void compare(struct fixture *fixture, struct model *model, uint64_t befor
 struct random {
     uint64_t seed;
     const char *big; // more than fits into a row
+    bool lists;      // a multi may set access lists
 };
 
 static uint32_t next_random(struct random *random, uint32_t below)
@@ -537,10 +538,11 @@ static struct op random_limit(struct random *random)
 
 static struct op random_znode_op(struct random *random)
 {
-    static const uint8_t types[] = {OP_CREATE, OP_CREATE, OP_CREATE, OP_CREATE, OP_SET,
-                                    OP_PUT,    OP_DELETE, OP_DELETE, OP_CHECK,  OP_DELETE_TREE};
+    static const uint8_t types[] = {OP_CREATE, OP_CREATE,      OP_CREATE, OP_CREATE,
+                                    OP_SET,    OP_PUT,         OP_DELETE, OP_DELETE,
+                                    OP_CHECK,  OP_DELETE_TREE, OP_SET_ACL};
     static const unsigned flags[] = {0, 0, OP_SEQUENTIAL, OP_PARENTS, OP_SEQUENTIAL | OP_PARENTS};
-    uint8_t type = types[next_random(random, sizeof types)];
+    uint8_t type = types[next_random(random, sizeof types - !random->lists)];
     const char *data = next_random(random, 12) == 0 ? random->big : "some data";
     struct op op = op_create(random_path(random), data);
 
@@ -549,11 +551,11 @@ static struct op random_znode_op(struct random *random)
         op.kind = (uint8_t)next_random(random, ZNODE_TTL + 1);
     if (type == OP_CREATE)
         op.flags = (uint16_t)flags[next_random(random, 5)];
-    if (type == OP_CREATE && next_random(random, 8) == 0)
+    if (type == OP_SET_ACL || (type == OP_CREATE && next_random(random, 8) == 0))
         op.acl = random_list(random);
     if (op.kind == ZNODE_TTL)
         op.ttl_ms = 1 + next_random(random, 20);
-    if (type == OP_DELETE || type == OP_CHECK || type == OP_DELETE_TREE)
+    if (!op_entry(type)->takes_data)
         op.data = NULL, op.data_length = 0;
     if (type == OP_DELETE_TREE) {
         op.limit = next_random(random, 5);
@@ -752,6 +754,7 @@ static void run_seed(uint64_t seed, const char *big, struct reached *reached)
         model->wall_ms = one->wall_ms = 5000 + entry;
         if (entry == ENTRIES / 2)
             one->format = many->format = loaded->format = FORMAT_19;
+        random.lists = one->format >= FORMAT_19;
         buffer_clear(&commands);
         for (uint32_t i = 0; i < count; i++) {
             struct command_maker maker = random_command(&random, model);
