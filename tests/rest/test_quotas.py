@@ -2,6 +2,8 @@
 """Quotas over HTTP: what they say, what they refuse, and that they outlive a restart."""
 import json
 
+import pytest
+
 from client import Client, expect, wait_until
 from closed import Closed
 from sessions import session_in_time
@@ -112,3 +114,53 @@ def test_a_large_subtree_is_counted_and_outlives_a_restart(start):
     api = Client(server.port)
     assert usage(api, '/q') == (count + 1, count)
     expect(api.put('/q/more', ''), 403, 'quota-exceeded')
+
+
+@pytest.fixture
+def full(start):
+    """A node at format 18 and its client. /q has as many znodes and bytes as its quota allows."""
+    server = start()
+    api = Client(server.port)
+    expect(api.multi({'op': 'create', 'path': '/q'}, {'op': 'create', 'path': '/q/old', 'data': 'abc'}), 200)
+    expect(limit(api, '/q', max_nodes=2, max_bytes=3), 201)
+    yield server, api
+    api.close()
+
+
+def test_format_18_judges_each_operation_and_19_the_end(full):
+    server, api = full
+    replace = {'op': 'create', 'path': '/q/new', 'data': 'xyz'}, {'op': 'delete', 'path': '/q/old'}
+    refused = expect(api.multi(*replace), 403, 'quota-exceeded').json
+    assert refused['failed_op'] == 0 and 'the quota of /q:' in refused['detail']
+    server.switch_format()
+    expect(api.multi(*replace), 200)
+    api.close()
+    server.stop()
+    server.start()
+    assert Client(server.port).children('/q') == ['new']
+
+
+def test_a_transaction_that_ends_above_a_quota_fails_whole(full):
+    server, api = full
+    server.switch_format()
+    reply = api.multi({'op': 'set', 'path': '/q', 'data': 'x'}, {'op': 'set', 'path': '/q/old', 'data': 'ab'},
+                      {'op': 'create', 'path': '/q/new'}, {'op': 'create', 'path': '/outside'})
+    refused = expect(reply, 403, 'quota-exceeded').json
+    assert (refused['failed_op'], refused['path'], refused['outcome']) == (2, '/q/new', 'not_applied')
+    assert [result['code'] for result in refused['results']] == ['OK', 'OK', 'QUOTAEXCEEDED', 'RUNTIMEINCONSISTENCY']
+    assert 'the quota of /q:' in refused['detail']
+    assert usage(api, '/q') == (2, 3) and api.data('/q/old') == b'abc'
+    expect(api.get('/outside'), 404)
+
+
+def test_a_revert_may_grow_one_value_and_shrink_another_with_format_19(full):
+    server, api = full
+    at = expect(api.request('PUT', '/v1/history/q'), 201).json['from']
+    expect(api.put('/q/old', ''), 200)
+    moved = expect(api.put('/q', 'abc'), 200).zxid
+    expect(api.request('POST', f'/v1/history/q?at={at}'), 200)
+    refused = expect(api.request('POST', f'/v1/history/q?at={moved}'), 403, 'quota-exceeded').json
+    assert 'the quota of /q:' in refused['detail']
+    server.switch_format()
+    assert expect(api.request('POST', f'/v1/history/q?at={moved}'), 200).json['changed'] == 2
+    assert api.data('/q') == b'abc' and usage(api, '/q') == (2, 3)

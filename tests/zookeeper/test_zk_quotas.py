@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Quotas judge the transactions of ZooKeeper's clients like those of the HTTP API. kazoo does not know their error."""
+import contextlib
+import struct
+
+from raw import CREATE, DELETE, MULTI, Raw, create, integer, text
+
+from client import expect
+
+NOT_TRIED, QUOTA_EXCEEDED = -2, -125
+
+
+def header(kind, done=False, error=-1):
+    return struct.pack('>i?i', kind, done, error)
+
+
+def replace(client, old, *new):
+    """The reply to a multi that creates znodes and then deletes one."""
+    creates = b''.join(header(CREATE) + create(path) for path in new)
+    return client.ask(MULTI, creates + header(DELETE) + text(old) + integer(-1) + header(-1, True)).body
+
+
+def failure(*errors):
+    return b''.join(header(-1, error=error) + integer(error) for error in errors) + header(-1, True)
+
+
+def test_format_19_judges_the_end_of_a_transaction(daemon, api):
+    expect(api.multi({'op': 'create', 'path': '/q/old', 'parents': True}), 200)
+    expect(api.request('PUT', '/v1/quotas/q', b'{"max_nodes":2}'), 201)
+    with contextlib.closing(Raw(daemon.port)) as client:
+        client.hello()
+        assert replace(client, '/q/old', '/q/a') == failure(QUOTA_EXCEEDED, NOT_TRIED)
+        daemon.switch_format()
+        assert replace(client, '/q/old', '/q/a').startswith(header(CREATE, error=0) + text('/q/a'))
+        assert replace(client, '/q/a', '/q/b', '/q/c') == failure(QUOTA_EXCEEDED, NOT_TRIED, NOT_TRIED)
+    assert api.children('/q') == ['a']
