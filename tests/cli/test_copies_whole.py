@@ -238,3 +238,15 @@ def test_an_export_of_etcd_is_read(curlew, api, top):
     assert ended.returncode == 74 and 'etcd has 3 keys and 1 of them came' in ended.stderr
     curlew('import', '-', top, stdin=export([{'key': entry['key']} for entry in entries[:2]]))  # --keys-only
     assert read(api, top) == wanted
+
+
+def test_an_import_below_a_full_quota_tries_its_lists_with_format_19(start, tmp_path):
+    server = start().switch_format()
+    curlew, api = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path), Client(server.port)
+    plant(api, '/q', {'': b'', '/old': b''})
+    expect(api.request('PUT', '/v1/quotas/q', b'{"max_nodes":2}'), 201)
+    lines = b'{"path":"/x"}\n{"path":"/x/new","acl":["%s"]}\n'
+    ended = curlew.run('import', '--delete', '--yes', '-', '/q', stdin=lines % b'sasl:other:r')
+    assert 'would shut you out' in ended.stderr and api.children('/q') == ['old']
+    curlew('import', '--delete', '--yes', '-', '/q', stdin=lines % b'world:anyone:r')
+    assert api.children('/q') == ['new']
