@@ -30,6 +30,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/changes.h \
 	storage/state/command.c storage/state/command.h \
 	storage/state/due.c storage/state/due.h \
+	storage/state/erase.c storage/state/erase.h \
 	storage/state/execute.c \
 	storage/state/format.c storage/state/format.h \
 	storage/state/grants.c storage/state/grants.h \

@@ -31,9 +31,24 @@ void changes_deinit(struct changes *changes);
 // Keeps what was noted as the changes of zxid, which is above all others, and forgets it.
 enum error history_keep(struct transaction *transaction, struct state_position *position,
                         struct changes *changes, uint64_t zxid, uint64_t time_ms);
-// Drops the oldest changes until the rest is within the bounds. What remains depends on what was
-// kept alone, not on how often this is called.
+// Drops the oldest changes until the rest is within the bounds. It runs after each batch, so all
+// nodes keep the same changes.
 enum error history_trim(struct transaction *transaction, struct state_position *position);
+
+// One step of HISTORY_ERASE (erase.h).
+struct erasure {
+    const struct op *op;
+    uint64_t rows; // rewritten or removed so far
+    bool more;     // the step has stopped before the end
+};
+// Call this before erasing a change. The first call always returns true, so each step makes progress.
+static inline bool erasure_continues(struct erasure *erasure)
+{
+    erasure->more = erasure->rows > erasure->op->limit;
+    return !erasure->more;
+}
+enum error history_erase(struct transaction *transaction, struct state_position *position,
+                         struct erasure *erasure);
 
 // Checks rows that are loaded, in order. Zeroed before the first.
 struct history_load {

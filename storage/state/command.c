@@ -451,6 +451,8 @@ static bool kind_plausible(const struct op *op)
         return op->kind <= ZNODE_TTL;
     if (op->type == OP_REAP)
         return op->kind == ZNODE_CONTAINER || op->kind == ZNODE_TTL;
+    if (op->type == OP_HISTORY_ERASE)
+        return op->kind <= ERASE_CHANGES;
     return op->kind == ZNODE_PERSISTENT;
 }
 

@@ -44,6 +44,12 @@ enum znode_kind {
 };
 #define TTL_MAX_MS 0xffffffffffull // rule C25; at least 1, for a container 0
 
+// What HISTORY_ERASE erases.
+enum erase_kind {
+    ERASE_VALUES = 0,  // the old values at and below the path; the changes stay
+    ERASE_CHANGES = 1, // all changes, with their paths; the path must be /
+};
+
 // What is wanted of a member. The leader sees to it: server/members/steward.h.
 enum member_wish {
     MEMBER_AS_NEEDED,    // votes if that makes the number of voters odd, or for one that is lost
@@ -158,14 +164,14 @@ struct quota_op {
 // One operation. Strings are borrowed: they point into the caller's or the decoded bytes.
 struct op {
     uint8_t type;     // enum op_type
-    uint8_t kind;     // enum znode_kind; CREATE, REAP, ENTER
+    uint8_t kind;     // enum znode_kind; CREATE, REAP, ENTER. HISTORY_ERASE: enum erase_kind
     uint16_t flags;   // enum op_flag
     const char *path; // not NUL-terminated
     size_t path_length;
     const uint8_t *data; // NULL when data_length is 0
     size_t data_length;
     int32_t version;     // expected version, -1 = any
-    uint32_t limit;      // DELETE_TREE: sum of node_work
+    uint32_t limit;      // DELETE_TREE: sum of node_work. HISTORY_ERASE: rows
     uint8_t match_count; // If-Match: mzxid must be one of match[]; 0 = no such condition
     uint64_t match[COMMAND_MATCH_MAX]; // REAP: exactly one
     uint64_t ttl_ms; // CREATE of a TTL node; of a container: how long it stays without children
@@ -261,7 +267,7 @@ enum op_result_flag {
     RESULT_CREATED = 1,  // a PUT made the node
     RESULT_HAS_STAT = 2, // stat is set: after the op on success, current on a failed precondition
     RESULT_HAS_PATH = 4, // path is set: the final name of a create
-    RESULT_MORE = 8,     // a partial DELETE_TREE left something
+    RESULT_MORE = 8,     // a partial DELETE_TREE or a HISTORY_ERASE left something
     RESULT_HAS_ACCESS = 32, // access is set
     RESULT_NO_EFFECT =
         16, // REAP, SESSION_EXPIRE, _UNBIND_CLOSE, _EXTEND, MEMBER_JOIN: it no longer applied

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "storage/state/access_rows.h"
 #include "storage/state/acl_rows.h"
+#include "storage/state/erase.h"
 #include "storage/state/keys.h"
 #include "storage/state/view_internal.h"
 #include "storage/state/line.h"
@@ -306,7 +307,7 @@ static enum error execute_command(struct state *state, const struct entry *entry
         return error;
     *blob = encode_result(state, &result);
     bool kept = is_kept(result.error) && (result.error == ERROR_OK || !command.tries);
-    if (command.key != NULL && kept) {
+    if (command.key != NULL && kept && !erase_is_unfinished(*blob)) {
         error = keys_keep(state, &command, entry->log_time_us, *blob);
         if (error != ERROR_OK)
             blob_unref(*blob);

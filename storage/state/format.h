@@ -16,6 +16,7 @@ enum {
     // 19 changes these rules:
     // - Quotas judge the end of a multi, not each of its operations (quota.c).
     // - A multi can set access lists (op_table.h).
+    // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as erased.
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,

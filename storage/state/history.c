@@ -15,7 +15,8 @@ enum {
     CHANGE_LEFT_OUT = 2,
     CHANGE_LISTED = 4, // there is an access list
     CHANGE_PARENT_LISTED = 8,
-    CHANGE_FLAGS = 15
+    CHANGE_LOST = 16, // since format 19, with LEFT_OUT: `data_lost`
+    CHANGE_FLAGS = 31
 };
 enum {
     KEPT_BUFFER_BYTES = 1 << 20, // a larger buffer is not kept for the next command
@@ -119,8 +120,11 @@ static size_t part_length(uint64_t left)
     return left < HISTORY_PART_BYTES ? (size_t)left : HISTORY_PART_BYTES;
 }
 
-static enum error append_parts(struct transaction *transaction, struct state_position *position,
-                               const struct buffer *row, uint64_t zxid)
+typedef enum error (*row_write)(struct transaction *transaction, enum table table, struct bytes key,
+                                struct bytes value);
+
+static enum error write_parts(struct transaction *transaction, struct state_position *position,
+                              const struct buffer *row, uint64_t zxid, row_write write)
 {
     uint8_t key[HISTORY_KEY_BYTES];
     enum error error = ERROR_OK;
@@ -128,7 +132,7 @@ static enum error append_parts(struct transaction *transaction, struct state_pos
 
     for (size_t at = 0; at < row->length && error == ERROR_OK; at += HISTORY_PART_BYTES) {
         struct bytes value = {.data = row->data + at, .length = part_length(row->length - at)};
-        error = table_append(transaction, TABLE_HISTORY, history_key(key, zxid, part++), value);
+        error = write(transaction, TABLE_HISTORY, history_key(key, zxid, part++), value);
         position->history_bytes += HISTORY_KEY_BYTES + value.length;
     }
     position->history_zxids++;
@@ -145,9 +149,26 @@ static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t
     return ERROR_OK;
 }
 
-static enum error drop_oldest(struct transaction *transaction, struct state_position *position)
+// Removes the rows of a zxid whose changes have this many bytes.
+static enum error remove_parts(struct transaction *transaction, struct state_position *position,
+                               uint64_t zxid, uint64_t bytes)
 {
     uint8_t key[HISTORY_KEY_BYTES];
+    enum error error = ERROR_OK;
+    uint32_t part = 0;
+
+    for (uint64_t at = 0; at < bytes && error == ERROR_OK; at += HISTORY_PART_BYTES)
+        error = table_remove(transaction, TABLE_HISTORY, history_key(key, zxid, part++));
+    bytes += (uint64_t)part * HISTORY_KEY_BYTES;
+    if (error == ERROR_MISSING || position->history_zxids == 0 || position->history_bytes < bytes)
+        return ERROR_CORRUPT;
+    position->history_zxids--;
+    position->history_bytes -= bytes;
+    return error;
+}
+
+static enum error drop_oldest(struct transaction *transaction, struct state_position *position)
+{
     struct row row;
     uint64_t bytes;
     uint32_t parts;
@@ -158,13 +179,7 @@ static enum error drop_oldest(struct transaction *transaction, struct state_posi
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     uint64_t zxid = bytes_get_u64_be(row.key.data);
-    for (uint32_t part = 0; part < parts && error == ERROR_OK; part++)
-        error = table_remove(transaction, TABLE_HISTORY, history_key(key, zxid, part));
-    bytes += (uint64_t)parts * HISTORY_KEY_BYTES;
-    if (error == ERROR_MISSING || position->history_zxids == 0 || position->history_bytes < bytes)
-        return ERROR_CORRUPT;
-    position->history_zxids--;
-    position->history_bytes -= bytes;
+    error = remove_parts(transaction, position, zxid, bytes);
     position->history_start = zxid;
     return error;
 }
@@ -202,7 +217,7 @@ enum error history_keep(struct transaction *transaction, struct state_position *
     } else if (row->length > 0) {
         bytes_put_u32(row->data, (uint32_t)(row->length - LENGTH_BYTES));
         bytes_put_u64(row->data + LENGTH_BYTES, time_ms);
-        error = append_parts(transaction, position, row, zxid);
+        error = write_parts(transaction, position, row, zxid, table_append);
     }
     changes_forget(changes);
     return error;
@@ -231,8 +246,9 @@ enum error history_check_row(struct history_load *load, struct bytes key, struct
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-// All parts of the zxid that the cursor's row begins: borrowed from it or put together in the view.
-static enum error gather(struct view *view, struct row row, uint64_t *zxid, struct bytes *changes)
+// All parts of the zxid that the cursor's row begins: borrowed from it or put together in `whole`.
+static enum error gather(struct transaction *transaction, struct buffer *whole, struct row row,
+                         uint64_t *zxid, struct bytes *changes)
 {
     uint8_t key[HISTORY_KEY_BYTES];
     uint64_t bytes;
@@ -244,18 +260,18 @@ static enum error gather(struct view *view, struct row row, uint64_t *zxid, stru
     *zxid = bytes_get_u64_be(row.key.data);
     *changes = row.value;
     if (parts > 1) {
-        buffer_clear(&view->changes);
-        buffer_append(&view->changes, row.value.data, row.value.length);
+        buffer_clear(whole);
+        buffer_append(whole, row.value.data, row.value.length);
     }
     for (uint32_t part = 1; part < parts; part++) {
         struct bytes wanted = history_key(key, *zxid, part);
-        error = table_next(&view->transaction, TABLE_HISTORY, &row);
+        error = table_next(transaction, TABLE_HISTORY, &row);
         if (error != ERROR_OK)
             return error == ERROR_MISSING ? ERROR_CORRUPT : error;
         if (row.key.length != wanted.length || memcmp(row.key.data, key, wanted.length) != 0)
             return ERROR_CORRUPT;
-        buffer_append(&view->changes, row.value.data, row.value.length);
-        *changes = (struct bytes){view->changes.data, view->changes.length};
+        buffer_append(whole, row.value.data, row.value.length);
+        *changes = (struct bytes){whole->data, whole->length};
     }
     return changes->length == bytes ? ERROR_OK : ERROR_CORRUPT;
 }
@@ -289,6 +305,7 @@ static void read_change(struct reader *reader, struct buffer *path, struct chang
     unsigned flags = reader_u8(reader);
     change->null_data = (flags & CHANGE_NULL_DATA) != 0;
     change->data_left_out = (flags & CHANGE_LEFT_OUT) != 0;
+    change->data_lost = (flags & CHANGE_LOST) != 0;
     read_path(reader, path, change);
     stat_read(reader, &change->stat);
     if ((flags & CHANGE_LISTED) != 0)
@@ -319,7 +336,7 @@ static enum error hide(struct view *view, struct change *change)
         change->stat = (struct stat_fields){0};
         change->data = NULL;
         change->data_length = 0;
-        change->null_data = change->data_left_out = false;
+        change->null_data = change->data_left_out = change->data_lost = false;
     }
     if (change->parent_hidden)
         change->parent = (struct stat_fields){0};
@@ -362,7 +379,7 @@ enum error view_changes(struct view *view, uint64_t after, change_visit visit, v
     while (error == ERROR_OK && going) {
         struct bytes changes;
         uint64_t zxid;
-        error = gather(view, row, &zxid, &changes);
+        error = gather(&view->transaction, &view->changes, row, &zxid, &changes);
         if (error == ERROR_OK)
             error = visit_changes(view, zxid, changes, visit, context, &going);
         if (error == ERROR_OK && going)
@@ -413,4 +430,125 @@ enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *pos
     *position = low - 1;
     *complete = start == 0 || *position > start;
     return ERROR_OK;
+}
+
+// ---- Erasing -----------------------------------------------------------------------------------
+
+struct rewrite {
+    struct buffer whole; // the changes of one zxid, if they are in several rows
+    struct buffer path;
+    struct buffer row; // the same changes without the values
+    bool erases;       // `row` lacks a value
+    bool deletes;      // the zxid deletes a znode at or below the path
+};
+
+// Appends an encoded change without its value, which is its last field.
+static void append_erased(struct buffer *row, const uint8_t *start, const struct change *change,
+                          unsigned flags)
+{
+    size_t at = row->length;
+
+    buffer_append(row, start, (size_t)(change->data - start) - LENGTH_BYTES);
+    buffer_u32(row, 0);
+    row->data[at + 1] |= (uint8_t)flags;
+}
+
+// Copies the changes of a zxid to rewrite->row, and sets `flags` where it leaves a value out.
+static enum error copy_erased(struct rewrite *rewrite, struct bytes changes, const struct op *op,
+                              unsigned flags)
+{
+    struct reader reader;
+
+    reader_init(&reader, changes.data, changes.length);
+    reader_bytes(&reader, HEADER_BYTES - 1);
+    reader_bytes(&reader, reader_u8(&reader));
+    buffer_clear(&rewrite->path);
+    buffer_clear(&rewrite->row);
+    buffer_append(&rewrite->row, changes.data, changes.length - reader_left(&reader));
+    rewrite->erases = rewrite->deletes = false;
+    while (!reader.failed && reader_left(&reader) > 0) {
+        const uint8_t *start = reader.at;
+        struct change change = {0};
+        read_change(&reader, &rewrite->path, &change);
+        if (reader.failed)
+            break;
+        bool within = path_is_within(change.path, change.path_length, op->path, op->path_length);
+        rewrite->deletes |= within && change.kind == CHANGE_DELETED;
+        rewrite->erases |= within && change.data != NULL;
+        if (within && change.data != NULL)
+            append_erased(&rewrite->row, start, &change, flags);
+        else
+            buffer_append(&rewrite->row, start, (size_t)(reader.at - start));
+    }
+    bytes_put_u32(rewrite->row.data, (uint32_t)(rewrite->row.length - LENGTH_BYTES));
+    return reader.failed ? ERROR_CORRUPT : ERROR_OK;
+}
+
+// A reader takes a missing value from the znode if zxid and version match. A transaction that deletes
+// a znode and creates it again can write two values with the same version, so its values are marked.
+static enum error make_erased(struct rewrite *rewrite, struct bytes changes, const struct op *op)
+{
+    enum error error = copy_erased(rewrite, changes, op, CHANGE_LEFT_OUT);
+
+    if (error == ERROR_OK && rewrite->erases && rewrite->deletes)
+        error = copy_erased(rewrite, changes, op, CHANGE_LEFT_OUT | CHANGE_LOST);
+    return error;
+}
+
+static enum error erase_values(struct transaction *transaction, struct state_position *position,
+                               struct erasure *erasure, struct rewrite *rewrite)
+{
+    uint8_t key[HISTORY_KEY_BYTES];
+    struct bytes changes;
+    struct row row;
+    uint64_t zxid;
+
+    enum error error = table_first(transaction, TABLE_HISTORY, &row);
+    while (error == ERROR_OK) {
+        error = gather(transaction, &rewrite->whole, row, &zxid, &changes);
+        if (error == ERROR_OK)
+            error = make_erased(rewrite, changes, erasure->op);
+        if (error != ERROR_OK || (rewrite->erases && !erasure_continues(erasure)))
+            return error;
+        if (!rewrite->erases) {
+            error = table_next(transaction, TABLE_HISTORY, &row);
+            continue;
+        }
+        erasure->rows += 1 + changes.length / HISTORY_PART_BYTES;
+        error = remove_parts(transaction, position, zxid, changes.length);
+        if (error == ERROR_OK)
+            error = write_parts(transaction, position, &rewrite->row, zxid, table_put);
+        if (error == ERROR_OK)
+            error = table_seek(transaction, TABLE_HISTORY, history_key(key, zxid + 1, 0), &row);
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+// The history then starts at the last change, not at this command: a watcher that has read
+// everything needs no reset.
+static enum error erase_changes(struct transaction *transaction, struct state_position *position,
+                                struct erasure *erasure)
+{
+    enum error error = ERROR_OK;
+
+    while (error == ERROR_OK && position->history_zxids > 0 && erasure_continues(erasure)) {
+        uint64_t before = position->history_bytes;
+        error = drop_oldest(transaction, position);
+        erasure->rows += 1 + (before - position->history_bytes) / HISTORY_PART_BYTES;
+    }
+    return error;
+}
+
+enum error history_erase(struct transaction *transaction, struct state_position *position,
+                         struct erasure *erasure)
+{
+    struct rewrite rewrite = {0};
+
+    if (erasure->op->kind == ERASE_CHANGES)
+        return erase_changes(transaction, position, erasure);
+    enum error error = erase_values(transaction, position, erasure, &rewrite);
+    buffer_deinit(&rewrite.whole);
+    buffer_deinit(&rewrite.path);
+    buffer_deinit(&rewrite.row);
+    return error;
 }

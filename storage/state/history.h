@@ -44,7 +44,9 @@ struct change {
     struct acl acl;        // then; of a znode that was deleted the last one
     struct acl parent_acl; // likewise: CREATED, DELETED
     bool null_data;
-    bool data_left_out;  // longer than HISTORY_DATA_MAX: read the node, or give up the exact value
+    bool
+        data_left_out; // longer than HISTORY_DATA_MAX, or erased: read the node, or give up the exact value
+    bool data_lost;      // left out, and the stat cannot show whether the node still has this value
     const uint8_t *data; // that this change wrote; CREATED, CHANGED; NULL when it has no bytes
     size_t data_length;  // of `data`: 0 when it was left out (stat.data_length tells the length)
     bool last;           // of its zxid
@@ -79,6 +81,7 @@ struct past_change {
     const char *path;
     size_t path_length;
     bool hidden;         // as in struct change; then `before` has only its list
+    bool erased;         // `before` has no data, although its stat has a length
     struct znode before; // CHANGED, DELETED; without its name
 };
 
@@ -98,6 +101,6 @@ enum error view_past_changes(struct view *view, uint64_t history, uint64_t after
 // One of them, with the value. Errors: CORRUPT.
 enum error view_past_change(struct view *view, uint64_t history, uint64_t zxid, uint32_t index,
                             struct past_change *change);
-// A znode as it was behind that zxid, with its value. Errors: NO_NODE, HISTORY_GONE (not kept, or not so far back), CORRUPT.
+// A znode as it was behind that zxid, with its value. Errors: NO_NODE, HISTORY_GONE (not kept, not so far back, or erased), CORRUPT.
 enum error view_get_at(struct view *view, const char *path, size_t length, uint64_t zxid,
                        struct znode *node);

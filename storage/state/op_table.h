@@ -94,7 +94,9 @@ enum { OP_ALONE = 0 }; // never part of a multi
     X(28, QUOTA_PUT, QUOTA, OPERATOR, 18, OP_ALONE, false)                                         \
     X(29, QUOTA_DELETE, QUOTA, OPERATOR, 18, OP_ALONE, false)                                      \
     /* Counts more of the znodes that existed when the quota was set. */                           \
-    X(30, QUOTA_COUNT, QUOTA, NODE, 18, OP_ALONE, false)
+    X(30, QUOTA_COUNT, QUOTA, NODE, 18, OP_ALONE, false)                                           \
+    /* Erases old values or whole changes from all histories, about `limit` rows: erase.h. */      \
+    X(31, HISTORY_ERASE, HISTORY, OPERATOR, 19, OP_ALONE, false)
 // clang-format on
 
 enum op_type {

@@ -11,6 +11,7 @@
 #include "storage/state/access_rows.h"
 #include "storage/state/acl_rows.h"
 #include "storage/state/due.h"
+#include "storage/state/erase.h"
 #include "storage/state/line.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/past.h"
@@ -754,7 +755,9 @@ static enum error execute(struct step *step)
     case ON_ZNODE:
         return znode_execute(step);
     case ON_HISTORY:
-        return past_execute(step->tree, step->op, step->stamp, step->result);
+        return step->op->type == OP_HISTORY_ERASE
+                   ? erase_execute(step->tree, step->op, step->result)
+                   : past_execute(step->tree, step->op, step->stamp, step->result);
     case ON_QUOTA:
         return quota_execute(step->tree, step->op, step->stamp, step->result);
     case ON_SESSION:

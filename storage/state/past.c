@@ -18,6 +18,7 @@ enum {
     HEAD_BYTES = LENGTH_BYTES + 4 + 8 + 8 + 4 + STAT_BYTES, // before the user
     FLAG_NULL_DATA = 1,
     FLAG_LISTED = 2, // there is an access list
+    FLAG_ERASED = 4, // since format 19: the data is missing, and the stat still has its length
 };
 
 // ---- Rows --------------------------------------------------------------------------------------
@@ -223,24 +224,28 @@ static enum error make_row(struct tree *tree, enum change_kind kind, const char 
     return error;
 }
 
-static enum error write_row(struct tree *tree, struct past_line *line, uint64_t zxid)
+static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uint32_t index)
 {
     const struct buffer *row = &tree->past.row;
     uint8_t key[CHANGE_KEY_BYTES];
     enum error error = ERROR_OK;
     uint32_t part = 0;
 
-    line->index = line->zxid == zxid ? line->index + 1 : 0;
-    line->zxid = zxid;
     for (size_t at = 0; at < row->length && error == ERROR_OK; at += PART_BYTES) {
         size_t left = row->length - at;
-        error = table_put(tree->transaction, TABLE_PAST,
-                          change_key(key, line->id, zxid, line->index, part++),
+        error = table_put(tree->transaction, TABLE_PAST, change_key(key, id, zxid, index, part++),
                           (struct bytes){row->data + at, left < PART_BYTES ? left : PART_BYTES});
     }
-    line->changes++;
-    line->bytes += row->length;
     return error;
+}
+
+static enum error write_row(struct tree *tree, struct past_line *line, uint64_t zxid)
+{
+    line->index = line->zxid == zxid ? line->index + 1 : 0;
+    line->zxid = zxid;
+    line->changes++;
+    line->bytes += tree->past.row.length;
+    return write_parts(tree, line->id, zxid, line->index);
 }
 
 enum error past_note(struct tree *tree, enum change_kind kind, const char *path, size_t length,
@@ -265,13 +270,19 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
 
 // ---- Operations --------------------------------------------------------------------------------
 
+static bool overlaps(const struct past_line *line, const struct op *op)
+{
+    const char *top = (const char *)line->path.data;
+
+    return path_is_within(top, line->path.length, op->path, op->path_length) ||
+           path_is_within(op->path, op->path_length, top, line->path.length);
+}
+
 // None is inside another, so that each change is kept once.
 static bool is_in_the_way(const struct past_lines *lines, const struct op *op)
 {
     for (size_t i = 0; i < lines->count; i++) {
-        const struct buffer *path = &lines->line[i].path;
-        if (path_is_within((const char *)path->data, path->length, op->path, op->path_length) ||
-            path_is_within(op->path, op->path_length, (const char *)path->data, path->length))
+        if (overlaps(&lines->line[i], op))
             return true;
     }
     return lines->count == PASTS_MAX;
@@ -339,9 +350,9 @@ enum error view_past_of(struct view *view, const char *path, size_t length,
 }
 
 // All parts of the change whose first one the cursor stands at, or only that one if it has the path and there is no list.
-static enum error gather(struct view *view, struct row row, bool with_data, struct bytes *change)
+static enum error gather(struct transaction *transaction, struct buffer *whole, struct row row,
+                         bool with_data, struct bytes *change)
 {
-    struct buffer *whole = &view->changes;
     uint64_t bytes;
     uint32_t parts;
 
@@ -358,7 +369,7 @@ static enum error gather(struct view *view, struct row row, bool with_data, stru
     buffer_clear(whole);
     buffer_append(whole, row.value.data, row.value.length);
     for (uint32_t part = 1; part < parts; part++) {
-        error = table_next(&view->transaction, TABLE_PAST, &row);
+        error = table_next(transaction, TABLE_PAST, &row);
         if (error != ERROR_OK)
             return error == ERROR_MISSING ? ERROR_CORRUPT : error;
         buffer_append(whole, row.value.data, row.value.length);
@@ -381,8 +392,8 @@ static enum error hide(struct view *view, struct past_change *change)
     return error;
 }
 
-static enum error decode(struct view *view, struct bytes key, struct bytes value, bool with_data,
-                         struct past_change *change)
+static enum error parse(struct bytes key, struct bytes value, bool with_data,
+                        struct past_change *change)
 {
     const uint8_t *at = key.data;
     struct znode *before = &change->before;
@@ -395,6 +406,7 @@ static enum error decode(struct view *view, struct bytes key, struct bytes value
                                    .kind = reader_u8(&reader)};
     uint8_t flags = reader_u8(&reader);
     before->null_data = (flags & FLAG_NULL_DATA) != 0;
+    change->erased = (flags & FLAG_ERASED) != 0;
     before->kind = reader_u8(&reader);
     change->user_length = reader_u8(&reader);
     change->time_ms = reader_u64(&reader);
@@ -405,9 +417,17 @@ static enum error decode(struct view *view, struct bytes key, struct bytes value
     change->path = (const char *)reader_string(&reader, ZNODE_PATH_MAX, &change->path_length);
     if ((flags & FLAG_LISTED) != 0)
         before->acl.data = reader_string(&reader, ACL_BYTES_MAX, &before->acl.length);
-    if (with_data && change->kind != CHANGE_CREATED)
+    if (with_data && change->kind != CHANGE_CREATED && !change->erased)
         before->data = reader_bytes(&reader, before->stat.data_length);
-    return reader.failed ? ERROR_CORRUPT : hide(view, change);
+    return reader.failed ? ERROR_CORRUPT : ERROR_OK;
+}
+
+static enum error decode(struct view *view, struct bytes key, struct bytes value, bool with_data,
+                         struct past_change *change)
+{
+    enum error error = parse(key, value, with_data, change);
+
+    return error != ERROR_OK ? error : hide(view, change);
 }
 
 static bool is_of(const struct row *row, uint64_t id)
@@ -427,7 +447,7 @@ enum error view_past_changes(struct view *view, uint64_t history, uint64_t after
         table_seek(&view->transaction, TABLE_PAST, change_key(key, history, after + 1, 0, 0), &row);
     while (error == ERROR_OK && is_of(&row, history)) {
         struct row first = row;
-        error = gather(view, row, false, &value);
+        error = gather(&view->transaction, &view->changes, row, false, &value);
         if (error == ERROR_OK)
             error = decode(view, first.key, value, false, &change);
         if (error != ERROR_OK || !visit(context, &change))
@@ -448,7 +468,7 @@ enum error view_past_change(struct view *view, uint64_t history, uint64_t zxid, 
     enum error error =
         table_seek(&view->transaction, TABLE_PAST, change_key(key, history, zxid, index, 0), &row);
     if (error == ERROR_OK)
-        error = gather(view, row, true, &value);
+        error = gather(&view->transaction, &view->changes, row, true, &value);
     if (error == ERROR_OK)
         error = decode(view, (struct bytes){key, sizeof key}, value, true, change);
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
@@ -509,5 +529,98 @@ enum error view_get_at(struct view *view, const char *path, size_t length, uint6
         return ERROR_NO_NODE;
     error = view_past_change(view, history.id, search.zxid, search.index, &change);
     *node = change.before;
-    return error == ERROR_OK && change.hidden ? ERROR_NO_AUTH : error;
+    if (error == ERROR_OK && change.hidden)
+        return ERROR_NO_AUTH;
+    return error == ERROR_OK && change.erased ? ERROR_HISTORY_GONE : error;
+}
+
+// ---- Erasing -----------------------------------------------------------------------------------
+
+static bool has_value_within(const struct past_change *change, const struct op *op)
+{
+    return change->kind != CHANGE_CREATED && !change->erased &&
+           change->before.stat.data_length > 0 &&
+           path_is_within(change->path, change->path_length, op->path, op->path_length);
+}
+
+// Cuts off the data, which is the last field. `encoded` has at least all the other fields.
+static enum error cut_value(struct tree *tree, struct past_line *line,
+                            const struct past_change *change, struct bytes encoded)
+{
+    uint64_t bytes = (uint64_t)bytes_get_u32(encoded.data) + LENGTH_BYTES;
+    uint64_t cut = change->before.stat.data_length;
+    struct buffer *row = &tree->past.row;
+    uint8_t key[CHANGE_KEY_BYTES];
+    enum error error = ERROR_OK;
+
+    if (bytes < HEAD_BYTES + cut || bytes - cut > encoded.length || line->bytes < cut)
+        return ERROR_CORRUPT;
+    buffer_clear(row);
+    buffer_append(row, encoded.data, (size_t)(bytes - cut));
+    bytes_put_u32(row->data, (uint32_t)(row->length - LENGTH_BYTES));
+    row->data[LENGTH_BYTES + 1] |= FLAG_ERASED;
+    line->bytes -= cut;
+    for (uint32_t part = 1; (uint64_t)part * PART_BYTES < bytes && error == ERROR_OK; part++)
+        error = table_remove(tree->transaction, TABLE_PAST,
+                             change_key(key, line->id, change->zxid, change->index, part));
+    if (error != ERROR_OK)
+        return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+    return write_parts(tree, line->id, change->zxid, change->index);
+}
+
+// MISSING at the end of the table.
+static enum error erase_values(struct tree *tree, struct past_line *line, struct erasure *erasure)
+{
+    uint8_t key[CHANGE_KEY_BYTES];
+    struct past_change change;
+    struct bytes encoded;
+    struct row row;
+
+    enum error error =
+        table_seek(tree->transaction, TABLE_PAST, change_key(key, line->id, 0, 0, 0), &row);
+    while (error == ERROR_OK && is_of(&row, line->id)) {
+        error = gather(tree->transaction, &tree->past.data, row, false, &encoded);
+        if (error == ERROR_OK)
+            error = parse(row.key, encoded, false, &change);
+        if (error == ERROR_OK && has_value_within(&change, erasure->op)) {
+            if (!erasure_continues(erasure))
+                break;
+            erasure->rows += 1 + bytes_get_u32(encoded.data) / PART_BYTES;
+            error = cut_value(tree, line, &change, encoded);
+        }
+        if (error == ERROR_OK)
+            error = table_seek(tree->transaction, TABLE_PAST,
+                               change_key(key, line->id, change.zxid, change.index + 1, 0), &row);
+    }
+    return error;
+}
+
+static enum error erase_changes(struct tree *tree, struct past_line *line, struct erasure *erasure)
+{
+    enum error error = ERROR_OK;
+
+    while (error == ERROR_OK && line->changes > 0 && erasure_continues(erasure)) {
+        uint64_t before = line->bytes;
+        error = drop_oldest(tree, line);
+        erasure->rows += 1 + (before - line->bytes) / PART_BYTES;
+    }
+    return error == ERROR_MISSING ? ERROR_CORRUPT : error;
+}
+
+enum error past_erase(struct tree *tree, struct erasure *erasure)
+{
+    const struct op *op = erasure->op;
+    struct past_lines *lines = &tree->past;
+    enum error error = read_lines(tree->transaction, lines);
+
+    for (size_t i = 0; i < lines->count && error == ERROR_OK && !erasure->more; i++) {
+        struct past_line *line = &lines->line[i];
+        if (!overlaps(line, op))
+            continue;
+        error = op->kind == ERASE_CHANGES ? erase_changes(tree, line, erasure)
+                                          : erase_values(tree, line, erasure);
+        if (error == ERROR_OK || error == ERROR_MISSING)
+            error = write_line(tree, line);
+    }
+    return error;
 }

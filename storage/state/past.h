@@ -11,6 +11,8 @@
 // Operations KEEP and FORGET; like operation_execute.
 enum error past_execute(struct tree *tree, const struct op *op, const struct stamp *stamp,
                         struct op_result *result);
+// Erases values or changes in all kept histories (erase.h). They continue to record.
+enum error past_erase(struct tree *tree, struct erasure *erasure);
 // To be called before each change of a znode; for one that is created *spot is what it will be. Ephemerals and places are
 // not kept. What was read from the tables before is of no use behind it.
 enum error past_note(struct tree *tree, enum change_kind kind, const char *path, size_t length,

@@ -219,6 +219,7 @@ MUTANTS = [
      'visible_is_hidden(&watch->request->asker.principal,\n'
      '                                                 watch->filter.paths[root].length, path, length)', 'false'),
     ('history_begins_one_too_early', 'storage/state/history.c', S, 'position->history_start = zxid;\n    return error;\n}\n\nenum error history_trim', None),
+    ('erased_value_stays_in_a_kept_history', 'storage/state/past.c', E, 'change->before.stat.data_length > 0', 'false'),
     ('history_splits_a_transaction', 'storage/state/history.c', S, 'change->last = reader_left(reader) == 0;', 'change->last = true;'),
     ('history_is_lost_with_a_checkpoint', 'storage/state/state.c', S, 'state->position = *position;\n    return state_commit(state);',
      'state->position = *position; state->position.history_start = position->zxid; return state_commit(state);'),
@@ -251,6 +252,7 @@ BUDGETS = {
     'epoch_of_a_new_leader_goes_on_behind_its_end': (120, 'safety'),
     'steward_counts_who_cannot_vote': (700, 'safety'),
     'vote_of_another_ballot_counts': (200, 'safety'),
+    'erased_value_stays_in_a_kept_history': (200, 'safety'),
     'voters_of_a_checkpoint_are_not_taken_over': (250, 'safety'),
     'best_log_by_length_alone': (1100, 'safety'),
     'durability_by_slot': (1300, 'safety', '--strain'),

@@ -14,6 +14,7 @@
 #include "storage/state/session.h"
 #include "storage/state/sum.h"
 #include "tests/sim/model_access.h"
+#include "tests/sim/model_erase.h"
 #include "tests/sim/model_tenant.h"
 #include "tests/sim/oracle.h"
 
@@ -54,6 +55,7 @@ struct model {
     bool silent;     // it ends a session of which nothing was heard
     struct access_model *access;
     struct tenant_model *tenants;
+    struct erase_model erased;
 };
 
 // Makes room for one more.
@@ -93,6 +95,7 @@ void model_free(struct model *model)
     free(model->sessions);
     free(model->changes);
     free(model->ended);
+    buffer_deinit(&model->erased.erasures);
     access_model_free(model->access);
     tenant_model_free(model->tenants);
     free(model);
@@ -455,6 +458,9 @@ static void execute_op(struct model *model, const struct entry *entry,
     case OP_HISTORY_FORGET:
         node_of(model, op->path, op->path_length)->kept = 0;
         break;
+    case OP_HISTORY_ERASE:
+        erase_model_note(&model->erased, op, model->zxid);
+        break;
     case OP_SET_ACL:
     case OP_QUOTA_PUT:
     case OP_QUOTA_DELETE:
@@ -693,6 +699,7 @@ void model_compare(struct model *model, struct view *view)
     for (size_t i = 0; i < model->ended_count; i++)
         compare_ended(model, view, model->sessions[model->ended[i]].id);
     compare_history(model, view, model->compared);
+    erase_model_compare(&model->erased, model->world, view);
     if (model->world->swarm.tenants > 0)
         tenant_model_compare(model->tenants, view);
     model->compared = model->change_count;

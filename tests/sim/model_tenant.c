@@ -546,6 +546,8 @@ static enum error execute(struct trial *trial)
         return keep(trial);
     case OP_HISTORY_FORGET:
         return forget(trial);
+    case OP_HISTORY_ERASE: // model_erase.c checks its effect
+        return ERROR_OK;
     case OP_QUOTA_PUT:
         return put_quota(trial);
     case OP_QUOTA_DELETE:
@@ -597,7 +599,7 @@ static uint32_t first_to_exceed(const uint64_t *after, uint32_t count)
 
 static bool is_on_history(const struct op *op)
 {
-    return op->type == OP_HISTORY_KEEP || op->type == OP_HISTORY_FORGET;
+    return op_subject(op->type) == ON_HISTORY;
 }
 
 void tenant_model_execute(struct tenant_model *model, const struct entry *entry, uint32_t format,

@@ -246,11 +246,26 @@ static struct op make_place(struct world *world, struct text *text)
     return op;
 }
 
+// In one step, because the oracles expect that a command with a key is executed once.
+static struct op make_erase(struct world *world, struct text *text)
+{
+    struct op op = on_subtree(world, OP_HISTORY_ERASE, text);
+
+    op.limit = UINT32_MAX;
+    if (choose(&world->choices, 2) == 1) {
+        op.kind = (uint8_t)choose(&world->choices, ERASE_CHANGES + 1);
+        op.path_length = 1;
+    }
+    return op;
+}
+
 static struct op make_alone(struct world *world, struct text *text)
 {
-    uint32_t kind = choose(&world->choices, 40);
+    uint32_t kind = choose(&world->choices, 44);
     struct op op;
 
+    if (kind >= 40)
+        return make_erase(world, text);
     if (kind < 8)
         return make_set_acl(world, text);
     if (kind < 14)

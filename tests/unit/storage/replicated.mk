@@ -9,6 +9,9 @@ check_PROGRAMS += tests/unit/storage/state/test_acl
 tests_unit_storage_state_test_acl_SOURCES = tests/unit/storage/state/test_acl.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_acl_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/state/test_erase
+tests_unit_storage_state_test_erase_SOURCES = tests/unit/storage/state/test_erase.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_erase_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/storage/state/test_past
 tests_unit_storage_state_test_past_SOURCES = tests/unit/storage/state/test_past.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_past_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)

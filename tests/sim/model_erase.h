@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// The part of the model that knows which values and changes HISTORY_ERASE has erased.
+#pragma once
+
+#include "storage/state/state.h"
+#include "tests/sim/world.h"
+
+struct erase_model {
+    struct buffer erasures; // all that were executed
+    size_t compared;        // length of `erasures` at the last comparison
+};
+
+void erase_model_note(struct erase_model *model, const struct op *op, uint64_t zxid);
+// After an erasure, fails the run if a history has something that was erased, or lacks another value.
+void erase_model_compare(struct erase_model *model, struct world *world, struct view *view);
