@@ -55,6 +55,7 @@ api_libapi_a_SOURCES = \
 	api/resources/list_page.c api/resources/list_page.h \
 	api/resources/acl.c \
 	api/resources/history.c api/resources/history.h \
+	api/resources/history_erase.c \
 	api/resources/history_kept.c \
 	api/resources/history_revert.c \
 	api/resources/json_merge.c api/resources/json_merge.h \

@@ -1058,7 +1058,7 @@ paths:
 
         **Large values.** An event has `"data_omitted":true` instead of a value above 64 KiB in two cases: the value has
         been overwritten, or the node is short of memory because it is sending such values to too many clients. Read the
-        value with GET.
+        value with GET. A value of any size is also omitted after an operator has erased it (`/v1/old-values/{path}`).
 
         **Temporary failures.** A browser's EventSource never reconnects after a status other than 200. The node
         therefore sends no error status if there is no leader, if it has too many connections, or if it is starting or
@@ -1909,6 +1909,97 @@ paths:
       responses:
         '204':
           description: The history was deleted.
+          headers: *write_headers
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/BodyTooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedEncoding'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+
+  /v1/old-values/{path}:
+    parameters:
+      - name: path
+        in: path
+        required: true
+        description: The znode path without the leading `/`, as in `/v1/znodes/{path}`.
+        schema: {type: string}
+        example: config
+    delete:
+      operationId: old_values_delete
+      x-needs: operator
+      tags: [znodes]
+      summary: Erase the old values of a subtree
+      description: |
+        Erases the values at and below the path from the history of watches and from kept histories. Use it for a secret
+        that was stored by mistake, after you have overwritten or deleted the znode. Current values stay. It needs
+        format 19; with format 18 the reply is `409 upgrade-unfinished`.
+
+        The changes themselves stay, so no watcher misses an event. They have `"data_omitted":true` instead of an erased
+        value. A read with `at` or a revert that needs such a value gets `410 history-gone`.
+
+        The node erases a large history in several steps. After an error, only a part may be erased, even with the
+        outcome `not_applied`: send the request again. Journals, older checkpoints and earlier backups keep their copies.
+      parameters:
+        - $ref: '#/components/parameters/CurlewSession'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/Prefer'
+      responses:
+        '204':
+          description: The old values were erased.
+          headers: *write_headers
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/BodyTooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedEncoding'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+        '507': {$ref: '#/components/responses/DiskFull'}
+
+  /v1/old-changes:
+    delete:
+      operationId: old_changes_delete
+      x-needs: operator
+      tags: [znodes]
+      summary: Erase all changes from all histories
+      description: |
+        Empties the history of watches and all kept histories, which continue to record. Use it for a secret in the name
+        of a znode, after you have deleted the znode. A stream that has not read all changes gets a `reset`. Znodes,
+        sessions and locks stay.
+
+        Like `DELETE /v1/old-values/{path}`, it needs format 19, works in steps, and does not change older files.
+      parameters:
+        - $ref: '#/components/parameters/CurlewSession'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/Prefer'
+      responses:
+        '204':
+          description: All changes were erased.
           headers: *write_headers
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -3949,7 +4040,7 @@ components:
         stat: {$ref: '#/components/schemas/Stat'}
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
-        data_omitted: {type: boolean, description: 'The value is left out, because it has been overwritten or the node is short of memory.'}
+        data_omitted: {type: boolean, description: 'The value is left out, because it has been overwritten or erased, or the node is short of memory.'}
         ephemeral: {const: true, description: The znode ends with its session. This member and the next four appear only in a `snapshot` with `data`.}
         container: {const: true}
         ttl_ms: {type: integer, minimum: 1}
@@ -4448,6 +4539,7 @@ components:
               path: {$ref: '#/components/schemas/Path'}
               version: {type: integer, description: 'The version after the change. For a deleted znode, its last version.'}
               data: {$ref: '#/components/schemas/Data', description: The value that the change replaced.}
+              data_omitted: {type: boolean, description: The value that the change replaced has been erased.}
               encoding: {$ref: '#/components/schemas/DataEncoding'}
         next: {$ref: '#/components/schemas/Next'}
     SessionId:

@@ -27,6 +27,8 @@ void quota_delete(struct request *request);
 void history_put(struct request *request);
 void history_post(struct request *request);
 void history_delete(struct request *request);
+void old_values_delete(struct request *request);
+void old_changes_delete(struct request *request);
 void sessions_get(struct request *request);
 void sessions_post(struct request *request);
 void session_get(struct request *request);

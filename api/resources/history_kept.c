@@ -65,8 +65,12 @@ static void write_change(struct history_page *page, const struct past_change *ch
                                       .version = version_behind(change)};
 
     history_open_item(&json, &item);
-    if (change->kind != CHANGE_CREATED)
+    if (change->erased) {
+        json_key(&json, "data_omitted");
+        json_boolean(&json, true);
+    } else if (change->kind != CHANGE_CREATED) {
         reply_write_data(&json, &change->before, ENCODING_AUTO);
+    }
     json_close(&json, '}');
 }
 
@@ -116,8 +120,8 @@ void history_explain_gone(const struct request *request, struct problem *problem
 {
     problem_set(
         problem, ERROR_HISTORY_GONE,
-        "what %.300s was then is not kept: PUT /v1/history/... keeps it from then on, as far "
-        "as its \"from\" tells",
+        "the old value of %.300s was not kept, or was erased; PUT /v1/history/... keeps values "
+        "after the zxid \"from\" of its reply",
         request_path(request));
 }
 

@@ -215,6 +215,11 @@ static enum error encode_return(struct plan *plan, struct step *step, struct buf
         return error;
     if (change.hidden)
         return ERROR_NO_AUTH;
+    if (change.erased)
+        return problem_set(problem, ERROR_HISTORY_GONE,
+                           "the old value of %.*s was erased; choose a later zxid, or a subtree "
+                           "without this znode",
+                           (int)(op.path_length < 300 ? op.path_length : 300), op.path);
     bool exists = error == ERROR_OK;
     if (exists && is_held(&now))
         return problem_set(problem, ERROR_NODE_EXISTS,

@@ -192,7 +192,8 @@ static void write_left_out(struct reading *reading, const struct change *change)
 {
     struct znode node;
 
-    if (view_get(reading->view, change->path, change->path_length, true, &node) == ERROR_OK &&
+    if (!change->data_lost &&
+        view_get(reading->view, change->path, change->path_length, true, &node) == ERROR_OK &&
         node.stat.mzxid == change->zxid && node.stat.version == change->stat.version)
         write_value(reading->watch, node.data, node.stat.data_length, node.null_data);
     else

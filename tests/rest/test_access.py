@@ -59,6 +59,8 @@ ROWS = {
     'history_put': ('/v1/history/t', None, '/', 201, True),
     'history_post': ('/v1/history/t/none?at=0', None, '/t', 410, False),
     'history_delete': ('/v1/history/t/none', None, '/', 410, True),
+    'old_values_delete': ('/v1/old-values/t', None, '/', 409, False),  # format 18
+    'old_changes_delete': ('/v1/old-changes', None, '/', 409, False),
     'quotas_get': ('/v1/quotas', None, None, 200, True),
     'quota_get': ('/v1/quotas/t', None, '/t', 404, True),
     'quota_put': ('/v1/quotas/t/a', b'{"max_nodes":100}', '/', 201, True),

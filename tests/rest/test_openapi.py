@@ -22,6 +22,7 @@ def url_of(template, top):
             '/v1/sessions/{id}/stream': '/v1/sessions/0x1/stream',
             '/v1/locks/{path}': '/v1/locks' + top, '/v1/groups/{path}': '/v1/groups' + top,
             '/v1/quotas/{path}': '/v1/quotas//', '/v1/history/{path}': '/v1/history' + top,
+            '/v1/old-values/{path}': '/v1/old-values' + top,
             '/v1/watch/{path}': '/v1/watch' + top}.get(template, template)
 
 

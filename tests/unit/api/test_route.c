@@ -131,7 +131,7 @@ static const char *const needs_names[] = {
 static bool scan_line(const char *line, struct place *place)
 {
     if (strncmp(line, "  /", 3) == 0)
-        sscanf(line, "  %63[/a-z0-9{}.]", place->path);
+        sscanf(line, "  %63[-/a-z0-9{}.]", place->path);
     if (strncmp(line, "    ", 4) == 0 && line[4] != ' ')
         sscanf(line, "    %15[a-z]", place->method);
     sscanf(line, "      operationId: %63s", place->operation);

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+// DELETE /v1/old-values/{path} and /v1/old-changes: erases a secret from the histories. The handler
+// repeats one bounded command until nothing is left, so other writes run between the steps.
+#include "api/reply.h"
+#include "api/resources/handlers.h"
+#include "api/resources/revision.h"
+#include "api/result.h"
+#include "api/submit.h"
+#include "base/clock.h"
+
+enum { STEP_ROWS = 10000 }; // about as much work as the largest transaction
+
+// Returns true if the request needs another step. Otherwise the reply is complete.
+static bool needs_step(struct request *request)
+{
+    struct problem problem = {0};
+    struct op_result outcome;
+
+    if (!result_open_single(request, &problem.error, &outcome))
+        return false;
+    bool more = problem.error == ERROR_OK && (outcome.flags & RESULT_MORE) != 0;
+    if (more && clock_monotonic_ns() < request->deadline_ns) {
+        request_forget_submission(request);
+        return true;
+    }
+    if (more)
+        problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
+                    "only a part was erased in time; send the request again");
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+    else
+        request->reply.status = 204;
+    return false;
+}
+
+static void submit_step(struct request *request, enum erase_kind kind, const char *path,
+                        size_t length, void (*finish)(struct request *))
+{
+    const struct op op = {.type = OP_HISTORY_ERASE,
+                          .kind = (uint8_t)kind,
+                          .path = path,
+                          .path_length = length,
+                          .version = -1,
+                          .limit = STEP_ROWS};
+    struct problem problem = {0};
+
+    if (request->trailing_slash)
+        problem_set(&problem, ERROR_BAD_PATH, "the path ends with a slash");
+    if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)
+        reply_problem(request, &problem);
+    else
+        submit_op(request, &op, true, finish);
+}
+
+static void finish_values(struct request *request)
+{
+    if (needs_step(request))
+        old_values_delete(request);
+}
+
+void old_values_delete(struct request *request)
+{
+    submit_step(request, ERASE_VALUES, request_path(request), request->path_length, finish_values);
+}
+
+static void finish_changes(struct request *request)
+{
+    if (needs_step(request))
+        old_changes_delete(request);
+}
+
+void old_changes_delete(struct request *request)
+{
+    submit_step(request, ERASE_CHANGES, "/", 1, finish_changes);
+}
