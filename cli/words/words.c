@@ -24,7 +24,9 @@ const struct word words[] = {
      "the value changes. With CMD, --into or --filter, -r has no effect.\n",
      word_watch},
     {"log", "[PATH]", "List recent changes in a subtree, newest first",
-     "Each line is marked + (created), ~ (changed) or - (deleted).\n", word_log},
+     "Each line is marked + (created), ~ (changed) or - (deleted).\n"
+     "Erasing is for a secret stored by mistake. It needs format 19 and admin on /.\n",
+     word_log},
     {"import", "DIR PATH", "Import a directory into a subtree",
      "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"
      "input, and zookeeper://HOST:PORT/PATH reads from ZooKeeper. --delete needs a\n"

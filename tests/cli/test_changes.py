@@ -67,6 +67,23 @@ def test_a_short_history_says_so(start, tmp_path):
     assert curlew.run('log', '/a').stderr == 'curlew: older changes are not known any more\n'
 
 
+def test_log_erases_values_or_everything(start, tmp_path):
+    node = start()
+    curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
+    curlew('put', '/oops', 'hunter2')
+    curlew('rm', '/oops')
+    assert 'format 19' in curlew.run('log', '--erase', '/oops').stderr
+    node.switch_format()
+    for wrong in (['--erase'], ['--erase', ''], ['--erase-all', '/oops'], ['--erase', '--erase-all'], ['--erase', '/oops', '--since', '1h']):
+        assert curlew.run('log', *wrong).returncode == 64
+    assert curlew('log', '--erase', '--dry-run', '/oops') == 'would erase the old values at and below /oops\n'
+    assert b'hunter2' in curlew.run('backup', '-').stdout
+    curlew('log', '--erase', '/oops')
+    assert b'hunter2' not in curlew.run('backup', '-').stdout and '/oops' in curlew('log')
+    curlew('log', '--erase-all')
+    assert curlew('log') == ''
+
+
 def test_paths_are_found(curlew, top):
     for name in ('x/job-1', 'job-2', 'other'):
         curlew('put', f'{top}/{name}')
