@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Watches and sessions of ZooKeeper clients while an operator erases the history."""
+import queue
+
+from client import expect
+from pace import patience
+from raw import CHANGED, Raw, integer, text
+
+ADD_WATCH, RECURSIVE = 106, 1
+
+
+def test_a_persistent_watch_gets_every_event_of_erased_values(daemon, api, top):
+    daemon.switch_format()
+    raw = Raw(daemon.port)
+    raw.hello()
+    assert raw.ask(ADD_WATCH, text(top) + integer(RECURSIVE)).error == 0
+    for i in range(20):
+        api.put(top, str(i))
+        expect(api.request('DELETE', '/v1/old-values' + top), 204)
+    assert [raw.reply().event for _ in range(20)] == [(CHANGED, top)] * 20
+    raw.close()
+
+
+def test_a_watch_and_its_session_outlast_the_whole_history(daemon, api, zk, top):
+    daemon.switch_format()
+    events = queue.Queue()
+    zk.create(top + '/mine', ephemeral=True)
+    zk.get(top, watch=events.put)
+    expect(api.request('DELETE', '/v1/old-changes'), 204)
+    api.put(top, 'x')
+    expect(api.request('DELETE', '/v1/old-changes'), 204)
+    assert events.get(timeout=patience(10)).type == 'CHANGED'
+    assert zk.exists(top + '/mine').ephemeralOwner == zk.client_id[0]
