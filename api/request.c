@@ -208,3 +208,10 @@ enum error request_append_body(struct request *request, const void *data, size_t
     buffer_append(&request->body, data, length);
     return ERROR_OK;
 }
+
+uint32_t request_format(const struct request *request)
+{
+    const struct service *service = request->service;
+
+    return atomic_load(&service->open) ? live_format(service->live) : FORMAT_NEWEST;
+}

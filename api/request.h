@@ -179,3 +179,5 @@ uint32_t request_body_max(const struct request *request);
 // Appends to the body within the limits. Errors: BODY_TOO_LARGE, OVERLOADED.
 enum error request_append_body(struct request *request, const void *data, size_t length,
                                struct problem *problem);
+// The active format, for checks before a request reaches the state. A node that is starting does not know it, and assumes the newest.
+uint32_t request_format(const struct request *request);

@@ -143,15 +143,18 @@ static void explain_version(struct problem *problem, const struct op *op,
                     path.text, op->version);
 }
 
+// A result does not name its format. If the newest one allows the path, an older one has refused it.
 static void explain_path(struct problem *problem, const struct op *op)
 {
     struct subject path = subject_of(op);
     const char *reason = NULL;
 
-    if (op->flags & OP_SEQUENTIAL)
-        path_validate_prefix(op->path, op->path_length, &reason);
-    else
-        path_validate(op->path, op->path_length, &reason);
+    for (uint32_t format = FORMAT_NEWEST; format >= FORMAT_FIRST && reason == NULL; format--) {
+        if (op->flags & OP_SEQUENTIAL)
+            path_validate_prefix(op->path, op->path_length, format, &reason);
+        else
+            path_validate(op->path, op->path_length, format, &reason);
+    }
     problem_set(problem, ERROR_BAD_PATH, "%.*s is not a valid path%s%s", path.length, path.text,
                 reason != NULL ? ": " : "", reason != NULL ? reason : "");
 }
@@ -188,7 +191,7 @@ static void explain_arguments(struct problem *problem, enum error error, const s
                     path.text);
 }
 
-// Values count in steps of WORK_VALUE_BYTES, so there may be fewer znodes.
+// Large values and long names count as several znodes, so there may be fewer znodes.
 static void explain_too_many(struct problem *problem, const struct op *op, bool multi)
 {
     struct subject path = subject_of(op);
@@ -196,7 +199,8 @@ static void explain_too_many(struct problem *problem, const struct op *op, bool 
     if (op->type == OP_DELETE_TREE)
         problem_set(problem, ERROR_TOO_MANY_NODES,
                     "%.*s and what is below it are more than the %" PRIu32
-                    " znodes of one transaction (16 KiB of a value count as one); &limit=%" PRIu32
+                    " znodes of one transaction (16 KiB of a value or 500 bytes of a name count as "
+                    "one); &limit=%" PRIu32
                     " deletes them in parts: repeat it while \"more\" is true",
                     path.length, path.text, op->limit, op->limit);
     else if (multi && op->kind != ZNODE_EPHEMERAL)

@@ -161,8 +161,24 @@ static enum status try_plan(struct merge *merge)
 
 // ---- Comparing -----------------------------------------------------------------------------------
 
+// The format whose rules for paths the target has. A cluster that refuses a long name has the first
+// one. Any other failure shows again in the next request.
+static uint32_t ask_format(struct merge *merge)
+{
+    char *target = memory_format("/v1/whoami?path=/%0*d", ZNODE_NAME_MAX + 1, 0);
+    const struct request request = {.method = "GET", .target = target};
+    struct reply reply = {0};
+
+    bool refused = merge->target == &merge_cluster &&
+                   !client_send(&merge->call->client, &request, &reply) && reply.status == 400;
+    reply_deinit(&reply);
+    free(target);
+    return refused ? FORMAT_FIRST : FORMAT_NEWEST;
+}
+
 static enum status check_items(struct merge *merge)
 {
+    uint32_t format = 0; // not known until a path needs it
     size_t wrong = 0;
 
     for (size_t i = 0; i < merge->wanted.count && wrong < COPY_SHOWN_MAX; i++) {
@@ -177,9 +193,12 @@ static enum status check_items(struct merge *merge)
                 "no digest is told of the access list for %s: that needs the right to set it at "
                 "the source. " UNCHANGED "; --drop-acl copies without lists",
                 path);
-        path_validate(path, strlen(path), &reason);
+        if (path_validate(path, strlen(path), FORMAT_FIRST, NULL) != ERROR_OK) {
+            format = format != 0 ? format : ask_format(merge);
+            path_validate(path, strlen(path), format, &reason);
+        }
         if (reason != NULL)
-            notify("%.1000s cannot be a znode: %s. " UNCHANGED,
+            notify("%.300s cannot be a znode: %s. " UNCHANGED,
                    item->file != NULL ? item->file : path, reason);
         wrong += reason != NULL;
     }

@@ -16,7 +16,8 @@ info:
         curl http://127.0.0.1:2181/v1/znodes/greeting
 
     **Paths.** The rest of the URL after `/v1/znodes` is the znode path. Each component is percent-decoded once.
-    `/v1/znodes` and `/v1/znodes/` both name the root. A component has at most 500 bytes and must not contain an encoded
+    `/v1/znodes` and `/v1/znodes/` both name the root. A component has at most 500 bytes, or 8,192 with format 19.
+    The limit on the length of a URL also applies (`--max-url-bytes`). A component must not contain an encoded
     `/` or NUL. ZooKeeper's rules also apply: no empty component, no `.` or `..`, no control characters, and no code
     points from U+D800 to U+F8FF or from U+FFF0 upwards.
 
@@ -3488,7 +3489,8 @@ paths:
         subtree in one transaction.
 
         If the subtree has more znodes than `--max-transaction-nodes` allows, the reply is `422 too-many-nodes` and
-        nothing is deleted. Every 16 KiB of a value counts as one more znode. With `limit`, the node deletes up to that
+        nothing is deleted. Every 16 KiB of a value counts as one more znode. A name above 500 bytes counts as one znode
+        for each 500 bytes, rounded up. With `limit`, the node deletes up to that
         many znodes, leaves first, and the reply says whether any remain.
       parameters: *delete_parameters
       responses: *delete_responses
@@ -3814,7 +3816,8 @@ components:
     Location:
       description: |
         The URL of the created resource, relative to the URL of the request (RFC 3986, section 5). For example, a POST
-        to `/v1/znodes/queue/job-` can return `job-0000000007`.
+        to `/v1/znodes/queue/job-` can return `job-0000000007`. The header is absent if it would be longer than 1,507
+        bytes, which takes a name of more than 500 bytes. The body always has the path.
       schema: {type: string, pattern: '^(znodes/|sessions/)?[^/:]+$'}
     Curlew-Stat:
       description: |

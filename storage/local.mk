@@ -39,6 +39,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/line.c storage/state/line.h \
 	storage/state/live.c storage/state/live.h \
 	storage/state/member_rows.h \
+	storage/state/names.c storage/state/names.h \
 	storage/state/members.c storage/state/members.h \
 	storage/state/op_table.h \
 	storage/state/operations.c storage/state/operations.h \

@@ -357,6 +357,8 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call)
         return ZK_WAITS;
     if (zk_identity_is_guest(&client->identity)) // nothing of a stranger's is replicated
         return refuse_change(client, call);
+    if (call->type == ZK_SET_ACL)
+        writer.format = live_format(atomic_load(&client->ports->service->live));
     struct zk_pending *pending = zk_queue_new(client, call->xid, call->type);
     pending->error = zk_write(call, &writer, &command, &pending->written);
     if (pending->error == ZK_OK && command.length > 0 && !is_sound(&command))

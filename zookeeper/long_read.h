@@ -4,8 +4,8 @@
 //
 // The pages of an open view cannot be used again, so the live state grows with every change. That
 // is why a worker has only one long read at a time: the others wait for it. No read has more than
-// ZK_LISTING_MAX bytes, and each turn adds ten milliseconds' work, so the view closes after a
-// second or so.
+// ZK_LONG_LISTING_MAX bytes, and each turn adds ten milliseconds' work, so the view closes after
+// a second or so.
 //
 // Events of later changes must not come before the reply: the client would not know yet that it
 // watches. They wait behind it.

@@ -95,9 +95,15 @@ static enum zk_error read_acl(struct view *view, const struct zk_call *call, str
 
 // ---- Children -----------------------------------------------------------------------------------
 
+static size_t listing_max(const struct view *view)
+{
+    return view_position(view)->format >= FORMAT_19 ? ZK_LONG_LISTING_MAX : ZK_LISTING_MAX;
+}
+
 struct listing {
     struct buffer *body;
     struct zk_reading *reading;
+    size_t most;
     bool too_long;
 };
 
@@ -106,14 +112,13 @@ static bool list_child(void *context, const struct znode *node)
     struct listing *listing = context;
     struct zk_reading *reading = listing->reading;
 
-    listing->too_long = listing->body->length - reading->list > ZK_LISTING_MAX;
+    listing->too_long = listing->body->length - reading->list > listing->most;
     if (listing->too_long)
         return false;
     jute_put_bytes(listing->body, node->name, node->name_length);
     reading->count++;
     if (reading->count % LOOK_AFTER != 0 || clock_monotonic_ns() < reading->until_ns)
         return true;
-    memcpy(reading->last, node->name, node->name_length);
     reading->last_length = node->name_length;
     return false;
 }
@@ -121,8 +126,10 @@ static bool list_child(void *context, const struct znode *node)
 static enum zk_error read_children(struct view *view, const struct zk_call *call,
                                    struct buffer *body, struct zk_reading *reading)
 {
-    struct listing listing = {.body = body, .reading = reading};
-    const char *after = reading->list != 0 ? reading->last : NULL;
+    struct listing listing = {.body = body, .reading = reading, .most = listing_max(view)};
+    // The listing has found its start before it appends, which may move the body.
+    const char *after =
+        reading->list != 0 ? (const char *)body->data + body->length - reading->last_length : NULL;
     struct znode parent;
 
     if (after == NULL) {
@@ -256,7 +263,7 @@ static enum zk_error read_part(struct view *view, const struct zk_identity *iden
         jute_put_multi(body, op->type, false, ZK_OK);
     }
     enum zk_error outcome = read_one(view, identity, op, body, reading);
-    if (outcome == ZK_SYSTEM_ERROR || body->length - reading->start > ZK_LISTING_MAX)
+    if (outcome == ZK_SYSTEM_ERROR || body->length - reading->start > listing_max(view))
         return ZK_SYSTEM_ERROR;
     if (outcome != ZK_OK) {
         body->length = reading->operation;

@@ -2,26 +2,27 @@
 // Reads: the body of a reply from one view of the tree.
 #pragma once
 
-#include "storage/state/path.h"
 #include "storage/state/state.h"
 #include "zookeeper/call.h"
 #include "zookeeper/identity.h"
 
-enum { ZK_LISTING_MAX = 16 << 20 }; // bytes of a list of children
+enum {
+    ZK_LISTING_MAX = 16 << 20,      // bytes of a list of children
+    ZK_LONG_LISTING_MAX = 32 << 20, // the same since format 19, which has long names
+};
 
 enum { ZK_COUNTED_MAX = 100000 }; // znodes below one that are counted
 
 // How far the body of a reply has got. A new one is zeroed, but for `start` and `until_ns`.
 struct zk_reading {
-    size_t start;      // of the body in its buffer
-    bool more;         // it is not complete
-    size_t operations; // of a MULTI_READ that are complete
-    size_t operation;  // where the next one begins
-    size_t list;       // where a list of children begins that is not complete; 0: there is none
-    int32_t count;     // of the children in it
-    char last[ZNODE_NAME_MAX];
-    size_t last_length;
-    uint64_t until_ns; // when this piece ends; the caller sets it before each call
+    size_t start;       // of the body in its buffer
+    bool more;          // it is not complete
+    size_t operations;  // of a MULTI_READ that are complete
+    size_t operation;   // where the next one begins
+    size_t list;        // where a list of children begins that is not complete; 0: there is none
+    int32_t count;      // of the children in it
+    size_t last_length; // of the last name in it, with which the body ends
+    uint64_t until_ns;  // when this piece ends; the caller sets it before each call
 };
 
 // Answers EXISTS, GET_DATA, GET_ACL, GET_CHILDREN, GET_CHILDREN2, GET_ALL_CHILDREN_NUMBER

@@ -30,7 +30,8 @@ static bool gather(void *context, const struct znode *node)
     if (!place_name_read(node->name, node->name_length, &standing.place) ||
         standing.place.sort == PLACE_MEMBER)
         return true;
-    if (line->standings.length / sizeof standing >= LINE_PLACES_MAX)
+    if (line->standings.length / sizeof standing >= LINE_PLACES_MAX ||
+        line->names.length > (size_t)LINE_PLACES_MAX * ZNODE_NAME_MAX)
         return false;
     buffer_append(&line->names, node->name, node->name_length);
     buffer_append(&line->standings, &standing, sizeof standing);

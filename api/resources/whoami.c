@@ -24,7 +24,7 @@ static enum error find_path(const struct request *request, const char **path,
     *path = (const char *)query->paths.data;
     if (query->value[QUERY_PATH] > 1)
         return problem_set(problem, ERROR_BAD_QUERY, "\"path\" is given more than once");
-    enum error error = path_validate(*path, strlen(*path), &reason);
+    enum error error = path_validate(*path, strlen(*path), request_format(request), &reason);
     return error == ERROR_OK
                ? error
                : problem_set(problem, error, "the path \"%.200s\" is not valid: %s", *path, reason);

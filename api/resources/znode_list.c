@@ -12,12 +12,14 @@
 #include "api/resources/glob.h"
 #include "api/resources/znode_export.h"
 #include "api/visible.h"
+#include "storage/state/path.h"
 
 enum {
     ITEMS_DEFAULT = 1000,
     EFFORT_MAX = 1 << 19,      // of one page, for names that do not match: some milliseconds
     VALUE_BYTES_PER_STEP = 32, // which were read in vain
     NO_BYTE_OF_A_NAME = 0xff,
+    CURSOR_WHOLE_BYTES = 4096, // a longer name or path may not fit into a URL as a cursor
 };
 
 struct page {
@@ -138,22 +140,50 @@ static void write_node(struct page *page, const struct znode *node, bool denied)
     json_close(&page->nodes, '}');
 }
 
+// Ends the page before `next`. If the last name is very long, the cursor needs only enough of it to
+// lie between the two.
+static bool end_before(struct page *page, const struct znode *next)
+{
+    struct buffer *last = &page->last;
+    size_t same = 0;
+
+    if (last->length <= CURSOR_WHOLE_BYTES)
+        return false;
+    while (same < last->length && same < next->name_length &&
+           last->data[same] == (uint8_t)next->name[same])
+        same++;
+    if (last->length - same > ZNODE_NAME_MAX &&
+        memchr(last->data + same, '/', ZNODE_NAME_MAX + 1) == NULL) {
+        last->length = same + 1;
+        buffer_u8(last, NO_BYTE_OF_A_NAME);
+    }
+    return false;
+}
+
+// One long name can use up the effort of a page. The page must still get past that name.
+static bool effort_spent(const struct page *page)
+{
+    return page->glob.effort > EFFORT_MAX && page->last.length > 0;
+}
+
 // Refuses the node that does not fit any more, so that `next` is given only when there is more.
 static bool visit(void *context, const struct znode *node, bool denied)
 {
     struct page *page = context;
     const struct request *request = page->request;
 
+    if (node->name_length > ZNODE_NAME_MAX && effort_spent(page))
+        return end_before(page, node);
     if (page->glob.length > 0 && !matches(page, node)) {
-        if (page->past || page->glob.effort > EFFORT_MAX)
-            return false;
+        if (page->past || effort_spent(page))
+            return end_before(page, node);
         note_last(page, node);
         return true;
     }
     if (!page->children && page->with_data && !znode_is_exported(request, node))
         return true;
     if (page_full(page))
-        return false;
+        return end_before(page, node);
     if (page->children)
         json_text(&page->names, node->name, node->name_length);
     if (page->with_nodes)

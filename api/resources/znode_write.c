@@ -14,6 +14,7 @@
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "storage/state/path.h"
 #include "base/assert.h"
 
 struct op znode_op(const struct request *request, enum op_type type)
@@ -63,6 +64,9 @@ static bool open_op_result(struct request *request, struct op_result *outcome)
     return false;
 }
 
+// The head of a reply has room for any name of format 18, percent-encoded.
+enum { LOCATION_MAX = sizeof "znodes/" + 3 * ZNODE_NAME_MAX };
+
 // Relative to the URL that was asked, so that it is right behind a proxy with a prefix, too.
 static void set_location(struct request *request, const char *path, size_t length)
 {
@@ -73,6 +77,8 @@ static void set_location(struct request *request, const char *path, size_t lengt
     buffer_text(location, bare ? "znodes/" : "");
     percent_encode_path(name, (size_t)(path + length - name), location);
     buffer_u8(location, '\0');
+    if (location->length > LOCATION_MAX)
+        buffer_clear(location);
 }
 
 static void write_number(struct request *request, int64_t number)

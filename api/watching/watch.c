@@ -299,11 +299,12 @@ static const struct stream_source line_stream = {
 
 // ---- The request -------------------------------------------------------------------------------
 
-static enum error add_path(struct watch *watch, const char *path, struct problem *problem)
+static enum error add_path(struct watch *watch, const char *path, uint32_t format,
+                           struct problem *problem)
 {
     const char *reason;
 
-    enum error error = path_validate(path, strlen(path), &reason);
+    enum error error = path_validate(path, strlen(path), format, &reason);
     if (error != ERROR_OK)
         return problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path, reason);
     buffer_append(&watch->names, path, strlen(path) + 1);
@@ -315,17 +316,19 @@ static enum error take_paths(struct watch *watch, const struct request *request,
 {
     const struct query *query = &request->query;
     const char *at = (const char *)query->paths.data;
+    uint32_t format = request_format(request);
     enum error error = ERROR_OK;
 
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
     if (!query_has(query, QUERY_PATH))
-        return add_path(watch, request->path_length > 0 ? request_path(request) : "/", problem);
+        return add_path(watch, request->path_length > 0 ? request_path(request) : "/", format,
+                        problem);
     if (query->value[QUERY_PATH] > PATHS_MAX)
         return problem_set(problem, ERROR_BAD_QUERY, "\"path\" is given more than %d times",
                            PATHS_MAX);
     for (int64_t i = 0; i < query->value[QUERY_PATH] && error == ERROR_OK; i++) {
-        error = add_path(watch, at, problem);
+        error = add_path(watch, at, format, problem);
         at += strlen(at) + 1;
     }
     return error;

@@ -8,7 +8,7 @@
 enum error erase_execute(struct tree *tree, const struct op *op, struct op_result *result)
 {
     struct erasure erasure = {.op = op};
-    enum error error = path_validate(op->path, op->path_length, NULL);
+    enum error error = path_validate(op->path, op->path_length, tree->position->format, NULL);
 
     if (error == ERROR_OK && op->kind == ERASE_CHANGES && op->path_length > 1)
         error = ERROR_BAD_ARGUMENTS;

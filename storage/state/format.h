@@ -17,6 +17,7 @@ enum {
     // - Quotas judge the end of a multi, not each of its operations (quota.c).
     // - A multi can set access lists (op_table.h).
     // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as erased.
+    // - A name has up to 8,192 bytes instead of 500 (names.h).
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,

@@ -65,8 +65,11 @@ enum error grants_write(struct buffer *into, struct grant *grants, size_t count,
     if (count > GRANTS_MAX)
         return refuse(reason, "there are more than 64 of them");
     for (size_t i = 0; i < count; i++) {
-        if (path_validate(grants[i].path, grants[i].path_length, reason) != ERROR_OK)
+        if (path_validate(grants[i].path, grants[i].path_length, FORMAT_NEWEST, reason) != ERROR_OK)
             return ERROR_BAD_ARGUMENTS;
+        if (path_validate(grants[i].path, grants[i].path_length, FORMAT_18, NULL) != ERROR_OK)
+            return refuse(reason,
+                          "a component is longer than 500 bytes; use the path of its parent");
         bytes += GRANT_HEADER_BYTES + grants[i].path_length;
     }
     if (bytes > GRANTS_BYTES_MAX)
@@ -108,7 +111,7 @@ bool grants_plausible(struct grants grants)
             return false;
         grants_next(&grants, &grant);
         if (grant.level >= LEVEL_COUNT || ++count > GRANTS_MAX ||
-            path_validate(grant.path, grant.path_length, NULL) != ERROR_OK ||
+            path_validate(grant.path, grant.path_length, FORMAT_18, NULL) != ERROR_OK ||
             compare_paths(&before, &grant) >= 0)
             return false;
         before = grant;

@@ -3,6 +3,7 @@
 // it decides, by whole components ("/web" covers "/web/a", not "/website"); where none does it is LEVEL_NONE.
 //
 // A list is a sequence of bytes, the same in commands, rows and memory: sorted by path, each path once.
+// Under every format, the components of these paths have at most ZNODE_NAME_MAX bytes.
 // Pure: knows no state. Thread: any.
 #pragma once
 

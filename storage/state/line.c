@@ -39,14 +39,19 @@ static bool begins(const char *name, size_t length, const char *mark)
     return length >= strlen(mark) && memcmp(name, mark, strlen(mark)) == 0;
 }
 
+// Whether the name begins with the mark and a digit.
+static bool is_marked(const char *name, size_t length, const char *mark)
+{
+    return begins(name, length, mark) && length > strlen(mark) && is_digit(name[strlen(mark)]);
+}
+
 // The mark that begins a name of ours; NULL for a foreign one.
 static const char *mark_of(const char *name, size_t length)
 {
     static const char *const marks[] = {READER_MARK, WRITER_MARK, SLOT_MARK, MEMBER_MARK};
 
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        size_t end = strlen(marks[i]);
-        if (begins(name, length, marks[i]) && length > end && is_digit(name[end]))
+        if (is_marked(name, length, marks[i]))
             return marks[i];
     }
     return NULL;
@@ -143,20 +148,17 @@ static enum error look_back(struct transaction *transaction, uint64_t line, cons
                             uint64_t number, uint32_t most, struct place_ahead *ahead)
 {
     char name[PLACE_NAME_MAX];
-    uint8_t key[NODE_KEY_MAX];
-    size_t start = 8 + strlen(mark);
     struct place_name other;
-    struct row row;
+    struct children child;
 
     snprintf(name, sizeof name, "%s%010" PRIu64, mark, number);
-    enum error error = table_before(transaction, TABLE_NODE, line_key(key, line, name), &row);
+    enum error error = children_before(&child, transaction, line, name, strlen(name));
     for (uint32_t i = 0; error == ERROR_OK && i < most; i++) {
-        const char *found = (const char *)row.key.data;
-        if (row.key.length <= start || memcmp(found, key, start) != 0 || !is_digit(found[start]))
+        if (!is_marked(child.name, child.length, mark))
             return ERROR_OK;
-        if (place_name_read(found + 8, row.key.length - 8, &other))
-            note(ahead, other.number, found + 8, row.key.length - 8);
-        error = table_previous(transaction, TABLE_NODE, &row);
+        if (place_name_read(child.name, child.length, &other))
+            note(ahead, other.number, child.name, child.length);
+        error = children_previous(&child);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
@@ -172,27 +174,25 @@ static bool blocks(const struct place_name *other, const struct place_name *plac
 static enum error look_at_foreign(struct transaction *transaction, uint64_t line,
                                   const struct place_name *place, struct place_ahead *ahead)
 {
-    char behind[MARK_MAX + 2];
-    uint8_t key[NODE_KEY_MAX];
+    char last[MARK_MAX + 3];
     struct place_name other;
+    struct children child;
     uint32_t seen = 0;
-    struct row row;
 
-    enum error error = table_seek(transaction, TABLE_NODE, line_key(key, line, ""), &row);
-    while (error == ERROR_OK && memcmp(row.key.data, key, 8) == 0) {
-        const char *name = (const char *)row.key.data + 8;
-        size_t length = row.key.length - 8;
-        const char *mark = mark_of(name, length);
-        if (mark != NULL) { // ':' follows '9'
-            snprintf(behind, sizeof behind, "%s:", mark);
-            error = table_seek(transaction, TABLE_NODE, line_key(key, line, behind), &row);
+    enum error error = children_after(&child, transaction, line, NULL, 0);
+    while (error == ERROR_OK) {
+        const char *mark = mark_of(child.name, child.length);
+        if (mark != NULL) { // no name contains the byte 0xff
+            snprintf(last, sizeof last, "%s9\xff", mark);
+            error = children_after(&child, transaction, line, last, strlen(last));
             continue;
         }
-        if (++seen > PLACE_FOREIGN_MAX)
+        seen += 1 + name_stems(child.length);
+        if (seen > PLACE_FOREIGN_MAX)
             return ERROR_TOO_MANY_NODES;
-        if (place_name_read(name, length, &other) && blocks(&other, place))
-            note(ahead, other.number, name, length);
-        error = table_next(transaction, TABLE_NODE, &row);
+        if (place_name_read(child.name, child.length, &other) && blocks(&other, place))
+            note(ahead, other.number, child.name, child.length);
+        error = children_next(&child);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
@@ -221,6 +221,7 @@ enum error line_look(struct transaction *transaction, uint64_t line, const struc
 // ---- Who may stand in it -----------------------------------------------------------------------
 
 // Whether all that count slots, if any do, count as many: the first and the last of them tell.
+// Only the beginning of a name matters, so the row of a stem serves as well as that of a znode.
 static enum error same_slots(struct transaction *transaction, uint64_t line, uint16_t slots)
 {
     char mark[MARK_MAX];

@@ -21,6 +21,8 @@ struct live_view {
 };
 enum error live_acquire(struct live *live, struct live_view *view);
 void live_release(struct live *live, struct live_view *view);
+// The active format of the current state, or FORMAT_FIRST if it cannot be read. Thread: any.
+uint32_t live_format(struct live *live);
 // state_room of the current state. Thread: any.
 enum error live_room(struct live *live, uint64_t enough, struct state_room *room);
 // The state for its writer. Thread: apply.

@@ -167,7 +167,7 @@ static enum error make_final_path(struct step *step, int32_t creates)
         result->path = (const char *)path->data;
         result->path_length = path->length;
     }
-    return path_validate(result->path, result->path_length, NULL);
+    return path_validate(result->path, result->path_length, step->tree->position->format, NULL);
 }
 
 // The node would be new: conditions that only an existing one can meet, then the parent's kind.
@@ -327,7 +327,9 @@ static enum error create(struct step *step)
         return error;
     if (op->kind == ZNODE_EPHEMERAL)
         error = session_admit(step->tree->transaction, step->stamp->actor,
-                              node_work(op->data_length), step->stamp->work_max);
+                              node_work(op->data_length) +
+                                  path_stems(step->result->path, step->result->path_length),
+                              step->stamp->work_max);
     if (error != ERROR_OK)
         return error;
     step->result->flags |= RESULT_HAS_PATH;
@@ -399,7 +401,8 @@ static enum error set_existing(struct step *step, struct spot *spot)
 static enum error find_existing(struct step *step, struct spot *spot)
 {
     size_t reached;
-    enum error error = path_validate(step->op->path, step->op->path_length, NULL);
+    enum error error =
+        path_validate(step->op->path, step->op->path_length, step->tree->position->format, NULL);
 
     if (error != ERROR_OK)
         return error;
@@ -422,7 +425,7 @@ static enum error put(struct step *step)
     struct spot spot;
     size_t reached;
 
-    enum error error = path_validate(op->path, op->path_length, NULL);
+    enum error error = path_validate(op->path, op->path_length, step->tree->position->format, NULL);
     if (error != ERROR_OK)
         return error;
     error = find(step, &spot, &reached);
@@ -483,7 +486,7 @@ static enum error remove_node(struct step *step, struct spot *parent, const stru
     enum error error = ERROR_OK;
 
     if (spot->node.kind == ZNODE_EPHEMERAL)
-        error = session_disown(step->tree->transaction, &spot->node);
+        error = session_disown(step->tree->transaction, &spot->node, path, length);
     else if ((spot->node.flags & NODE_PLACE) != 0)
         error = owned_remove(step->tree->transaction, spot->node.czxid, spot->node.id);
     return error != ERROR_OK ? error
@@ -557,25 +560,23 @@ static enum error count_work(const struct step *step, const struct node *top, ui
     struct tree *tree = step->tree;
     struct buffer queue = {0};
     enum error error = may_empty(step, top);
-    struct row row;
+    struct children child;
     struct spot spot;
 
-    *work = node_work(top->data_length);
+    *work = node_work(top->data_length) + path_stems(step->op->path, step->op->path_length);
     if (top->num_children > 0)
         buffer_u64(&queue, top->id);
     for (size_t at = 0; at < queue.length && *work <= limit && error == ERROR_OK; at += 8) {
-        uint8_t prefix[8];
-        bytes_put_u64_be(prefix, bytes_get_u64(queue.data + at));
-        error = table_seek(tree->transaction, TABLE_NODE, (struct bytes){prefix, 8}, &row);
-        while (error == ERROR_OK && memcmp(row.key.data, prefix, 8) == 0 && *work <= limit) {
-            error = node_decode(row.key, row.value, &spot);
-            *work += node_work(spot.node.data_length);
+        error = children_after(&child, tree->transaction, bytes_get_u64(queue.data + at), NULL, 0);
+        while (error == ERROR_OK && *work <= limit) {
+            error = node_decode(child.row.key, child.row.value, &spot);
+            *work += node_work(spot.node.data_length) + name_stems(child.length);
             if (error == ERROR_OK)
                 error = may_empty(step, &spot.node);
             if (error == ERROR_OK && spot.node.num_children > 0)
                 buffer_u64(&queue, spot.node.id);
             if (error == ERROR_OK)
-                error = table_next(tree->transaction, TABLE_NODE, &row);
+                error = children_next(&child);
         }
         if (error == ERROR_MISSING)
             error = ERROR_OK;
@@ -588,15 +589,9 @@ static enum error count_work(const struct step *step, const struct node *top, ui
 // recursion nor searching.
 static void push_key(struct buffer *stack, const struct spot *spot)
 {
+    buffer_u64(stack, spot->parent);
     buffer_append(stack, spot->key, spot->key_length);
     buffer_u16(stack, (uint16_t)spot->key_length);
-}
-
-// The path follows the walk.
-static void append_name(struct buffer *path, const struct spot *spot)
-{
-    buffer_u8(path, '/');
-    buffer_append(path, spot->key + 8, spot->key_length - 8);
 }
 
 static enum error pop_spot(struct tree *tree, struct buffer *stack, struct spot *spot)
@@ -604,8 +599,9 @@ static enum error pop_spot(struct tree *tree, struct buffer *stack, struct spot 
     struct bytes value;
 
     spot->key_length = bytes_get_u16(stack->data + stack->length - 2);
-    stack->length -= 2 + spot->key_length;
-    memcpy(spot->key, stack->data + stack->length, spot->key_length);
+    stack->length -= 8 + spot->key_length + 2;
+    spot->parent = bytes_get_u64(stack->data + stack->length);
+    memcpy(spot->key, stack->data + stack->length + 8, spot->key_length);
     struct bytes key = {.data = spot->key, .length = spot->key_length};
     enum error error = table_get(tree->transaction, TABLE_NODE, key, &value);
     if (error != ERROR_OK)
@@ -635,10 +631,9 @@ static enum error remove_leaves(struct step *step, struct spot *parent, struct s
             push_key(&above, parent);
             *parent = *spot;
             depth++;
-            error = tree_first_child(step->tree->transaction, parent->node.id, spot);
+            error = tree_first_child(step->tree->transaction, parent->node.id, spot, path);
             if (error == ERROR_NO_NODE)
                 error = ERROR_CORRUPT;
-            append_name(path, spot);
             continue;
         }
         error = remove_node(step, parent, spot, (const char *)path->data, path->length);

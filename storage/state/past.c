@@ -317,7 +317,7 @@ static enum error forget(struct tree *tree, struct past_line *line)
 enum error past_execute(struct tree *tree, const struct op *op, const struct stamp *stamp,
                         struct op_result *result)
 {
-    enum error error = path_validate(op->path, op->path_length, NULL);
+    enum error error = path_validate(op->path, op->path_length, tree->position->format, NULL);
 
     if (error == ERROR_OK)
         error = read_lines(tree->transaction, &tree->past);

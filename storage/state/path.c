@@ -17,7 +17,7 @@ static enum error illegal(const char **reason, const char *text)
 }
 
 // One component. `digits` will follow it in the final name of a sequential create.
-static enum error check_component(const char *name, size_t length, size_t digits,
+static enum error check_component(const char *name, size_t length, size_t digits, uint32_t format,
                                   const char **reason)
 {
     if (length + digits == 0)
@@ -26,8 +26,11 @@ static enum error check_component(const char *name, size_t length, size_t digits
         return illegal(reason, "a component is exactly \".\"");
     if (digits == 0 && length == 2 && name[0] == '.' && name[1] == '.')
         return illegal(reason, "a component is exactly \"..\"");
-    if (length + digits > ZNODE_NAME_MAX)
-        return illegal(reason, "a component is longer than 500 bytes");
+    if (length + digits > ZNODE_NAME_MAX && format < FORMAT_19)
+        return illegal(reason, "a component is longer than 500 bytes; format 19 allows 8,192");
+    if (length + digits > ZNODE_LONG_NAME_MAX)
+        return illegal(reason,
+                       "a component is longer than 8,192 bytes (500 bytes before format 19)");
     return ERROR_OK;
 }
 
@@ -66,7 +69,7 @@ static enum error check_characters(const char *name, size_t length, const char *
     return ERROR_OK;
 }
 
-static enum error check_components(const char *path, size_t length, size_t digits,
+static enum error check_components(const char *path, size_t length, size_t digits, uint32_t format,
                                    const char **reason)
 {
     size_t start = 1;
@@ -75,7 +78,7 @@ static enum error check_components(const char *path, size_t length, size_t digit
         const char *slash = memchr(path + start, '/', length - start);
         size_t end = slash != NULL ? (size_t)(slash - path) : length;
         enum error error =
-            check_component(path + start, end - start, slash != NULL ? 0 : digits, reason);
+            check_component(path + start, end - start, slash != NULL ? 0 : digits, format, reason);
         if (error == ERROR_OK)
             error = check_characters(path + start, end - start, reason);
         if (error != ERROR_OK || slash == NULL)
@@ -95,7 +98,7 @@ static enum error check_start(const char *path, size_t length, size_t digits, co
     return ERROR_OK;
 }
 
-enum error path_validate(const char *path, size_t length, const char **reason)
+enum error path_validate(const char *path, size_t length, uint32_t format, const char **reason)
 {
     enum error error = check_start(path, length, 0, reason);
 
@@ -103,14 +106,16 @@ enum error path_validate(const char *path, size_t length, const char **reason)
         return error;
     if (path[length - 1] == '/')
         return illegal(reason, "it ends with \"/\"");
-    return check_components(path, length, 0, reason);
+    return check_components(path, length, 0, format, reason);
 }
 
-enum error path_validate_prefix(const char *path, size_t length, const char **reason)
+enum error path_validate_prefix(const char *path, size_t length, uint32_t format,
+                                const char **reason)
 {
     enum error error = check_start(path, length, SEQUENCE_DIGITS, reason);
 
-    return error != ERROR_OK ? error : check_components(path, length, SEQUENCE_DIGITS, reason);
+    return error != ERROR_OK ? error
+                             : check_components(path, length, SEQUENCE_DIGITS, format, reason);
 }
 
 size_t path_parent_length(const char *path, size_t length)

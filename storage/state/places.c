@@ -93,9 +93,10 @@ enum error view_place_ahead(struct view *view, const char *path, size_t length, 
     enum error error = tree_find(&view->transaction, path, length, &spot);
     if (error != ERROR_OK)
         return error;
-    if (!place_name_read((const char *)spot.key + 8, spot.key_length - 8, &place))
+    const char *name = (const char *)memrchr(path, '/', length) + 1;
+    if (!place_name_read(name, length - (size_t)(name - path), &place))
         return ERROR_CORRUPT;
-    return line_look(&view->transaction, bytes_get_u64_be(spot.key), &place, most, ahead);
+    return line_look(&view->transaction, spot.parent, &place, most, ahead);
 }
 
 // ---- Entering ----------------------------------------------------------------------------------
@@ -111,9 +112,9 @@ struct entrance {
     size_t name_length;
 };
 
-static enum error check_path(const struct op *op)
+static enum error check_path(const struct op *op, uint32_t format)
 {
-    enum error error = path_validate(op->path, op->path_length, NULL);
+    enum error error = path_validate(op->path, op->path_length, format, NULL);
 
     if (error != ERROR_OK)
         return error;
@@ -228,7 +229,7 @@ enum error place_enter(struct tree *tree, const struct op *op, const struct stam
                                 .stamp = stamp,
                                 .place = {.sort = op->place.sort, .slots = op->place.slots}};
 
-    enum error error = check_path(op);
+    enum error error = check_path(op, tree->position->format);
     if (error != ERROR_OK)
         return error;
     error =

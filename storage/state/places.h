@@ -38,10 +38,10 @@ size_t place_name_write(char into[PLACE_NAME_MAX], const struct place_name *plac
 
 // Who is in front of a place, of those that keep it from holding.
 struct place_ahead {
-    uint32_t count;                // no more than asked for of each sort
-    uint64_t number;               // of the nearest one; the rest is its name
-    char name[ZNODE_NAME_MAX + 1]; // not NUL-terminated
-    size_t name_length;            // 0: there is none
+    uint32_t count;                 // no more than asked for of each sort
+    uint64_t number;                // of the nearest one; the rest is its name
+    char name[ZNODE_LONG_NAME_MAX]; // not NUL-terminated
+    size_t name_length;             // 0: there is none
 };
 static inline bool place_holds(const struct place_name *place, const struct place_ahead *ahead)
 {

@@ -258,29 +258,25 @@ static enum error resume(struct walk *walk, uint64_t top, size_t top_length)
 static enum error step(struct walk *walk, struct spot *spot)
 {
     struct buffer *path = walk->path;
-    struct row row;
+    struct children child;
 
     while (walk->levels.length > 0) {
         const uint8_t *level = walk->levels.data + walk->levels.length - LEVEL_BYTES;
         size_t above = bytes_get_u32(level + 8);
         size_t name = path->length > above ? path->length - above - 1 : 0;
-        uint8_t key[NODE_KEY_MAX + 1];
-        bytes_put_u64_be(key, bytes_get_u64(level));
-        if (name > 0)
-            memcpy(key + 8, path->data + above + 1, name);
-        key[8 + name] = 0;
-        enum error error = table_seek(walk->transaction, TABLE_NODE,
-                                      (struct bytes){key, 8 + name + (name > 0)}, &row);
-        if (error == ERROR_OK && memcmp(row.key.data, key, 8) == 0) {
+        const char *after = name > 0 ? (const char *)path->data + above + 1 : NULL;
+        enum error error =
+            children_after(&child, walk->transaction, bytes_get_u64(level), after, name);
+        if (error == ERROR_OK) {
             path->length = above;
             buffer_u8(path, '/');
-            buffer_append(path, (const uint8_t *)row.key.data + 8, row.key.length - 8);
-            error = node_decode(row.key, row.value, spot);
+            buffer_append(path, child.name, child.length);
+            error = node_decode(child.row.key, child.row.value, spot);
             if (error == ERROR_OK && spot->node.num_children > 0)
                 push_level(walk, spot->node.id, path->length);
             return error;
         }
-        if (error != ERROR_OK && error != ERROR_MISSING)
+        if (error != ERROR_MISSING)
             return error;
         path->length = above;
         walk->levels.length -= LEVEL_BYTES;
@@ -380,7 +376,7 @@ enum error quota_execute(struct tree *tree, const struct op *op, const struct st
     struct counted counted = {0};
 
     (void)stamp;
-    enum error error = path_validate(op->path, op->path_length, NULL);
+    enum error error = path_validate(op->path, op->path_length, tree->position->format, NULL);
     if (error != ERROR_OK)
         return error;
     error = find(tree->transaction, op->path, op->path_length, &counted.quota, &counted.mark);

@@ -172,7 +172,7 @@ enum error owned_add(struct transaction *transaction, uint64_t owner, const stru
     uint8_t key[EPHEMERAL_KEY_BYTES];
     struct buffer row = {0};
 
-    buffer_u64(&row, bytes_get_u64_be(parent->key));
+    buffer_u64(&row, parent->parent);
     buffer_u64(&row, parent->node.id);
     buffer_append(&row, path, length);
     enum error error = table_put(transaction, TABLE_EPHEMERAL, ephemeral_key(key, owner, node->id),
@@ -194,19 +194,18 @@ enum error session_own(struct transaction *transaction, const struct spot *paren
                        const struct principal *asker)
 {
     enum error error = owned_add(transaction, node->owner, parent, node, path, length);
+    uint32_t work = node_work(node->data_length) + path_stems(path, length);
 
-    return error != ERROR_OK
-               ? error
-               : count(transaction, node->owner, 1, node_work(node->data_length), asker->who.user);
+    return error != ERROR_OK ? error : count(transaction, node->owner, 1, work, asker->who.user);
 }
 
-enum error session_disown(struct transaction *transaction, const struct node *node)
+enum error session_disown(struct transaction *transaction, const struct node *node,
+                          const char *path, size_t length)
 {
     enum error error = owned_remove(transaction, node->owner, node->id);
+    uint32_t work = node_work(node->data_length) + path_stems(path, length);
 
-    return error != ERROR_OK
-               ? error
-               : session_count(transaction, node->owner, UINT32_MAX, -node_work(node->data_length));
+    return error != ERROR_OK ? error : session_count(transaction, node->owner, UINT32_MAX, -work);
 }
 
 enum error owned_first(struct transaction *transaction, uint64_t owner, struct owned_row *row)

@@ -34,7 +34,8 @@ enum error owned_remove(struct transaction *transaction, uint64_t owner, uint64_
 enum error session_own(struct transaction *transaction, const struct spot *parent,
                        const struct node *node, const char *path, size_t length,
                        const struct principal *asker);
-enum error session_disown(struct transaction *transaction, const struct node *node);
+enum error session_disown(struct transaction *transaction, const struct node *node,
+                          const char *path, size_t length);
 // The first node that this one owns: its path in *row. MISSING when there is none.
 struct owned_row {
     uint64_t grandparent; // ids

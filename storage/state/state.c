@@ -187,6 +187,7 @@ enum error state_load_begin(struct state *state)
     state->position.key_count = 0;
     state->loaded_bytes = 0;
     state->loaded_id = 0;
+    state->loaded_stems = false;
     state->loaded_history = (struct history_load){0};
     state->loaded_ephemerals = state->loaded_owned = state->loaded_counted = 0;
     state->loaded_places = state->loaded_listed = state->loaded_list_users = 0;
@@ -220,6 +221,18 @@ static enum error check_node(struct state *state, struct bytes key, struct bytes
     state->loaded_listed += spot.node.acl > ACL_READ;
     state->loaded_places +=
         spot.node.kind != ZNODE_EPHEMERAL && (spot.node.flags & NODE_PLACE) != 0;
+    return ERROR_OK;
+}
+
+static enum error check_stem(struct state *state, struct bytes key, struct bytes value)
+{
+    uint64_t id;
+
+    if (stem_decode(key, value, &id) != ERROR_OK || bytes_get_u64_be(key.data) < NODE_ROOT_ID)
+        return ERROR_CORRUPT;
+    if (id > state->loaded_id)
+        state->loaded_id = id;
+    state->loaded_stems = true;
     return ERROR_OK;
 }
 
@@ -272,7 +285,8 @@ static enum error check_row(struct state *state, enum table table, struct bytes 
 
     switch (table) {
     case TABLE_NODE:
-        return check_node(state, key, value);
+        return key.length == STEM_KEY_BYTES ? check_stem(state, key, value)
+                                            : check_node(state, key, value);
     case TABLE_IDEMPOTENCY:
         return check_outcome(state, key, value);
     case TABLE_HISTORY:
@@ -352,6 +366,7 @@ enum error state_load_end(struct state *state, const struct state_position *posi
     if (!hash128_equal(writer->digest, position->digest) || writer->bytes != position->data_bytes ||
         !same_counts(&state->position, position) || position->node_count == 0 ||
         !format_is_known(position->format) || position->next_id <= state->loaded_id ||
+        (state->loaded_stems && position->format < FORMAT_19) ||
         state->loaded_history.missing > 0 || state->loaded_history.zxid > position->zxid ||
         state->loaded_ephemerals + state->loaded_places != state->loaded_owned ||
         state->loaded_ephemerals != state->loaded_counted ||

@@ -110,7 +110,7 @@ void view_read_for(struct view *view, const struct principal *reader);
 void view_read_all(struct view *view);
 
 // What a listing or a get says about one znode. Pointers live until the view is closed or, for
-// data and name, until the next call with the same view.
+// data and name, until the next call with the same view. A visitor gets the name only for its call.
 struct znode {
     const char *name; // last component (children) or the full path (tree), not NUL-terminated
     size_t name_length;

@@ -26,6 +26,7 @@ struct state {
     struct view *idle;     // views that are ready to be used again
     uint64_t loaded_bytes; // since the last commit while loading
     uint64_t loaded_id;    // greatest id among the loaded rows
+    bool loaded_stems;     // there are long names, which format 18 does not have
     struct history_load loaded_history;
     uint64_t loaded_ephemerals; // nodes,
     uint64_t loaded_counted;    // and what the sessions say: the same

@@ -16,7 +16,7 @@
 
 // The order is part of the checkpoint's format.
 enum table {
-    TABLE_NODE,        // parent id (8 bytes, big-endian) and name -> record (tree.h)
+    TABLE_NODE,        // parent id (8 bytes, big-endian) and name -> record (tree.h, names.h)
     TABLE_BLOB,        // blob id (8, big-endian), chunk number (4, big-endian) -> bytes
     TABLE_ACL,         // id (4, big-endian) -> list
     TABLE_ORIGIN,      // node (2, big-endian) -> boot, next sequence

@@ -150,26 +150,37 @@ static enum error get_row(struct transaction *transaction, struct spot *spot)
     return node_decode(key, value, spot);
 }
 
-static void set_key(struct spot *spot, uint64_t parent, const char *name, size_t name_length)
+// `stem` is the id that stems_find gives for the name.
+static void set_key(struct spot *spot, uint64_t parent, uint64_t stem, const char *name,
+                    size_t name_length)
 {
-    ASSERT(name_length <= ZNODE_NAME_MAX);
-    bytes_put_u64_be(spot->key, parent);
-    memcpy(spot->key + 8, name, name_length);
-    spot->key_length = 8 + name_length;
+    size_t start = (size_t)name_stems(name_length) * NAME_PIECE_BYTES;
+
+    bytes_put_u64_be(spot->key, stem);
+    memcpy(spot->key + 8, name + start, name_length - start);
+    spot->key_length = 8 + name_length - start;
+    spot->parent = parent;
 }
 
 enum error tree_child(struct transaction *transaction, uint64_t parent, const char *name,
                       size_t name_length, struct spot *spot)
 {
-    if (name_length == 0 || name_length > ZNODE_NAME_MAX)
+    uint64_t stem = parent;
+
+    if (name_length == 0)
         return ERROR_NO_NODE;
-    set_key(spot, parent, name, name_length);
+    if (name_length > NAME_PIECE_BYTES) {
+        enum error error = stems_find(transaction, parent, name, name_length, &stem);
+        if (error != ERROR_OK)
+            return error == ERROR_MISSING ? ERROR_NO_NODE : error;
+    }
+    set_key(spot, parent, stem, name, name_length);
     return get_row(transaction, spot);
 }
 
 static enum error find_root(struct transaction *transaction, struct spot *spot)
 {
-    set_key(spot, 0, "", 0);
+    set_key(spot, 0, 0, "", 0);
     enum error error = get_row(transaction, spot);
     return error == ERROR_NO_NODE ? ERROR_CORRUPT : error;
 }
@@ -236,21 +247,19 @@ enum error tree_find(struct transaction *transaction, const char *path, size_t l
     return tree_walk(transaction, path, length, spot, &reached);
 }
 
-enum error tree_first_child(struct transaction *transaction, uint64_t parent, struct spot *spot)
+enum error tree_first_child(struct transaction *transaction, uint64_t parent, struct spot *spot,
+                            struct buffer *path)
 {
-    struct row row;
+    struct children children;
 
-    bytes_put_u64_be(spot->key, parent);
-    enum error error = table_seek(transaction, TABLE_NODE, (struct bytes){spot->key, 8}, &row);
+    enum error error = children_after(&children, transaction, parent, NULL, 0);
+    if (error == ERROR_OK)
+        error = node_decode(children.row.key, children.row.value, spot);
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_NO_NODE : error;
-    if (memcmp(row.key.data, spot->key, 8) != 0)
-        return ERROR_NO_NODE;
-    error = node_decode(row.key, row.value, spot);
-    if (error != ERROR_OK)
-        return error;
-    memcpy(spot->key, row.key.data, row.key.length);
-    spot->key_length = row.key.length;
+    set_key(spot, parent, bytes_get_u64_be(children.row.key.data), children.name, children.length);
+    buffer_u8(path, '/');
+    buffer_append(path, children.name, children.length);
     return ERROR_OK;
 }
 
@@ -438,8 +447,14 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
                        const struct content *content, const struct stamp *stamp, struct spot *child)
 {
     const char *name = (const char *)memrchr(path, '/', length) + 1;
+    size_t name_length = length - (size_t)(name - path);
+    uint64_t stem;
 
-    set_key(child, parent->node.id, name, length - (size_t)(name - path));
+    enum error error = stems_make(tree->transaction, parent->node.id, name, name_length,
+                                  &tree->position->next_id, &stem);
+    if (error != ERROR_OK)
+        return error;
+    set_key(child, parent->node.id, stem, name, name_length);
     child->node = (struct node){
         .id = tree->position->next_id++,
         .czxid = stamp->zxid,
@@ -454,7 +469,7 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
         .flags = content->place ? NODE_PLACE : 0,
     };
     begin_life(&child->node, stamp);
-    enum error error = quota_note(tree, path, length, 1, (int64_t)content->length);
+    error = quota_note(tree, path, length, 1, (int64_t)content->length);
     if (error == ERROR_OK)
         error = acl_hold(tree, content->acl, &child->node.acl);
     if (error == ERROR_OK)
@@ -468,7 +483,7 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
     if (error != ERROR_OK)
         return error;
     tree->position->node_count++;
-    tree->work += node_work(content->length);
+    tree->work += node_work(content->length) + name_stems(name_length);
     if (parent->node.creates < INT32_MAX) // it sticks there, as ZooKeeper's does
         parent->node.creates++;
     parent->node.num_children++;
@@ -549,6 +564,8 @@ enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot
 {
     const struct content none = {0};
     struct bytes key = {.data = spot->key, .length = spot->key_length};
+    const char *name = (const char *)memrchr(path, '/', length) + 1;
+    size_t name_length = length - (size_t)(name - path);
 
     if (parent->node.num_children == 0)
         return ERROR_CORRUPT;
@@ -559,11 +576,13 @@ enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot
     if (error == ERROR_OK)
         error = table_remove(tree->transaction, TABLE_NODE, key);
     if (error == ERROR_OK)
+        error = stems_drop(tree->transaction, parent->node.id, name, name_length);
+    if (error == ERROR_OK)
         error = due_remove(tree->transaction, &spot->node);
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     tree->position->node_count--;
-    tree->work += node_work(spot->node.data_length);
+    tree->work += node_work(spot->node.data_length) + name_stems(name_length);
     parent->node.num_children--;
     parent->node.pzxid = stamp->zxid;
     error = note(tree, CHANGE_DELETED, path, length, &spot->node, &parent->node, &none);
@@ -585,7 +604,7 @@ static enum error make_node(struct tree *tree, uint64_t parent, const char *name
     struct spot spot = {
         .node = {.num_children = num_children, .acl = parent == 0 ? ACL_ALL : ACL_READ}};
 
-    set_key(&spot, parent, name, strlen(name));
+    set_key(&spot, parent, parent, name, strlen(name));
     spot.node.id = tree->position->next_id++;
     tree->position->node_count++;
     if (strcmp(name, "config") == 0)

@@ -3,18 +3,17 @@
 // a node and of its parent. Knows no preconditions and no errors
 // but MISSING nodes. Private to storage/.
 //
-// A node's row is keyed by its parent's id and its name. Small data stands in the row; larger data
-// stands in chunks under a blob id of its own, never changed, so that replacing or deleting it in a
+// A node's row is keyed by its parent's id and its name (names.h). Small data stands in the row;
+// larger data stands in chunks under a blob id of its own, never changed, so that replacing or deleting it in a
 // transaction that may be taken back only has to forget the old blob at the end.
 #pragma once
 
 #include "storage/state/changes.h"
-#include "storage/state/path.h"
+#include "storage/state/names.h"
 #include "storage/state/state.h"
 #include "storage/state/tables.h"
 
 enum {
-    NODE_KEY_MAX = 8 + ZNODE_NAME_MAX,
     NODE_RECORD_BYTES = 90, // of a record without inline data and time to live
     NODE_ROW_MAX = 2000,    // key and value; more would make LMDB use a page of its own
     BLOB_CHUNK_BYTES = 1980,
@@ -56,6 +55,7 @@ struct node {
 struct spot {
     uint8_t key[NODE_KEY_MAX];
     size_t key_length;
+    uint64_t parent; // its id; the key of a long name begins with that of a stem instead
     struct node node;
     const uint8_t *inline_data; // NULL when the data is in chunks; see struct transaction
 };
@@ -124,7 +124,7 @@ struct content {
     bool place;      // create: made by OP_ENTER
 };
 
-// Errors: CORRUPT. The spot's key is left alone.
+// Errors: CORRUPT. The spot's key and parent are left alone.
 enum error node_decode(struct bytes key, struct bytes value, struct spot *spot);
 void node_encode(struct buffer *into, const struct node *node);
 struct stat_fields node_stat(const struct node *node);
@@ -138,8 +138,10 @@ enum error tree_find(struct transaction *transaction, const char *path, size_t l
                      struct spot *spot);
 enum error tree_child(struct transaction *transaction, uint64_t parent, const char *name,
                       size_t name_length, struct spot *spot);
-// The first child of a node, in byte order. NO_NODE when there is none.
-enum error tree_first_child(struct transaction *transaction, uint64_t parent, struct spot *spot);
+// The first child of a node, in byte order. Appends a slash and its name to `path`. NO_NODE when
+// there is none.
+enum error tree_first_child(struct transaction *transaction, uint64_t parent, struct spot *spot,
+                            struct buffer *path);
 // The parent of a node with that path, found without a walk from the root by the id of its own parent.
 enum error tree_parent(struct transaction *transaction, uint64_t grandparent, const char *path,
                        size_t length, struct spot *parent);

@@ -295,35 +295,6 @@ enum error view_permissions(struct view *view, const struct principal *principal
 
 // ---- Children ----------------------------------------------------------------------------------
 
-enum error view_seek_child(struct view *view, uint64_t parent, const char *after,
-                           size_t after_length, struct row *row)
-{
-    uint8_t key[NODE_KEY_MAX];
-    // No name is longer than this, so the cut changes nothing in the order.
-    size_t length = after_length < ZNODE_NAME_MAX ? after_length : ZNODE_NAME_MAX;
-    struct bytes wanted = {.data = key, .length = 8 + length};
-
-    bytes_put_u64_be(key, parent);
-    if (length > 0)
-        memcpy(key + 8, after, length);
-    enum error error = table_seek(&view->transaction, TABLE_NODE, wanted, row);
-    if (error == ERROR_OK && row->key.length == wanted.length &&
-        memcmp(row->key.data, key, wanted.length) == 0)
-        error = table_next(&view->transaction, TABLE_NODE, row);
-    if (error == ERROR_OK && memcmp(row->key.data, key, 8) != 0)
-        error = ERROR_MISSING;
-    return error;
-}
-
-enum error view_next_child(struct view *view, uint64_t parent, struct row *row)
-{
-    enum error error = table_next(&view->transaction, TABLE_NODE, row);
-
-    if (error == ERROR_OK && bytes_get_u64_be(row->key.data) != parent)
-        error = ERROR_MISSING;
-    return error;
-}
-
 // A page of children.
 struct page {
     const char *path; // of the parent
@@ -335,45 +306,44 @@ struct page {
 };
 
 // The path matters only where there is a list.
-static enum error describe_child(struct view *view, const struct page *page, const struct row *row,
-                                 struct znode *node)
+static enum error describe_child(struct view *view, const struct page *page,
+                                 const struct children *child, struct znode *node)
 {
-    const char *name = (const char *)row->key.data + 8;
-    size_t length = row->key.length - 8;
     struct spot spot;
 
-    enum error error = node_decode(row->key, row->value, &spot);
+    enum error error = node_decode(child->row.key, child->row.value, &spot);
     if (error != ERROR_OK)
         return error;
     buffer_clear(&view->path);
     if (spot.node.acl != ACL_ALL) {
         buffer_append(&view->path, page->path, page->length > 1 ? page->length : 0);
         buffer_u8(&view->path, '/');
-        buffer_append(&view->path, name, length);
+        buffer_append(&view->path, child->name, child->length);
     }
     error = view_describe(view, &spot, (const char *)view->path.data, view->path.length,
                           page->with_data, node);
-    node->name = name;
-    node->name_length = length;
+    node->name = child->name;
+    node->name_length = child->length;
     return error;
 }
 
 static enum error visit_children(struct view *view, const struct page *page, const char *after,
                                  size_t after_length, bool *more)
 {
+    struct children child;
     struct znode node;
-    struct row row;
 
-    enum error error = view_seek_child(view, page->parent, after, after_length, &row);
+    enum error error =
+        children_after(&child, &view->transaction, page->parent, after, after_length);
     while (error == ERROR_OK) {
-        error = describe_child(view, page, &row, &node);
+        error = describe_child(view, page, &child, &node);
         if (error != ERROR_OK)
             return error;
         if (!page->visit(page->context, &node)) {
             *more = true;
             return ERROR_OK;
         }
-        error = view_next_child(view, page->parent, &row);
+        error = children_next(&child);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }

@@ -30,8 +30,3 @@ bool view_permits(const struct view *view, struct acl acl, const char *path, siz
 // Whether he may not read a znode by the list that it had then, or by the one that it has now if it is still there.
 enum error view_hides(struct view *view, const char *path, size_t length, struct acl then,
                       bool *hidden);
-// Moves to the first child of a node whose name is behind `after` (all are when it is empty), or to
-// the next one. MISSING when there is none.
-enum error view_seek_child(struct view *view, uint64_t parent, const char *after,
-                           size_t after_length, struct row *row);
-enum error view_next_child(struct view *view, uint64_t parent, struct row *row);

@@ -76,17 +76,17 @@ static enum error visit_node(struct listing *listing, const struct spot *spot)
 
 // ---- The walk ----------------------------------------------------------------------------------
 
-// Takes the child in `row`: visits it and, if there is something to list below it, goes down.
+// Visits the child and, if there is something to list below it, goes down.
 static enum error take_child(struct listing *listing, const struct ancestor *level,
-                             const struct row *row, bool *down)
+                             const struct children *child, bool *down)
 {
     struct view *view = listing->view;
     struct spot spot;
 
-    enum error error = node_decode(row->key, row->value, &spot);
+    enum error error = node_decode(child->row.key, child->row.value, &spot);
     if (error != ERROR_OK)
         return error;
-    set_child_path(view, level, (const char *)row->key.data + 8, row->key.length - 8);
+    set_child_path(view, level, child->name, child->length);
     if (view->path.length > ZNODE_PATH_MAX)
         return ERROR_CORRUPT;
     *down = level_count(view) < listing->depth && spot.node.num_children > 0;
@@ -100,16 +100,17 @@ static enum error walk(struct listing *listing)
 {
     struct view *view = listing->view;
     bool beside = false; // the cursor stands at the node that was visited last
+    struct children child;
 
     while (view->levels.length > 0 && !listing->stopped) {
         struct ancestor level = top_level(view);
         size_t offset = name_offset(&level);
         size_t length = view->path.length > offset ? view->path.length - offset : 0;
         const char *after = (const char *)view->path.data + offset;
-        struct row row;
         bool down;
-        enum error error = beside ? view_next_child(view, level.id, &row)
-                                  : view_seek_child(view, level.id, after, length, &row);
+        enum error error =
+            beside ? children_next(&child)
+                   : children_after(&child, &view->transaction, level.id, after, length);
         if (error == ERROR_MISSING) {
             view->path.length = level.path_length;
             view->levels.length -= LEVEL_BYTES;
@@ -117,7 +118,7 @@ static enum error walk(struct listing *listing)
             continue;
         }
         if (error == ERROR_OK)
-            error = take_child(listing, &level, &row, &down);
+            error = take_child(listing, &level, &child, &down);
         if (error != ERROR_OK)
             return error;
         beside = !down;

@@ -20,7 +20,8 @@ static void check_prefix(const char *path, size_t length)
 
     memcpy(final, path, length);
     memcpy(final + length, "0000000000", 10);
-    ASSERT(path_validate_prefix(path, length, NULL) == path_validate(final, length + 10, NULL));
+    ASSERT(path_validate_prefix(path, length, FORMAT_NEWEST, NULL) ==
+           path_validate(final, length + 10, FORMAT_NEWEST, NULL));
     free(final);
 }
 
@@ -29,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const char *path = (const char *)data;
     const char *reason = NULL;
 
-    enum error error = path_validate(path, size, &reason);
+    enum error error = path_validate(path, size, FORMAT_NEWEST, &reason);
     ASSERT((error == ERROR_OK) == (reason == NULL));
     if (size > 0)
         check_prefix(path, size);
@@ -37,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     ASSERT(path[0] == '/' && utf8_valid(path, size) && memchr(path, 0, size) == NULL);
     size_t parent = path_parent_length(path, size);
-    ASSERT(path_validate(path, parent, NULL) == ERROR_OK);
+    ASSERT(path_validate(path, parent, FORMAT_NEWEST, NULL) == ERROR_OK);
     ASSERT(!path_is_reserved(path, parent) || path_is_reserved(path, size));
     return 0;
 }

@@ -55,6 +55,7 @@ struct trial {
     struct tenant_model *model;
     struct tenancy *now;
     const struct entry *entry;
+    uint32_t format;
     const struct who *who;
     uint64_t zxid;
     const struct op *op;
@@ -120,6 +121,21 @@ static size_t first_below(const struct trial *trial, size_t at)
             return i;
     }
     return ROOT;
+}
+
+// What a znode counts for the limit of a transaction. No name here has more than 1,000 bytes.
+static uint32_t weight_of(const struct tenant_model *model, size_t at)
+{
+    return strlen(strrchr(model->paths[at], '/') + 1) > 500 ? 2 : 1;
+}
+
+static bool is_too_long(const struct trial *trial)
+{
+    for (size_t at = trial->at; at != ROOT; at = parent_of(trial->model, at)) {
+        if (weight_of(trial->model, at) > 1)
+            return trial->format < FORMAT_19;
+    }
+    return false;
 }
 
 // ---- Who may -------------------------------------------------------------------------------------
@@ -314,6 +330,8 @@ static enum error create(struct trial *trial)
         return ERROR_NO_NODE;
     if (!may(trial, nearest, PERMISSION_CREATE))
         return ERROR_NO_AUTH;
+    if (is_too_long(trial))
+        return ERROR_BAD_PATH;
     if (trial->now->znodes[trial->at].exists)
         return ERROR_NODE_EXISTS;
     enum error error = make_parents(trial, parent);
@@ -422,16 +440,16 @@ static bool may_empty(const struct trial *trial, size_t at)
 static enum error check_subtree(const struct trial *trial)
 {
     size_t end = end_of(trial->model, trial->at);
-    uint32_t seen = 1, all = 0;
+    uint32_t seen = weight_of(trial->model, trial->at), all = 0;
 
     if (!may_empty(trial, trial->at))
         return ERROR_NO_AUTH;
     for (size_t i = trial->at; i < end; i++)
-        all += trial->now->znodes[i].exists;
+        all += trial->now->znodes[i].exists ? weight_of(trial->model, i) : 0;
     for (size_t i = trial->at + 1; i < end && seen <= trial->op->limit; i++) {
         if (!trial->now->znodes[i].exists || parent_of(trial->model, i) != trial->at)
             continue;
-        seen++;
+        seen += weight_of(trial->model, i);
         if (!may_empty(trial, i))
             return ERROR_NO_AUTH;
     }
@@ -442,12 +460,13 @@ static enum error check_subtree(const struct trial *trial)
 static enum error delete_tree(struct trial *trial)
 {
     enum error error = check_doomed(trial);
+    uint32_t work = 0;
 
     if (error == ERROR_OK && (trial->op->flags & OP_PARTIAL) == 0)
         error = check_subtree(trial);
     if (error != ERROR_OK)
         return error;
-    while (trial->now->znodes[trial->at].exists && trial->result.deleted < trial->op->limit) {
+    while (trial->now->znodes[trial->at].exists && work < trial->op->limit) {
         size_t leaf = trial->at, below;
         while ((below = first_below(trial, leaf)) != ROOT) {
             if (!may_empty(trial, leaf)) {
@@ -458,6 +477,7 @@ static enum error delete_tree(struct trial *trial)
         }
         remove_znode(trial, leaf);
         trial->result.deleted++;
+        work += weight_of(trial->model, leaf);
     }
     trial->result.flags |= trial->now->znodes[trial->at].exists ? RESULT_MORE : 0;
     return ERROR_OK;
@@ -525,6 +545,11 @@ static enum error forget(struct trial *trial)
 
 static enum error execute(struct trial *trial)
 {
+    uint8_t type = trial->op->type;
+
+    if ((type == OP_CHECK || type == OP_SET || type == OP_PUT || type == OP_SET_ACL) &&
+        is_too_long(trial))
+        return ERROR_BAD_PATH;
     switch (trial->op->type) {
     case OP_CHECK:
         return check(trial);
@@ -608,6 +633,7 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
     struct trial trial = {.model = model,
                           .now = &model->now,
                           .entry = entry,
+                          .format = format,
                           .who = &command.who,
                           .deferred = format >= FORMAT_19,
                           .zxid = result->zxid};

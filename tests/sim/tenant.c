@@ -23,18 +23,24 @@ struct text {
     struct buffer list;
 };
 
+#define TEN(text) text text text text text text text text text text
+#define B500      TEN(TEN("bbbbb"))
+
 // Of siblings one is the beginning of the other, and '!' stands before '/' among bytes, but behind it in the order of paths.
+// The second subtree has two names that need format 19, and that share their first 500 bytes.
 void tenant_path(size_t place, char path[TENANT_PATH_BYTES])
 {
     static const char *const tops[TENANT_TOPS] = {"/t", "/t!"};
-    static const char *const names[TENANT_NAMES] = {"a", "a!", "b"};
+    static const char *const names[TENANT_TOPS][TENANT_NAMES] = {{"a", "a!", "b"},
+                                                                 {"a", B500 "!", B500 "c"}};
     size_t below = place % TENANT_SUBTREE, each = 1 + TENANT_NAMES;
     size_t child = below > 0 ? (below - 1) / each : 0,
            grandchild = below > 0 ? (below - 1) % each : 0;
 
     snprintf(path, TENANT_PATH_BYTES, "%s%s%s%s%s", tops[place / TENANT_SUBTREE],
-             below > 0 ? "/" : "", below > 0 ? names[child] : "", grandchild > 0 ? "/" : "",
-             grandchild > 0 ? names[grandchild - 1] : "");
+             below > 0 ? "/" : "", below > 0 ? names[place / TENANT_SUBTREE][child] : "",
+             grandchild > 0 ? "/" : "",
+             grandchild > 0 ? names[place / TENANT_SUBTREE][grandchild - 1] : "");
 }
 
 // ---- Operations ----------------------------------------------------------------------------------

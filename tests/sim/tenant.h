@@ -10,8 +10,8 @@ enum {
     TENANT_NAMES = 3, // of the children of each znode, two levels deep
     TENANT_SUBTREE = 1 + TENANT_NAMES + TENANT_NAMES * TENANT_NAMES,
     TENANT_ZNODES = TENANT_TOPS * TENANT_SUBTREE,
-    TENANT_PATH_BYTES = 16,
     TENANT_OPS_MAX = 4, // of one command
+    TENANT_PATH_BYTES = 1100,
 };
 
 // The path of a znode that tenants may make, by its place in the order of paths.

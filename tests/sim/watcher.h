@@ -25,7 +25,7 @@ enum told_kind {
         TOLD_COUNT
 };
 
-enum { WATCHED_PATH_BYTES = 96 };
+enum { WATCHED_PATH_BYTES = 1100 };
 
 struct told_event {
     enum told_kind kind;

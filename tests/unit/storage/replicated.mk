@@ -34,6 +34,10 @@ check_PROGRAMS += tests/unit/storage/state/test_execute
 tests_unit_storage_state_test_execute_SOURCES = tests/unit/storage/state/test_execute.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_execute_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/state/test_names
+tests_unit_storage_state_test_names_SOURCES = tests/unit/storage/state/test_names.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_names_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/storage/state/test_tree
 tests_unit_storage_state_test_tree_SOURCES = tests/unit/storage/state/test_tree.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_tree_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)

@@ -18,12 +18,12 @@ struct vector {
 };
 
 static void check_vectors(const struct vector *vectors, size_t count,
-                          enum error (*validate)(const char *, size_t, const char **))
+                          enum error (*validate)(const char *, size_t, uint32_t, const char **))
 {
     for (size_t i = 0; i < count; i++) {
         const char *reason = NULL;
         size_t length = vectors[i].length > 0 ? vectors[i].length : strlen(vectors[i].path);
-        enum error error = validate(vectors[i].path, length, &reason);
+        enum error error = validate(vectors[i].path, length, FORMAT_18, &reason);
         if ((error == ERROR_OK) != vectors[i].legal)
             fail_msg("%s", vectors[i].path);
         if (error != ERROR_OK) {
@@ -86,7 +86,7 @@ static void path_validate_follows_P2_to_P12(void **context)
 static void no_bytes_are_no_path(void **context)
 {
     (void)context;
-    assert_int_equal(path_validate(NULL, 0, NULL), ERROR_BAD_PATH);
+    assert_int_equal(path_validate(NULL, 0, FORMAT_18, NULL), ERROR_BAD_PATH);
 }
 
 static void prefix_is_checked_as_its_final_name(void **context)
@@ -107,10 +107,10 @@ static void component_is_at_most_500_bytes(void **context)
 
     (void)context;
     memset(path + 1, 'n', 501);
-    assert_int_equal(path_validate(path, 501, NULL), ERROR_OK);
-    assert_int_equal(path_validate(path, 502, NULL), ERROR_BAD_PATH);
-    assert_int_equal(path_validate_prefix(path, 491, NULL), ERROR_OK);
-    assert_int_equal(path_validate_prefix(path, 492, NULL), ERROR_BAD_PATH);
+    assert_int_equal(path_validate(path, 501, FORMAT_18, NULL), ERROR_OK);
+    assert_int_equal(path_validate(path, 502, FORMAT_18, NULL), ERROR_BAD_PATH);
+    assert_int_equal(path_validate_prefix(path, 491, FORMAT_18, NULL), ERROR_OK);
+    assert_int_equal(path_validate_prefix(path, 492, FORMAT_18, NULL), ERROR_BAD_PATH);
 }
 
 static void path_is_at_most_65535_bytes_and_any_depth(void **context)
@@ -120,10 +120,10 @@ static void path_is_at_most_65535_bytes_and_any_depth(void **context)
     (void)context;
     for (size_t i = 0; i <= ZNODE_PATH_MAX; i++)
         path[i] = i % 2 == 0 ? '/' : 'a';
-    assert_int_equal(path_validate(path, 65534, NULL), ERROR_OK);
+    assert_int_equal(path_validate(path, 65534, FORMAT_18, NULL), ERROR_OK);
     path[65534] = 'b';
-    assert_int_equal(path_validate(path, 65535, NULL), ERROR_OK);
-    assert_int_equal(path_validate(path, 65536, NULL), ERROR_BAD_PATH);
+    assert_int_equal(path_validate(path, 65535, FORMAT_18, NULL), ERROR_OK);
+    assert_int_equal(path_validate(path, 65536, FORMAT_18, NULL), ERROR_BAD_PATH);
     free(path);
 }
 
