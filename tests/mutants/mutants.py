@@ -211,6 +211,9 @@ MUTANTS = [
     ('part_of_a_tree_goes_whatever_its_lists_say', 'storage/state/operations.c', E,
      'error = may_empty(step, &spot->node)', 'error = ERROR_OK'),
     ('reaped_before_its_time', 'storage/state/operations.c', E, 'node->due_us <= step->stamp->log_time_us', 'true'),
+    ('long_name_before_the_switch', 'storage/state/operations.c', S,
+     'return path_validate(result->path, result->path_length, step->tree->position->format, NULL);',
+     'return path_validate(result->path, result->path_length, FORMAT_19, NULL);'),
     # Watches.
     ('watcher_sees_what_he_saw_once', 'api/watching/watch_read.c', E, 'access_renew(watch->request, view, &problem)', 'ERROR_OK'),
     ('who_comes_back_misses_what_he_may_see_since', 'api/watching/watch.c', E,
