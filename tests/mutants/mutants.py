@@ -34,7 +34,8 @@ MUTANTS = [
      ' if (paxos->step.output->message_count < PAXOS_MESSAGES_OUT_MAX)'
      ' paxos->step.output->messages[paxos->step.output->message_count++] = note->promise;'),
     ('checkpoint_forgets_the_format', 'storage/state/state.c', S,
-     'state->position = *position;', 'state->position = *position; state->position.format = FORMAT_FIRST;'),
+     'state->position = *position;\n    return state_commit(state);',
+     'state->position = *position; state->position.format = FORMAT_FIRST; return state_commit(state);'),
     ('lower_format_turns_the_rules_back', 'storage/state/execute.c', E,
      'batch_format(entry->value->data) > state->position.format', 'true'),
     ('switch_skips_spares', 'edge/upgrade.c', E, '!excused', '!excused && !member->spare'),
@@ -42,6 +43,7 @@ MUTANTS = [
     ('switch_skips_old_members', 'edge/upgrade.c', E, 'member->release.newest < format', 'false'),
     ('hello_names_the_newest_format', 'server/replication/replica.c', S,
      'return atomic_load(&replica->format);', 'return FORMAT_NEWEST;'),
+    ('new_command_passes_before_the_switch', 'server/replication/replica.c', E, 'command.format > format', 'false'),
     ('vote_before_it_is_durable', 'paxos/acceptor.c', S,
      'append_from(paxos, message, same);\n        paxos__note(paxos)->accepted = true;',
      'append_from(paxos, message, same); struct paxos_message *vote ='
