@@ -260,6 +260,10 @@ void reply_problem(struct request *request, struct problem *problem)
 {
     bool znode = request->path_length > 0 && request_path(request)[0] == '/';
 
+    if (request->partly_applied && error_entry(problem->error)->outcome == OUTCOME_NOT_APPLIED)
+        problem_set(problem, ERROR_OUTCOME_UNKNOWN,
+                    "only a part was done before the error %s; send the request again",
+                    error_entry(problem->error)->slug);
     if (problem->error == ERROR_NO_LEADER && problem->detail[0] == '\0')
         explain_no_leader(request, problem);
     if (problem->error == ERROR_NO_AUTH && problem->detail[0] == '\0')

@@ -19,6 +19,7 @@ static bool needs_step(struct request *request)
     if (!result_open_single(request, &problem.error, &outcome))
         return false;
     bool more = problem.error == ERROR_OK && (outcome.flags & RESULT_MORE) != 0;
+    request->partly_applied |= more;
     if (more && clock_monotonic_ns() < request->deadline_ns) {
         request_forget_submission(request);
         return true;

@@ -60,3 +60,6 @@ check_PROGRAMS += tests/unit/api/http/test_http
 tests_unit_api_http_test_http_SOURCES = tests/unit/api/http/test_http.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
 tests_unit_api_http_test_http_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/api/test_reply
+tests_unit_api_test_reply_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
