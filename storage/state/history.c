@@ -343,6 +343,23 @@ static enum error hide(struct view *view, struct change *change)
     return error;
 }
 
+// Whether the rest of the transaction deletes the znode. Another znode at its path can then have the same zxid and version.
+static bool is_deleted_later(struct reader rest, const struct change *change)
+{
+    struct buffer path = {0};
+    bool deleted = false;
+
+    buffer_append(&path, change->path, change->path_length);
+    while (!deleted && !rest.failed && reader_left(&rest) > 0) {
+        struct change later = {0};
+        read_change(&rest, &path, &later);
+        deleted = later.kind == CHANGE_DELETED && later.path_length == change->path_length &&
+                  memcmp(later.path, change->path, later.path_length) == 0;
+    }
+    buffer_deinit(&path);
+    return deleted;
+}
+
 // *going becomes false when the visitor has enough.
 static enum error visit_changes(struct view *view, uint64_t zxid, struct bytes changes,
                                 change_visit visit, void *context, bool *going)
@@ -358,6 +375,9 @@ static enum error visit_changes(struct view *view, uint64_t zxid, struct bytes c
     while (*going && reader_left(&reader) > 0) {
         struct change change = begun;
         read_change(&reader, &view->change_path, &change);
+        // A command has room for few such values, so searching for each one is cheap.
+        if (!reader.failed && change.data_left_out && change.stat.data_length > HISTORY_DATA_MAX)
+            change.data_lost |= is_deleted_later(reader, &change);
         enum error error = reader.failed ? ERROR_CORRUPT : hide(view, &change);
         if (error != ERROR_OK)
             return error;

@@ -222,6 +222,14 @@ def test_a_large_value_is_that_of_its_transaction_or_said_to_be_left_out(api, wa
     assert second.data['data'] == 'small'
 
 
+def test_a_large_value_is_not_replaced_by_another_of_its_transaction(api, watch, top):
+    first, second = 'x' * 70000, 'y' * 70000
+    done = expect(api.multi({'op': 'create', 'path': f'{top}/a', 'data': first}, {'op': 'delete', 'path': f'{top}/a'},
+                            {'op': 'create', 'path': f'{top}/a', 'data': second}), 200)
+    events = watch(f'{top}/a', data=True, since=done.zxid - 1).changes(3)
+    assert events[0].data.get('data_omitted') is True and events[2].data['data'] == second
+
+
 def test_large_values_for_many_slow_readers_are_left_out(start):
     """Three have room in memory; when they were read there is room again."""
     daemon = start('--max-bodies-bytes', 6 << 20)
