@@ -81,6 +81,22 @@ def test_a_node_recognises_old_requests_sessions_and_tokens(release, directory):
     node.stop()
 
 
+def test_a_directory_keeps_its_data_through_the_switch(directory):
+    def persistent_znodes():
+        """From a backup, so that the state is also written and read as a checkpoint. The other kinds can expire at any moment."""
+        backup = Client(node.port, token=root_token(node)).request('GET', '/v1/snapshot').body
+        znodes = map(json.loads, run(binary(), 'export', '-', stdin=backup).splitlines())
+        return {znode['path']: (znode['data'], znode.get('acl'), znode['stat']['mzxid'])
+                for znode in znodes if not {'ephemeral', 'container', 'ttl_ms'} & set(znode)}
+
+    node = Daemon(directory, '--access', 'open').start()
+    before = persistent_znodes()
+    node.switch_format().kill()
+    node.start()
+    assert len(before) > 30 and persistent_znodes() == before
+    node.stop()
+
+
 def test_a_backup_is_whole_and_holds_the_same(release):
     backup = unpacked(release / 'backup.xz')
     run(binary(), 'check', '-', stdin=backup)

@@ -82,6 +82,45 @@ def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
     assert wait_upgrade(cluster[3], 'held', 'a node can go back to 0.2.0')['format'] == 18
 
 
+def multi(*ops):
+    return 'POST', '/v1/multi', json.dumps({'ops': ops}).encode()
+
+
+# Requests that only format 19 grants, with their status before the switch.
+FEATURES = [
+    (multi({'op': 'set_acl', 'path': '/before', 'acl': ['world:anyone:cdrwa']}), 409),
+    (('DELETE', '/v1/old-values/before'), 409),
+    (('DELETE', '/v1/old-changes'), 409),
+    (multi({'op': 'create', 'path': '/' + 'n' * 8192, 'data': ''}), 400),
+    (multi({'op': 'create', 'path': '/full/a', 'data': ''}, {'op': 'delete', 'path': '/full/a'}), 403),
+]
+
+
+@pytest.mark.parametrize('leader', [1, 2], ids=['a new node leads', 'the old node leads'])
+def test_new_features_wait_for_the_switch_and_do_not_harm_an_old_node(start, leader):
+    cluster = start(new(), old(), new())
+    asked = cluster[3]
+    put(asked, '/full')
+    assert asked.ask('PUT', '/v1/quotas/full', b'{"max_nodes":1}').status == 201
+    cluster.wait(lambda: asked.ask('PUT', '/v1/cluster/leader', json.dumps({'id': leader}).encode()).status == 200, 'a handover')
+    wait_upgrade(asked, 'waiting', 'node 2 runs 0.2.0')
+    for request, status in FEATURES:
+        reply = asked.ask(*request)
+        assert (reply.status, reply.json['outcome']) == (status, 'not_applied'), reply
+        assert status != 409 or 'this needs format 19, and the cluster uses format 18: node 2 runs 0.2.0' in reply.json['detail']
+    put(asked, '/next')
+    assert cluster[2].ask('GET', znode('/next')).status == 200
+    restart(cluster[2], new())
+    asked.switch_format()
+    for request, _ in FEATURES:
+        assert asked.ask(*request).status in (200, 204), request
+    cluster[2].kill()
+    restart(cluster[2], new())
+    for node in cluster:
+        has_switched(node)
+        assert node.ask('GET', znode('/', view='children')).json['children'].count('n' * 8192) == 1
+
+
 def test_a_follower_asks_the_leader(start):
     cluster = start(new(), new(), new())
     reply = ask_to_switch(cluster.others(cluster.leader())[0])
