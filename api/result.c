@@ -203,6 +203,12 @@ static void explain_too_many(struct problem *problem, const struct op *op, bool 
                     "one); &limit=%" PRIu32
                     " deletes them in parts: repeat it while \"more\" is true",
                     path.length, path.text, op->limit, op->limit);
+    else if ((op->flags & OP_SEQUENTIAL) != 0 && !multi && op->kind != ZNODE_EPHEMERAL)
+        problem_set(
+            problem, ERROR_TOO_MANY_NODES,
+            "no number is left for %.*s: the parent's counter is at its end, and the parent "
+            "has too many children or one with the last number; use another parent",
+            path.length, path.text);
     else if (multi && op->kind != ZNODE_EPHEMERAL)
         problem_set(problem, ERROR_TOO_MANY_NODES,
                     "at %.*s the multi has changed more znodes, or larger values, than one "

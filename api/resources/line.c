@@ -13,6 +13,7 @@ enum { SHOWN_MAX = 1000 }; // of those that hold, and of those that wait
 
 struct standing {
     struct place_name place;
+    uint64_t czxid;
     size_t name; // where it begins in line.names
     size_t name_length;
 };
@@ -25,7 +26,8 @@ struct line {
 static bool gather(void *context, const struct znode *node)
 {
     struct line *line = context;
-    struct standing standing = {.name = line->names.length, .name_length = node->name_length};
+    struct standing standing = {
+        .czxid = node->stat.czxid, .name = line->names.length, .name_length = node->name_length};
 
     if (!place_name_read(node->name, node->name_length, &standing.place) ||
         standing.place.sort == PLACE_MEMBER)
@@ -42,6 +44,8 @@ static int by_number(const void *a, const void *b)
 {
     const struct standing *left = a, *right = b;
 
+    if (left->place.number == right->place.number) // format 18 repeats the last number
+        return (left->czxid > right->czxid) - (left->czxid < right->czxid);
     return (left->place.number > right->place.number) - (left->place.number < right->place.number);
 }
 

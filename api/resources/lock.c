@@ -240,7 +240,8 @@ static void explain(struct problem *problem, const struct request *request)
     if (problem->error == ERROR_TOO_MANY_NODES)
         problem_set(problem, problem->error,
                     "%.300s has more than %d children that are no places of a lock: take another "
-                    "name, such as one below it",
+                    "name, such as one below it. Or its queue has used up all ten digits: try "
+                    "again when it is empty",
                     request_path(request), PLACE_FOREIGN_MAX);
 }
 

@@ -82,7 +82,7 @@ static bool is_held(struct page *page, const struct place_info *place, const str
 
     if (line->is_hidden)
         return false;
-    if (!line->is_long)
+    if (!line->is_long && own->number != PLACE_NUMBER_MAX) // two entries may have that one
         return own->number <= line->count.last;
     page->error = view_place_ahead(page->view, place->path, place->path_length,
                                    own->sort == PLACE_SLOT ? own->slots : 1, &ahead);

@@ -18,6 +18,7 @@ enum {
     // - A multi can set access lists (op_table.h).
     // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as erased.
     // - A name has up to 8,192 bytes instead of 500 (names.h).
+    // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (places.h).
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,

@@ -218,6 +218,24 @@ enum error line_look(struct transaction *transaction, uint64_t line, const struc
     return error != ERROR_OK ? error : look_at_foreign(transaction, line, place, ahead);
 }
 
+enum error line_next_number(struct transaction *transaction, uint64_t line, uint64_t *number)
+{
+    enum { LAST_NAMES = 64 }; // of each mark; a name that a client chose may have no number
+    const struct place_name last = {.sort = PLACE_WRITER, .number = behind_all};
+    struct place_ahead highest;
+
+    enum error error = line_look(transaction, line, &last, LAST_NAMES, &highest);
+    if (error == ERROR_OK)
+        error = look_back(transaction, line, SLOT_MARK, behind_all, LAST_NAMES, &highest);
+    if (error == ERROR_OK)
+        error = look_back(transaction, line, MEMBER_MARK, behind_all, LAST_NAMES, &highest);
+    if (error != ERROR_OK)
+        return error;
+    bool follows = highest.count > 0 && highest.number >= PLACE_NUMBER_MAX;
+    *number = follows ? highest.number + 1 : PLACE_NUMBER_MAX;
+    return *number < behind_all ? ERROR_OK : ERROR_TOO_MANY_NODES;
+}
+
 // ---- Who may stand in it -----------------------------------------------------------------------
 
 // Whether all that count slots, if any do, count as many: the first and the last of them tell.

@@ -8,6 +8,14 @@
 // Who is in front of a place, which need not exist, in the line with that node id; as view_place_ahead.
 enum error line_look(struct transaction *transaction, uint64_t line, const struct place_name *place,
                      uint32_t most, struct place_ahead *ahead);
+// Whether a new child of this znode gets its number from line_next_number instead of the counter.
+static inline bool line_is_past_counter(const struct tree *tree, const struct node *line)
+{
+    return line->creates == PLACE_NUMBER_MAX && tree->position->format >= FORMAT_19;
+}
+// One more than the highest number of a child, and at least PLACE_NUMBER_MAX.
+// Errors: TOO_MANY_NODES (PLACE_FOREIGN_MAX, or ten digits are used up).
+enum error line_next_number(struct transaction *transaction, uint64_t line, uint64_t *number);
 // Whether a place may stand in the line. Errors: LOCK_DIFFERS (others count slots, or another number of them),
 // TOO_MANY_NODES.
 enum error line_admit(struct transaction *transaction, uint64_t line,

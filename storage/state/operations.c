@@ -152,7 +152,7 @@ static const char *last_name(const char *path, size_t length, size_t *name_lengt
 
 // Sets the result's path to the final name, with the number of a sequential create, which is the
 // parent's count of creates, and checks it.
-static enum error make_final_path(struct step *step, int32_t creates)
+static enum error make_final_path(struct step *step, int64_t number)
 {
     const struct op *op = step->op;
     struct op_result *result = step->result;
@@ -163,7 +163,7 @@ static enum error make_final_path(struct step *step, int32_t creates)
     if ((op->flags & OP_SEQUENTIAL) != 0) {
         buffer_clear(path);
         buffer_append(path, op->path, op->path_length);
-        buffer_printf(path, "%010d", creates);
+        buffer_printf(path, "%010" PRId64, number);
         result->path = (const char *)path->data;
         result->path_length = path->length;
     }
@@ -226,11 +226,22 @@ static enum error try_number(struct step *step, const struct spot *parent, int64
 {
     struct spot existing;
 
-    enum error error = make_final_path(step, (int32_t)number);
+    enum error error = make_final_path(step, number);
     if (error == ERROR_OK)
         error = find_final(step, parent, &existing);
     *taken = error == ERROR_OK;
     return error == ERROR_NO_NODE ? ERROR_OK : error;
+}
+
+// Any parent may be the queue of a lock: see places.h. The search counts as work, which bounds a multi.
+static enum error pass_highest(struct step *step, const struct spot *parent)
+{
+    enum { CHILDREN_PER_WORK = 100 };
+    uint64_t number;
+
+    step->tree->work += parent->node.num_children / CHILDREN_PER_WORK;
+    enum error error = line_next_number(step->tree->transaction, parent->node.id, &number);
+    return error != ERROR_OK ? error : make_final_path(step, (int64_t)number);
 }
 
 // Names with the next numbers may exist, because somebody chose them: the parent's count moves to the first
@@ -259,7 +270,9 @@ static enum error pass_taken(struct step *step, struct spot *parent)
             number = middle;
     }
     parent->node.creates = (int32_t)number;
-    return error != ERROR_OK ? error : make_final_path(step, (int32_t)number);
+    if (error == ERROR_OK && line_is_past_counter(step->tree, &parent->node))
+        return pass_highest(step, parent);
+    return error != ERROR_OK ? error : make_final_path(step, number);
 }
 
 // A node of the final name is an error, another one when a precondition says so.

@@ -84,6 +84,27 @@ enum error view_places(struct view *view, uint64_t *after, uint32_t most, place_
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
+// Format 18 gives the last number to a reader and to a writer. The older entry is ahead.
+static enum error look_at_twin(struct transaction *transaction, const struct spot *spot,
+                               struct place_name twin, struct place_ahead *ahead)
+{
+    char name[PLACE_NAME_MAX];
+    struct spot other;
+
+    if (twin.number != PLACE_NUMBER_MAX || (twin.sort != PLACE_READER && twin.sort != PLACE_WRITER))
+        return ERROR_OK;
+    twin.sort = twin.sort == PLACE_READER ? PLACE_WRITER : PLACE_READER;
+    size_t length = place_name_write(name, &twin);
+    enum error error = tree_child(transaction, spot->parent, name, length, &other);
+    if (error != ERROR_OK || other.node.czxid > spot->node.czxid)
+        return error == ERROR_NO_NODE ? ERROR_OK : error;
+    ahead->count++;
+    ahead->number = twin.number;
+    ahead->name_length = length;
+    memcpy(ahead->name, name, length);
+    return ERROR_OK;
+}
+
 enum error view_place_ahead(struct view *view, const char *path, size_t length, uint32_t most,
                             struct place_ahead *ahead)
 {
@@ -96,7 +117,8 @@ enum error view_place_ahead(struct view *view, const char *path, size_t length, 
     const char *name = (const char *)memrchr(path, '/', length) + 1;
     if (!place_name_read(name, length - (size_t)(name - path), &place))
         return ERROR_CORRUPT;
-    return line_look(&view->transaction, spot.parent, &place, most, ahead);
+    error = line_look(&view->transaction, spot.parent, &place, most, ahead);
+    return error != ERROR_OK ? error : look_at_twin(&view->transaction, &spot, place, ahead);
 }
 
 // ---- Entering ----------------------------------------------------------------------------------
@@ -131,6 +153,11 @@ static enum error choose_name(struct entrance *entrance)
 
     for (unsigned i = 0; i < TAKEN_MAX && error == ERROR_OK; i++) {
         entrance->place.number = (uint64_t)entrance->line.node.creates;
+        if (line_is_past_counter(entrance->tree, &entrance->line.node))
+            error = line_next_number(entrance->tree->transaction, entrance->line.node.id,
+                                     &entrance->place.number);
+        if (error != ERROR_OK)
+            return error;
         entrance->name_length = place_name_write(entrance->name, &entrance->place);
         error = tree_child(entrance->tree->transaction, entrance->line.node.id, entrance->name,
                            entrance->name_length, &taken);

@@ -9,6 +9,10 @@
 // when no writer's is, one of n slots when fewer than n are. Nobody gets a lower number later, so who holds goes on
 // holding until his place ends, and a node that lags behind is late but never wrong.
 //
+// The counter stops at PLACE_NUMBER_MAX. From there on, format 19 gives each new entry and each
+// sequential child one more than the highest number among the children. So a new entry is still the
+// last one, also for ZooKeeper's libraries, and the numbers fall back when the newest entries end.
+//
 // A name is such that the locks of ZooKeeper's libraries find their own part in it, and the first ten digits behind each
 // mark are the number. Other children whose names end in ten digits count as well: as readers when "__READ__" or
 // "__rlock__" is in the name, else as writers. Members stand in no line.
@@ -22,7 +26,7 @@ enum {
     PLACE_WAITING_MS =
         10000, // the longest timeout of a place whose client has not been told that it holds
     PLACE_FOREIGN_MAX = 10000, // children of a line whose names are not ours; above: TOO_MANY_NODES
-    PLACE_NUMBER_MAX = INT32_MAX // as of a sequential znode
+    PLACE_NUMBER_MAX = INT32_MAX // where the counter of a znode stops
 };
 
 struct place_name {

@@ -185,7 +185,17 @@ static void check_number(struct model *model, const struct op_result *done)
     if (number < parent->next)
         DIFFERS(model, "%.*s was created at zxid %" PRIu64 ", behind number %" PRIu64,
                 (int)done->path_length, done->path, model->zxid, parent->next - 1);
-    parent->next = number + 1;
+    // At the counter's end, format 18 repeats the number. Format 19 passes the children that exist.
+    for (size_t i = 0; number >= INT32_MAX && i < model->node_count; i++) {
+        const struct model_node *node = &model->nodes[i];
+        if (model->format >= FORMAT_19 && node->exists && node->order != model->created &&
+            node->length > parent->length + SEQUENCE_DIGITS &&
+            path_is_within(node->path, node->length, parent->path, parent->length) &&
+            strcmp(node->path + node->length - SEQUENCE_DIGITS, digits) >= 0)
+            DIFFERS(model, "number %s was given at zxid %" PRIu64 " while %s existed", digits,
+                    model->zxid, node->path);
+    }
+    parent->next = number < INT32_MAX ? number + 1 : INT32_MAX;
 }
 
 static void remove_node(struct model *model, struct model_node *node)

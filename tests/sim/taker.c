@@ -240,8 +240,15 @@ static void forget(struct submission *submission, enum error error, struct blob 
 static void write(struct taker *taker)
 {
     struct submission *submission = memory_zalloc(sizeof *submission);
-    const struct op op = {.type = OP_PUT, .path = "/fenced", .path_length = 7, .version = -1};
+    struct op op = {.type = OP_PUT, .path = "/fenced", .path_length = 7, .version = -1};
 
+    if (taker->token % 8 == 0) // moves the queue's counter close to its end
+        op = (struct op){.type = OP_SET,
+                         .flags = OP_NUMBERED,
+                         .path = LINE,
+                         .path_length = sizeof LINE - 1,
+                         .version = -1,
+                         .next_sequence = PLACE_NUMBER_MAX - 2};
     bool late = taker->before != 0 && choose(&taker->world->choices, 2) == 1;
 
     submission->command = encode(&op, late ? taker->before : taker->token);

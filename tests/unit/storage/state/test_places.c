@@ -353,16 +353,23 @@ static void arrive(struct fixture *fixture, struct standing *who, uint32_t numbe
              fixture->last.ops[0].path);
 }
 
-static void who_holds_is_what_a_naive_look_says(void **context)
+static void create_queue(struct fixture *fixture, const char *path, int32_t next)
 {
-    struct fixture *fixture = *context;
+    struct op op = op_flagged(op_create(path, ""), OP_NUMBERED);
+
+    op.next_sequence = next;
+    assert_int_equal(run(fixture, op), ERROR_OK);
+}
+
+static void compare_with_a_naive_look(struct fixture *fixture, int32_t first)
+{
     struct standing line[STANDING_MAX];
 
     for (unsigned seed = 0; seed < SEEDS; seed++) {
         uint32_t number = 0;
         size_t count = 0;
         srand(seed);
-        run(fixture, op_create("/line", ""));
+        create_queue(fixture, "/line", first);
         for (unsigned step = 0; step < STEPS / SEEDS; step++) {
             if (count > 0 && rand() % 5 < 2) {
                 size_t which = (size_t)rand() % count;
@@ -379,6 +386,100 @@ static void who_holds_is_what_a_naive_look_says(void **context)
         }
         assert_int_equal(run(fixture, op_tree("/line", 1000, 0)), ERROR_OK);
     }
+}
+
+static void who_holds_is_what_a_naive_look_says(void **context)
+{
+    compare_with_a_naive_look(*context, 0);
+}
+
+// ---- The end of the counter --------------------------------------------------------------------
+
+static uint64_t last_number(const struct fixture *fixture)
+{
+    const struct op_result *result = &fixture->last.ops[0];
+    char digits[11] = "";
+
+    memcpy(digits, result->path + result->path_length - 10, 10);
+    return strtoull(digits, NULL, 10);
+}
+
+static void order_of_arrival_holds_past_the_counter(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    compare_with_a_naive_look(fixture, INT32_MAX - 5);
+}
+
+static void of_two_entries_with_the_last_number_the_older_holds(void **context)
+{
+    struct fixture *fixture = *context;
+
+    for (unsigned i = 0; i < 2; i++) {
+        const char *path = i == 0 ? "/a" : "/b";
+        create_queue(fixture, path, INT32_MAX);
+        uint64_t older = take(fixture, enter(path, i == 0 ? PLACE_READER : PLACE_WRITER));
+        uint64_t newer = take(fixture, enter(path, i == 0 ? PLACE_WRITER : PLACE_READER));
+        assert_int_equal(last_number(fixture), INT32_MAX);
+        assert_true(holds(fixture, older) && !holds(fixture, newer));
+        assert_int_equal(run(fixture, enter(path, PLACE_WRITER)), ERROR_NODE_EXISTS);
+        run(fixture, op_on_session(OP_SESSION_CLOSE, older));
+        assert_true(holds(fixture, newer));
+    }
+}
+
+static void a_queue_that_was_stuck_continues_after_the_switch(void **context)
+{
+    struct fixture *fixture = *context;
+
+    create_queue(fixture, "/l", INT32_MAX);
+    uint64_t holder = take(fixture, enter("/l", PLACE_WRITER));
+    fixture->format = FORMAT_19;
+    for (uint64_t i = 1; i < 100; i++) { // never empty
+        uint64_t next = take(fixture, enter("/l", PLACE_WRITER));
+        assert_int_equal(last_number(fixture), INT32_MAX + i);
+        assert_true(holds(fixture, holder) && !holds(fixture, next));
+        run(fixture, op_on_session(OP_SESSION_CLOSE, holder));
+        holder = next;
+    }
+    assert_int_equal(run(fixture, enter_for("/l", 1000)), ERROR_LOCK_HELD);
+    run(fixture, op_on_session(OP_SESSION_CLOSE, holder));
+    take(fixture, enter_for("/l", 1000));
+    assert_int_equal(last_number(fixture), INT32_MAX);
+}
+
+static void slots_and_members_continue_past_the_counter(void **context)
+{
+    struct fixture *fixture = *context;
+    uint64_t tokens[3];
+
+    fixture->format = FORMAT_19;
+    create_queue(fixture, "/s", INT32_MAX);
+    create_queue(fixture, "/g", INT32_MAX);
+    run(fixture, op_create("/g/member-9", ""));
+    for (uint64_t i = 0; i < 3; i++) {
+        tokens[i] = take(fixture, enter_slot("/s", 2));
+        take(fixture, enter("/g", PLACE_MEMBER));
+        assert_int_equal(last_number(fixture), INT32_MAX + i);
+    }
+    assert_true(holds(fixture, tokens[1]) && !holds(fixture, tokens[2]));
+}
+
+static void a_queue_at_the_end_of_ten_digits_refuses_until_it_drains(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    create_queue(fixture, "/l", INT32_MAX);
+    run(fixture, op_create("/l/lock-9999999997", ""));
+    uint64_t last = take(fixture, enter("/l", PLACE_READER));
+    assert_int_equal(last_number(fixture), 9999999998);
+    assert_int_equal(run(fixture, enter("/l", PLACE_WRITER)), ERROR_TOO_MANY_NODES);
+    assert_int_equal(run(fixture, op_sequential("/l/lock-")), ERROR_TOO_MANY_NODES);
+    run(fixture, op_delete("/l/lock-9999999997", -1));
+    run(fixture, op_on_session(OP_SESSION_CLOSE, last));
+    assert_true(holds(fixture, take(fixture, enter("/l", PLACE_WRITER))));
 }
 
 // ---- Libraries ---------------------------------------------------------------------------------
@@ -471,6 +572,11 @@ int main(void)
         TEST(a_place_ends_with_its_znode),
         TEST(the_key_of_a_place_is_kept_for_as_long),
         TEST(who_holds_is_what_a_naive_look_says),
+        TEST(order_of_arrival_holds_past_the_counter),
+        TEST(of_two_entries_with_the_last_number_the_older_holds),
+        TEST(a_queue_that_was_stuck_continues_after_the_switch),
+        TEST(slots_and_members_continue_past_the_counter),
+        TEST(a_queue_at_the_end_of_ten_digits_refuses_until_it_drains),
         cmocka_unit_test(each_library_finds_our_places_in_its_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A lock whose counter is at its end, shared by HTTP clients and kazoo, before and after the switch to format 19."""
+import json
+
+import pytest
+from kazoo.exceptions import LockTimeout
+
+from client import expect, wait_until
+from pace import patience
+from places import Place
+
+JSON = {'Content-Type': 'application/json'}
+LOCK = '/v1/locks/last'
+
+
+def queue(api):
+    now = expect(api.request('GET', LOCK), 200).json
+    return [[entry['value'] for entry in now[part]] for part in ('held', 'waiting')]
+
+
+def test_clients_hold_one_after_the_other_past_the_last_number(daemon, api, zk):
+    create = {'op': 'create', 'path': '/last', 'data': '', 'next_sequence': 2**31 - 1}
+    expect(api.request('POST', '/v1/multi', json.dumps({'ops': [create]}).encode(), JSON), 200)
+    with Place(api.port, LOCK, 'reader', 'shared') as reader, Place(api.port, LOCK, 'writer') as writer:
+        assert reader.token() and writer.waits()
+        assert queue(api) == [['reader'], ['writer']]
+        assert [lock['value'] for lock in expect(api.request('GET', '/v1/locks'), 200).json['locks']] == ['reader']
+        expect(api.request('POST', LOCK, b''), 409, 'node-exists')
+
+        daemon.switch_format()
+        lock = zk.Lock('/last', 'kazoo')
+        with pytest.raises(LockTimeout):
+            lock.acquire(timeout=0.2)
+        with Place(api.port, LOCK, 'third') as third:
+            assert queue(api) == [['reader'], ['writer', 'third']]
+            reader.close()
+            assert writer.token() and third.waits()
+            writer.close()
+            assert third.token()
+            assert not lock.acquire(blocking=False)
+    assert lock.acquire(timeout=patience(10))
+    with Place(api.port, LOCK, 'fourth') as fourth:
+        assert fourth.waits()
+        lock.release()
+        assert fourth.token()
+    wait_until(lambda: queue(api) == [[], []])
