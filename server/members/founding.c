@@ -11,6 +11,7 @@
 #include "server/members/joining.h"
 #include "server/members/network.h"
 #include "storage/durable/identity.h"
+#include "storage/state/members.h"
 
 enum {
     LOOK_MS = 250,
@@ -77,6 +78,7 @@ static enum error store(struct founding *founding, const struct genesis *genesis
     struct identity *identity = founding->identity;
 
     identity->node = genesis_self(genesis, identity)->node;
+    identity->boot_count += members_first_boot(genesis->departures);
     enum error error =
         identity_join(founding->settings->disk, identity, genesis->cluster, genesis->founders,
                       genesis->founder_count, genesis->members, genesis->count, founding->failure);

@@ -10,6 +10,7 @@
 #include "server/replication/forward.h"
 #include "storage/durable/identity.h"
 #include "storage/state/command.h"
+#include "storage/state/members.h"
 
 // The founders of a cluster had the same list. Where there was one founder there was none: it may name whom it
 // likes, and whoever joins may have any. Zero then.
@@ -147,6 +148,18 @@ void genesis_of(const struct identity *identity, struct genesis *genesis)
     }
 }
 
+bool genesis_date(struct genesis *genesis, const struct identity *identity,
+                  const struct members *rows, uint16_t receiver)
+{
+    const struct cluster_member *member = identity_member(identity, receiver);
+    const struct member *row = member != NULL ? members_of(rows, member->incarnation) : NULL;
+
+    if (row == NULL || row->node != receiver)
+        return identity_is_founder(identity, receiver);
+    genesis->departures = row->epoch != 0 ? rows->departures : 0;
+    return true;
+}
+
 void genesis_encode(const struct genesis *genesis, struct buffer *into)
 {
     buffer_clear(into);
@@ -163,6 +176,8 @@ void genesis_encode(const struct genesis *genesis, struct buffer *into)
         buffer_u16(into, member->address.port);
         buffer_string(into, member->address.host, strlen(member->address.host));
     }
+    if (genesis->departures != 0)
+        buffer_u32(into, genesis->departures);
     buffer_seal(into);
 }
 
@@ -224,6 +239,8 @@ static bool decode(const void *data, size_t length, struct genesis *genesis)
         if (!decode_member(&reader, genesis))
             return false;
     }
+    if (!reader_done(&reader))
+        genesis->departures = reader_u32(&reader);
     return reader_done(&reader);
 }
 

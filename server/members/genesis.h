@@ -15,12 +15,16 @@
 #include "paxos/net/peers.h"
 #include "server/members/peer_list.h"
 
+struct members;
+
 struct genesis {
     uint8_t cluster[16];
     size_t founder_count;
     uint16_t founders[PAXOS_VOTERS_MAX]; // who voted in the first epoch; ascending
     size_t count;
     struct cluster_member members[PAXOS_NODES_MAX]; // node, incarnation and address; ascending
+    uint32_t
+        departures; // for members_first_boot of the receiver; the frame has it only if it is not 0
 };
 
 enum genesis_verdict {
@@ -43,6 +47,9 @@ enum genesis_verdict genesis_judge(const struct identity *identity, const struct
 void genesis_make(const struct hello *own, const struct hello *others, size_t count,
                   struct genesis *genesis);
 void genesis_of(const struct identity *identity, struct genesis *genesis);
+// Sets `departures` for this receiver. Returns false if the rows are too old or too new to have it.
+bool genesis_date(struct genesis *genesis, const struct identity *identity,
+                  const struct members *rows, uint16_t receiver);
 void genesis_encode(const struct genesis *genesis, struct buffer *into);
 // Takes a frame that another node sent. Errors: CORRUPT (malformed), FOREIGN with a sentence: it
 // has other founders than the list, of which this node is one, or another incarnation for this node.

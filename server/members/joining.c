@@ -5,10 +5,12 @@
 #include <string.h>
 
 #include "server/members/genesis.h"
+#include "storage/durable/identity.h"
 
 enum {
     LOST_MS = 5000,     // who was silent for so long is counted as lost
     AWAITED_MS = 60000, // who was let in has so long to come
+    RESERVED_NUMBERS = 1000,
 };
 
 static enum error judge_member(const struct identity *identity, const struct members *members,
@@ -20,7 +22,13 @@ static enum error judge_member(const struct identity *identity, const struct mem
             "node %u belongs to another cluster than node %u: one of the two has the "
             "data directory, or the address, of something else",
             (unsigned)hello->node, (unsigned)identity->node);
-    if (members_has_left(members, hello->node))
+    return joining_require_member(members, hello, failure);
+}
+
+enum error joining_require_member(const struct members *members, const struct hello *hello,
+                                  struct failure *failure)
+{
+    if (members_is_former(members, hello->node, hello->incarnation, hello->boot))
         return failure_set(failure, ERROR_FOREIGN,
                            "node %u was removed from the cluster: stop it; with a blank data "
                            "directory it can join again",
@@ -46,7 +54,7 @@ bool joining_is_listed(const struct peer_list *list, const struct hello *hello)
     return false;
 }
 
-// Each that is let in takes a number for good. Of two new nodes that both say that they are at an address where neither is
+// Each that is let in takes a number. Of two new nodes that both say that they are at an address where neither is
 // found each would take the place of the other, again and again.
 static bool is_awaited(const struct joining_view *view, size_t place)
 {
@@ -101,6 +109,36 @@ static enum error require_quorum(const struct joining_view *view, struct failure
                        left, voters, left == 1 ? "is" : "are");
 }
 
+// Format 18 frees no numbers. Its last ones need an invitation, so that a node that always starts
+// empty leaves some for format 19 to work with.
+static enum error require_number(const struct joining_view *view, const char *address,
+                                 struct failure *failure)
+{
+    const struct members *members = view->members;
+    const struct paxos_members founders = identity_founders(view->identity);
+    unsigned above = MEMBER_NUMBER_MAX - members->last;
+    unsigned below = founders.count > 0 ? founders.node[founders.count - 1] : 0; // at most
+
+    if (above == 0 && members_unused(members, &founders) == 0 && members->freed == 0)
+        return failure_set(failure, ERROR_FOREIGN,
+                           "all member numbers are used up, so the node at %s cannot join: restore "
+                           "a backup as a new cluster",
+                           address);
+    if (members->format >= FORMAT_19)
+        return ERROR_OK;
+    if (above == 0)
+        return failure_set(failure, ERROR_FOREIGN,
+                           "member numbers end at 65535 with format 18, so the node at %s cannot "
+                           "join: switch the cluster to format 19, which uses lower ones",
+                           address);
+    if (above + below < RESERVED_NUMBERS && !members_invites(members, address, view->wall_ms))
+        return failure_set(failure, ERROR_FOREIGN,
+                           "only %u member numbers are left with format 18: switch the cluster to "
+                           "format 19, which reuses them, or invite the node at %s",
+                           above, address);
+    return ERROR_OK;
+}
+
 static enum error judge_blank(const struct joining_view *view, const struct hello *hello,
                               struct failure *failure)
 {
@@ -116,8 +154,10 @@ static enum error judge_blank(const struct joining_view *view, const struct hell
                            address);
     if (require_place(view, hello, address, failure) != ERROR_OK)
         return ERROR_FOREIGN;
-    if (members_full(view->members, address) &&
-        members_of(view->members, hello->incarnation) == NULL)
+    bool is_new = members_of(view->members, hello->incarnation) == NULL;
+    if (is_new && require_number(view, address, failure) != ERROR_OK)
+        return ERROR_FOREIGN;
+    if (is_new && members_full(view->members, address))
         return failure_set(
             failure, ERROR_FOREIGN,
             "the cluster has as many nodes as it can have: remove one before the one "

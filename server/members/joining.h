@@ -11,6 +11,9 @@
 bool joining_address(const struct hello *hello, char address[HOST_PORT_MAX]);
 // Whether the other node says that it is at an address of the list.
 bool joining_is_listed(const struct peer_list *list, const struct hello *hello);
+// Refuses a directory that has left, even if its number has a new holder. Errors: FOREIGN with a sentence.
+enum error joining_require_member(const struct members *members, const struct hello *hello,
+                                  struct failure *failure);
 // What a node knows when a stranger comes.
 struct joining_view {
     const struct identity *identity;

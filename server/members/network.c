@@ -124,9 +124,27 @@ static void dial_members(struct network *network)
     peers_set(network->peers, settings.others, settings.other_count);
 }
 
+// Closes the connections of members that have left, because `next` may have new holders of their numbers.
+static void drop_former(struct network *network, const struct identity *next)
+{
+    struct identity *identity = network->identity;
+    size_t count = 0;
+
+    for (size_t i = 0; i < identity->member_count; i++) {
+        const struct cluster_member *known = &identity->members[i];
+        const struct cluster_member *now = identity_member(next, known->node);
+        if (now != NULL &&
+            memcmp(now->incarnation, known->incarnation, sizeof now->incarnation) == 0)
+            identity->members[count++] = *known;
+    }
+    identity->member_count = count;
+    dial_members(network);
+}
+
 // Those that stay come first: whatever is sent meanwhile goes to them.
 static void take_members(struct network *network, const struct identity *next)
 {
+    drop_former(network, next);
     network->identity->member_count = next->member_count;
     memcpy(network->identity->members, next->members, sizeof next->members);
     dial_members(network);
@@ -255,6 +273,8 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         genesis_judge(network->identity, network->settings.list, hello, &why);
 
     if (verdict == GENESIS_REFUSE ||
+        (verdict == GENESIS_ACCEPT &&
+         joining_require_member(&network->members, hello, &why) != ERROR_OK) ||
         recollection_refuses(recollection_of(network, hello->node), hello, &why)) {
         peers_refuse(network->peers, token, why.text);
         return;
@@ -339,6 +359,8 @@ static void on_up(void *context, uint16_t node, enum peer_channel channel)
         return;
     }
     genesis_of(network->identity, &genesis);
+    if (!genesis_date(&genesis, network->identity, &network->members, node))
+        return; // a node with a newer state gives it
     genesis_encode(&genesis, &frame);
     peers_send(network->peers, node, PEER_CONTROL, frame.data, frame.length);
     peers_flush(network->peers);
@@ -402,11 +424,14 @@ static void on_drained(void *context, uint16_t node)
 
 // ---- Members that come and go -----------------------------------------------------------------------
 
-// Who has left stays as he is: the others refuse him.
+// A node without a row keeps its identity: it has left, or its state is older than its membership.
 void network_follow(struct network *network, const struct members *members)
 {
+    const struct identity *identity = network->identity;
+    const struct member *own = members_of(members, identity->incarnation);
+
     network->members = *members;
-    if (members_find(members, network->identity->node) == NULL)
+    if (own == NULL || own->node != identity->node)
         return;
     struct introduction *change = memory_zalloc(sizeof *change);
     change->follows = true;

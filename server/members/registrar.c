@@ -18,9 +18,10 @@ enum { ENTER_WITHIN_NS = 1000000000 };
 struct registrar {
     struct registrar_ports ports;
     struct members founders;
-    uint16_t node;                    // this one
-    char address[MEMBER_ADDRESS_MAX]; // empty: nobody can reach it
-    pthread_mutex_t lock;             // guards members
+    struct paxos_members first_voters; // the founders, also those that have left
+    uint16_t node;                     // this one
+    char address[MEMBER_ADDRESS_MAX];  // empty: nobody can reach it
+    pthread_mutex_t lock;              // guards members
     struct members members;
     atomic_size_t under_way;
 };
@@ -57,6 +58,7 @@ struct registrar *registrar_new(const struct identity *identity, const struct pe
 
     registrar->ports = *ports;
     registrar->node = identity->node;
+    registrar->first_voters = identity_founders(identity);
     if (self->port != 0)
         host_port_text(self->host, self->port, registrar->address);
     note_founders(registrar, identity, list);
@@ -153,6 +155,18 @@ static void enter_founders(struct registrar *registrar)
     submit(registrar, &encoded);
 }
 
+// The number to propose for a new directory; 0: the state chooses.
+static uint16_t unused_number(const struct registrar *registrar, const struct members *members,
+                              const struct joiner *joiner)
+{
+    static const uint8_t none[sizeof joiner->incarnation];
+
+    if (members->last < MEMBER_NUMBER_MAX || members->format < FORMAT_19 ||
+        memcmp(joiner->incarnation, none, sizeof none) == 0)
+        return 0;
+    return members_unused(members, &registrar->first_voters);
+}
+
 void registrar_join(struct registrar *registrar, const struct joiner *joiner)
 {
     struct command command = {.op_count = 1};
@@ -160,8 +174,10 @@ void registrar_join(struct registrar *registrar, const struct joiner *joiner)
     struct members members;
 
     registrar_members(registrar, &members);
+    uint16_t unused = unused_number(registrar, &members, joiner);
     struct op op = {.type = OP_MEMBER_JOIN,
-                    .member = {.node = joiner->wish,
+                    .member = {.node = unused != 0 ? unused : joiner->wish,
+                               .wish = unused != 0 ? JOIN_UNUSED_NUMBER : 0,
                                .incarnation = joiner->incarnation,
                                .departures = members.departures,
                                .address = joiner->address,

@@ -292,8 +292,9 @@ static void read_member(struct reader *reader, struct member_op *member)
 static bool member_plausible(const struct op *op)
 {
     const struct member_op *member = &op->member;
+    uint8_t most = op->type == OP_MEMBER_JOIN ? JOIN_UNUSED_NUMBER : 0;
 
-    if (member->wish > (op->type == OP_MEMBER_WISH ? MEMBER_LEAVES : 0))
+    if (member->wish > (op->type == OP_MEMBER_WISH ? MEMBER_LEAVES : most))
         return false;
     if (member->address_length == 0)
         return op->type == OP_MEMBER_FOUND || op->type == OP_MEMBER_GONE ||
@@ -493,6 +494,8 @@ static uint32_t op_format(const struct op *op, bool multi)
 {
     const struct op_entry *entry = op_entry(op->type);
 
+    if (op->type == OP_MEMBER_JOIN && op->member.wish == JOIN_UNUSED_NUMBER)
+        return FORMAT_19;
     return multi ? entry->multi_since : entry->since;
 }
 

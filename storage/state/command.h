@@ -125,10 +125,12 @@ struct place_op {
     uint64_t retention_ms; // of the line's znode, a container, where it is made
 };
 
+enum { JOIN_UNUSED_NUMBER = 1 }; // format 19: no member had the number `node` (members_unused)
+
 // What the MEMBER operations say.
 struct member_op {
     uint16_t node;              // FOUND, GONE, WISH; JOIN: the number that it would like, 0: any
-    uint8_t wish;               // WISH: enum member_wish
+    uint8_t wish;               // WISH: enum member_wish. JOIN: 0 or JOIN_UNUSED_NUMBER
     const uint8_t *incarnation; // FOUND, JOIN; borrowed, 16 bytes. JOIN: zero: `node` has moved
     uint32_t departures; // JOIN: how many had left when it was asked for; no effect when more have
     const char *address; // FOUND, JOIN, INVITE; borrowed, not NUL-terminated

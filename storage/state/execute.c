@@ -384,15 +384,20 @@ enum error view_is_forgotten(struct view *view, const struct executed *later, bo
     return error;
 }
 
-static enum error write_progress(struct state *state, uint16_t node,
+static enum error write_progress(struct transaction *transaction, uint16_t node,
                                  const struct progress *progress)
 {
     uint8_t key[ORIGIN_KEY_BYTES], value[ORIGIN_BYTES];
 
     bytes_put_u64(value, progress->boot);
     bytes_put_u64(value + 8, progress->next);
-    return table_put(&state->writer, TABLE_ORIGIN, origin_key(key, node),
+    return table_put(transaction, TABLE_ORIGIN, origin_key(key, node),
                      (struct bytes){value, sizeof value});
+}
+
+enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t boot)
+{
+    return write_progress(transaction, node, &(struct progress){.boot = boot});
 }
 
 // A node that has left, perhaps with the command before, says nothing that counts, and nothing is kept of it.
@@ -432,7 +437,7 @@ static enum error execute_part(struct state *state, const struct entry *entry,
         return ERROR_CORRUPT;
     if (left || (progress.boot == before.boot && progress.next == before.next))
         return ERROR_OK;
-    return write_progress(state, origin.node, &progress);
+    return write_progress(&state->writer, origin.node, &progress);
 }
 
 // ---- Entries -----------------------------------------------------------------------------------
@@ -446,8 +451,10 @@ static enum error execute_batch(struct state *state, const struct entry *entry,
     if (batch_open(entry->value->data, entry->value->length, &parts) != ERROR_OK)
         return ERROR_CORRUPT;
     // A leader that has not executed the switch yet names the lower format after it.
-    if (batch_format(entry->value->data) > state->position.format)
+    if (batch_format(entry->value->data) > state->position.format) {
         state->position.format = batch_format(entry->value->data);
+        state->members_changed = true; // struct members has the format
+    }
     enum error error = keys_reap(state, entry->log_time_us, REAPED_PER_ENTRY);
     if (error != ERROR_OK)
         return error;

@@ -19,6 +19,7 @@ enum {
     // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as erased.
     // - A name has up to 8,192 bytes instead of 500 (names.h).
     // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (places.h).
+    // - After member number 65535 come unused numbers, then those of former spares (members.h).
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,

@@ -12,5 +12,7 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
                           struct op_result *result);
 // Whether a node of this number has left, so that its commands have no effect.
 enum error member_has_left(struct transaction *transaction, uint16_t node, bool *left);
+// From now on, commands of the node with a lower start number have no effect. In execute.c.
+enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t boot);
 // A row that is loaded.
 bool member_row_plausible(struct bytes key, struct bytes value);

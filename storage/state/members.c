@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // There are few rows, so an operation reads all of them and decides on the value. Records: numbers: u8 given,
 // u16 last, u32 departures; member: u8 wish, u16 replaces, incarnation, address; invitation: u64 until.
+// Format 19 appends u16 filled to the numbers and u64 epoch to a member, unless they are 0. It adds
+// rows for freed numbers: u32 departures (big-endian) -> u16 node. Only the first of these is read.
 #include "storage/state/members.h"
 
 #include <string.h>
@@ -8,12 +10,12 @@
 #include "storage/state/member_rows.h"
 #include "storage/state/view_internal.h"
 
-enum { ROW_NUMBERS = 0, ROW_MEMBER = 1, ROW_INVITATION = 2 };
+enum { ROW_NUMBERS = 0, ROW_MEMBER = 1, ROW_INVITATION = 2, ROW_FREED = 3 };
 enum {
     MEMBER_KEY_BYTES = 3,
+    FREED_KEY_BYTES = 5,
     NUMBERS_BYTES = 7,
     LISTED_NUMBERS = PAXOS_VOTERS_MAX, // a place in a list of founders can be a wish
-    NUMBER_MAX = UINT16_MAX,
 };
 
 // ---- Rows --------------------------------------------------------------------------------------
@@ -35,6 +37,14 @@ static struct bytes invitation_key(uint8_t key[MEMBER_ADDRESS_MAX], const char *
     return (struct bytes){.data = key, .length = 1 + length};
 }
 
+static struct bytes freed_key(uint8_t key[FREED_KEY_BYTES], uint32_t departures)
+{
+    key[0] = ROW_FREED;
+    for (unsigned i = 1; i < FREED_KEY_BYTES; i++)
+        key[i] = (uint8_t)(departures >> 8 * (FREED_KEY_BYTES - 1 - i));
+    return (struct bytes){.data = key, .length = FREED_KEY_BYTES};
+}
+
 static void copy_address(char into[MEMBER_ADDRESS_MAX], const void *text, size_t length)
 {
     memcpy(into, text, length);
@@ -49,6 +59,8 @@ static bool read_numbers(struct bytes value, struct members *members)
     members->given = reader_u8(&reader);
     members->last = reader_u16(&reader);
     members->departures = reader_u32(&reader);
+    if (value.length > NUMBERS_BYTES)
+        members->filled = reader_u16(&reader);
     return reader_done(&reader);
 }
 
@@ -68,6 +80,8 @@ static bool read_member(struct bytes key, struct bytes value, struct members *me
     const uint8_t *incarnation = reader_bytes(&reader, sizeof member->incarnation);
     const uint8_t *address = reader_string(&reader, MEMBER_ADDRESS_MAX - 1, &length);
     if (!reader_done(&reader))
+        member->epoch = reader_u64(&reader);
+    if (!reader_done(&reader))
         return false;
     memcpy(member->incarnation, incarnation, sizeof member->incarnation);
     copy_address(member->address, address, length);
@@ -85,6 +99,16 @@ static bool read_invitation(struct bytes key, struct bytes value, struct members
     return true;
 }
 
+static bool read_freed(struct bytes key, struct bytes value, struct members *members)
+{
+    if (key.length != FREED_KEY_BYTES || value.length != sizeof members->freed)
+        return false;
+    for (unsigned i = 1; i < FREED_KEY_BYTES; i++)
+        members->freed_at = members->freed_at << 8 | ((const uint8_t *)key.data)[i];
+    members->freed = bytes_get_u16(value.data);
+    return members->freed > LISTED_NUMBERS;
+}
+
 static bool read_row(struct bytes key, struct bytes value, struct members *members)
 {
     switch (*(const uint8_t *)key.data) {
@@ -94,6 +118,8 @@ static bool read_row(struct bytes key, struct bytes value, struct members *membe
         return read_member(key, value, members);
     case ROW_INVITATION:
         return read_invitation(key, value, members);
+    case ROW_FREED:
+        return read_freed(key, value, members);
     default:
         return false;
     }
@@ -112,7 +138,7 @@ static enum error read_rows(struct transaction *transaction, struct members *mem
 
     *members = (struct members){0};
     enum error error = table_first(transaction, TABLE_MEMBER, &row);
-    while (error == ERROR_OK) {
+    while (error == ERROR_OK && members->freed == 0) {
         if (!read_row(row.key, row.value, members))
             return ERROR_CORRUPT;
         error = table_next(transaction, TABLE_MEMBER, &row);
@@ -120,11 +146,13 @@ static enum error read_rows(struct transaction *transaction, struct members *mem
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-static enum error read_members(struct transaction *transaction, const struct paxos_members *voters,
-                               struct members *members)
+static enum error read_members(struct transaction *transaction,
+                               const struct state_position *position, struct members *members)
 {
+    const struct paxos_members *voters = &position->members;
     enum error error = read_rows(transaction, members);
 
+    members->format = position->format;
     for (size_t i = 0; i < members->count; i++) {
         struct member *member = &members->row[i];
         member->role = paxos_members_name(voters, member->node) ? MEMBER_VOTER : MEMBER_SPARE;
@@ -135,13 +163,14 @@ static enum error read_members(struct transaction *transaction, const struct pax
 static enum error write_numbers(struct transaction *transaction, const struct members *members)
 {
     static const uint8_t key[] = {ROW_NUMBERS};
-    uint8_t at[NUMBERS_BYTES];
+    uint8_t at[NUMBERS_BYTES + sizeof members->filled];
 
     at[0] = members->given;
     bytes_put_u16(at + 1, members->last);
     bytes_put_u32(at + 3, members->departures);
+    bytes_put_u16(at + NUMBERS_BYTES, members->filled);
     return table_put(transaction, TABLE_MEMBER, (struct bytes){key, sizeof key},
-                     (struct bytes){at, sizeof at});
+                     (struct bytes){at, members->filled != 0 ? sizeof at : NUMBERS_BYTES});
 }
 
 static enum error write_member(struct transaction *transaction, const struct member *member)
@@ -153,6 +182,8 @@ static enum error write_member(struct transaction *transaction, const struct mem
     buffer_u16(&value, member->replaces);
     buffer_append(&value, member->incarnation, sizeof member->incarnation);
     buffer_string(&value, member->address, strlen(member->address));
+    if (member->epoch != 0)
+        buffer_u64(&value, member->epoch);
     enum error error = table_put(transaction, TABLE_MEMBER, member_key(key, member->node),
                                  (struct bytes){value.data, value.length});
     buffer_deinit(&value);
@@ -229,6 +260,28 @@ bool members_has_left(const struct members *members, uint16_t node)
     return was_given(members, node) && members_find(members, node) == NULL;
 }
 
+bool members_is_former(const struct members *members, uint16_t node, const uint8_t incarnation[16],
+                       uint64_t boot)
+{
+    const struct member *member = members_find(members, node);
+
+    if (member != NULL && memcmp(member->incarnation, incarnation, 16) == 0)
+        return false;
+    return was_given(members, node) && members_first_boot(members->departures) > boot;
+}
+
+uint16_t members_unused(const struct members *members, const struct paxos_members *founders)
+{
+    uint32_t next = 1u + (members->filled > LISTED_NUMBERS ? members->filled : LISTED_NUMBERS);
+
+    for (size_t i = 0; i < founders->count; i++) { // in ascending order
+        if (next < founders->node[i])
+            return (uint16_t)next;
+        next += next == founders->node[i];
+    }
+    return 0;
+}
+
 static size_t count_spares(const struct members *members)
 {
     size_t count = 0;
@@ -240,8 +293,6 @@ static size_t count_spares(const struct members *members)
 
 bool members_full(const struct members *members, const char *address)
 {
-    if (members->last == NUMBER_MAX)
-        return true;
     if (find_predecessor(members, address) == NULL)
         return count_spares(members) >= PAXOS_LEARNERS_MAX;
     return members->count == PAXOS_NODES_MAX && find_outdated(members, address) == NULL;
@@ -265,7 +316,7 @@ bool members_invites(const struct members *members, const char *address, uint64_
 
 enum error view_members(struct view *view, struct members *members)
 {
-    return read_members(&view->transaction, &view->position.members, members);
+    return read_members(&view->transaction, &view->position, members);
 }
 
 enum error member_has_left(struct transaction *transaction, uint16_t node, bool *left)
@@ -318,14 +369,21 @@ static enum error found(struct transaction *transaction, struct members *members
 }
 
 // With the row goes what is known of the node's commands: none will come any more.
-static enum error dismiss(struct transaction *transaction, struct members *members, uint16_t node)
+// A spare that leaves in the epoch in which it joined has never voted, so its number is freed.
+static enum error dismiss(struct tree *tree, struct members *members, const struct member *member)
 {
-    uint8_t bytes[MEMBER_KEY_BYTES];
-    struct bytes key = member_key(bytes, node);
-    struct bytes origin = {.data = bytes + 1, .length = sizeof node};
+    struct transaction *transaction = tree->transaction;
+    uint8_t bytes[MEMBER_KEY_BYTES], freed[FREED_KEY_BYTES], number[sizeof member->node];
+    struct bytes key = member_key(bytes, member->node);
+    struct bytes origin = {.data = bytes + 1, .length = sizeof member->node};
 
     members->departures++;
+    bytes_put_u16(number, member->node);
     enum error error = table_remove(transaction, TABLE_MEMBER, key);
+    if (error == ERROR_OK && member->node > LISTED_NUMBERS && member->epoch != 0 &&
+        member->epoch == tree->position->members.epoch)
+        error = table_put(transaction, TABLE_MEMBER, freed_key(freed, members->departures),
+                          (struct bytes){number, sizeof number});
     if (error == ERROR_OK)
         error = table_remove(transaction, TABLE_ORIGIN, origin);
     if (error == ERROR_OK || error == ERROR_MISSING) // it may have said nothing yet
@@ -341,31 +399,66 @@ static enum error forget_invitation(struct transaction *transaction, const char 
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-static uint16_t choose_number(const struct members *members, uint16_t wish)
+// Returns 0 if there is none, or if another join has taken the unused number that this one names.
+static uint16_t choose_number(const struct members *members, const struct member_op *op)
 {
     uint16_t highest = members->last > LISTED_NUMBERS ? members->last : LISTED_NUMBERS;
+    uint16_t wish = op->node;
 
-    return wish != 0 && wish <= LISTED_NUMBERS && !was_given(members, wish)
+    if (members->last < MEMBER_NUMBER_MAX)
+        return wish != 0 && wish <= LISTED_NUMBERS && !was_given(members, wish)
+                   ? wish
+                   : (uint16_t)(highest + 1);
+    if (op->wish != JOIN_UNUSED_NUMBER)
+        return members->freed; // always 0 with format 18
+    return wish > LISTED_NUMBERS && wish > members->filled && members_find(members, wish) == NULL
                ? wish
-               : (uint16_t)(highest + 1);
+               : 0;
+}
+
+// Takes the first freed number. Late commands of its earlier holders get no effect, and no member
+// is to take the place of its new holder.
+static enum error reuse(struct transaction *transaction, const struct members *members)
+{
+    uint8_t key[FREED_KEY_BYTES];
+    struct members now;
+
+    enum error error = read_rows(transaction, &now); // without those that this join has dismissed
+    for (size_t i = 0; i < now.count && error == ERROR_OK; i++) {
+        if (now.row[i].replaces != members->freed)
+            continue;
+        now.row[i].replaces = 0;
+        error = write_member(transaction, &now.row[i]);
+    }
+    if (error == ERROR_OK)
+        error = origin_begin(transaction, members->freed, members_first_boot(members->departures));
+    return error != ERROR_OK
+               ? error
+               : table_remove(transaction, TABLE_MEMBER, freed_key(key, members->freed_at));
 }
 
 // Of two that are to take one place the newer is there. It is wanted as its predecessor was.
-static enum error enter(struct transaction *transaction, struct members *members,
-                        const struct member_op *op, const char *address)
+static enum error enter(struct tree *tree, struct members *members, const struct member_op *op,
+                        const char *address)
 {
     const struct member *predecessor = find_predecessor(members, address);
     const struct member *outdated = find_outdated(members, address);
-    struct member member = {.node = choose_number(members, op->node)};
+    struct member member = {.node = choose_number(members, op)};
     enum error error = ERROR_OK;
 
+    if (members->format >= FORMAT_19)
+        member.epoch = tree->position->members.epoch;
     if (predecessor != NULL) {
         member.replaces = predecessor->node;
         member.wish = predecessor->wish == MEMBER_LEAVES ? MEMBER_AS_NEEDED : predecessor->wish;
     }
     if (outdated != NULL)
-        error = dismiss(transaction, members, outdated->node);
-    return error == ERROR_OK ? add(transaction, members, op, &member) : error;
+        error = dismiss(tree, members, outdated);
+    if (error == ERROR_OK && member.node == members->freed)
+        error = reuse(tree->transaction, members);
+    else if (members->last == MEMBER_NUMBER_MAX)
+        members->filled = member.node;
+    return error == ERROR_OK ? add(tree->transaction, members, op, &member) : error;
 }
 
 static enum error move(struct transaction *transaction, const struct member *known,
@@ -379,8 +472,8 @@ static enum error move(struct transaction *transaction, const struct member *kno
 
 // A disk that is known and asks to be let in is still blank. At another address it may be a copy: it gets a number of its
 // own, so that no two can ever be the same node. Only a member moves, which is said by its number alone.
-static enum error join(struct transaction *transaction, struct members *members,
-                       const struct member_op *op, const char *address, struct op_result *result)
+static enum error join(struct tree *tree, struct members *members, const struct member_op *op,
+                       const char *address, struct op_result *result)
 {
     static const uint8_t none[16];
     bool outdated = members->count == 0 || op->departures != members->departures;
@@ -392,17 +485,17 @@ static enum error join(struct transaction *transaction, struct members *members,
     if (outdated || (known != NULL && strcmp(known->address, address) == 0) ||
         (known != NULL && !moves && known->role == MEMBER_VOTER) ||
         (known == NULL && (moves || members_full(members, address))) ||
-        (!moves && members->last == NUMBER_MAX)) {
+        (!moves && choose_number(members, op) == 0)) {
         result->flags |= RESULT_NO_EFFECT;
         return ERROR_OK;
     }
     if (moves)
-        return move(transaction, known, address);
+        return move(tree->transaction, known, address);
     if (known != NULL)
-        error = dismiss(transaction, members, known->node);
+        error = dismiss(tree, members, known);
     if (error == ERROR_OK)
-        error = forget_invitation(transaction, address);
-    return error == ERROR_OK ? enter(transaction, members, op, address) : error;
+        error = forget_invitation(tree->transaction, address);
+    return error == ERROR_OK ? enter(tree, members, op, address) : error;
 }
 
 static bool is_last_voter(const struct members *members, const struct member *member)
@@ -410,7 +503,7 @@ static bool is_last_voter(const struct members *members, const struct member *me
     return member->role == MEMBER_VOTER && members->count - count_spares(members) == 1;
 }
 
-static enum error leave(struct transaction *transaction, struct members *members, uint16_t node)
+static enum error leave(struct tree *tree, struct members *members, uint16_t node)
 {
     const struct member *member = members_find(members, node);
 
@@ -418,7 +511,7 @@ static enum error leave(struct transaction *transaction, struct members *members
         return ERROR_NO_MEMBER;
     if (member->role == MEMBER_VOTER)
         return is_last_voter(members, member) ? ERROR_LAST_VOTER : ERROR_QUORUM_AT_RISK;
-    return dismiss(transaction, members, node);
+    return dismiss(tree, members, member);
 }
 
 // Whether somebody else may vote when this one does no more.
@@ -491,7 +584,7 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
     char address[MEMBER_ADDRESS_MAX];
     struct members members;
 
-    enum error error = read_members(transaction, &tree->position->members, &members);
+    enum error error = read_members(transaction, tree->position, &members);
     if (error != ERROR_OK)
         return error;
     if (members.count == 0 && (op->type == OP_MEMBER_WISH || op->type == OP_MEMBER_GONE))
@@ -501,9 +594,9 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
     case OP_MEMBER_FOUND:
         return found(transaction, &members, &op->member);
     case OP_MEMBER_JOIN:
-        return join(transaction, &members, &op->member, address, result);
+        return join(tree, &members, &op->member, address, result);
     case OP_MEMBER_GONE:
-        return leave(transaction, &members, op->member.node);
+        return leave(tree, &members, op->member.node);
     case OP_MEMBER_WISH:
         return note_wish(transaction, &members, &op->member);
     default:

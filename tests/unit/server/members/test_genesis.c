@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "server/members/genesis.h"
+#include "storage/state/members.h"
 #include "tests/unit/cmocka_test.h"
 
 static struct peer_list list_of(const char *text)
@@ -75,6 +76,34 @@ static void genesis_names_all_in_order_and_is_taken_by_them(void **state)
     for (uint16_t i = 0; i < 3; i++) {
         assert_int_equal(taken.members[i].node, i + 1);
         assert_int_equal(taken.members[i].incarnation[0], i + 1);
+    }
+    buffer_deinit(&frame);
+}
+
+static void genesis_has_the_departures_only_for_a_member_of_format_19(void **state)
+{
+    struct peer_list list = list_of("a,b,c");
+    struct identity one = founded(1, &list), eight = blank(8);
+    struct members rows = {.departures = 5, .row = {{.node = 8}}};
+    struct genesis genesis, taken;
+    struct buffer frame = {0};
+    struct failure failure = {0};
+
+    (void)state;
+    one.members[one.member_count++].node = 8;
+    memcpy(one.members[3].incarnation, eight.incarnation, sizeof eight.incarnation);
+    memcpy(rows.row[0].incarnation, eight.incarnation, sizeof eight.incarnation);
+    genesis_of(&one, &genesis);
+    assert_true(genesis_date(&genesis, &one, &rows, 2)); // a founder needs no row
+    assert_false(genesis_date(&genesis, &one, &rows, 8));
+    rows.count = 1;
+    for (uint64_t epoch = 0; epoch < 2; epoch++) {
+        rows.row[0].epoch = epoch;
+        assert_true(genesis_date(&genesis, &one, &rows, 8));
+        genesis_encode(&genesis, &frame);
+        assert_int_equal(genesis_decode(frame.data, frame.length, &eight, &list, &taken, &failure),
+                         ERROR_OK);
+        assert_int_equal(taken.departures, epoch * 5);
     }
     buffer_deinit(&frame);
 }
@@ -258,6 +287,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(genesis_names_all_in_order_and_is_taken_by_them),
         cmocka_unit_test(genesis_of_others_is_not_taken),
+        cmocka_unit_test(genesis_has_the_departures_only_for_a_member_of_format_19),
         cmocka_unit_test(a_spare_gets_its_number_and_the_addresses),
         cmocka_unit_test(a_genesis_names_as_many_members_as_there_can_be),
         cmocka_unit_test(damaged_frame_of_any_length_is_refused),

@@ -19,7 +19,8 @@ static struct members rows(void)
         .invited_count = 1,
         .invited = {{.until_ms = NOW_MS + 1, .address = "d:2190"}},
         .given = 1,
-        .last = 9};
+        .last = 9,
+        .departures = 1};
 }
 
 static struct hello blank(const char *host)
@@ -105,6 +106,28 @@ static void a_place_must_be_free(void **state)
     expect(&members, &hello, true, NOW_MS, NULL); // in its own place
 }
 
+static void the_refusal_says_which_numbers_are_left(void **state)
+{
+    const struct hello invited = blank("d"), other = blank("e");
+    struct identity high = self;
+    struct members members = rows();
+    struct joining_view view = {.identity = &high, .members = &members, .expected = true};
+
+    (void)state;
+    members.last = 65000;
+    expect(&members, &other, true, NOW_MS, "only 535 member numbers are left");
+    expect(&members, &invited, true, NOW_MS, NULL);
+    members.last = 65535;
+    expect(&members, &invited, true, NOW_MS, "all member numbers are used up");
+    high.founders[high.founder_count++] = 65535;
+    expect_of(&view, &other, "switch the cluster to format 19");
+    members.format = FORMAT_19;
+    expect_of(&view, &other, NULL);
+    expect(&members, &other, true, NOW_MS, "all member numbers are used up");
+    members.freed = 9;
+    expect(&members, &other, true, NOW_MS, NULL);
+}
+
 static void nobody_takes_the_place_of_who_is_there(void **state)
 {
     const struct members members = rows();
@@ -184,6 +207,7 @@ int main(void)
         cmocka_unit_test(who_has_a_certificate_or_an_invitation_joins),
         cmocka_unit_test(who_is_listed_needs_no_invitation),
         cmocka_unit_test(a_place_must_be_free),
+        cmocka_unit_test(the_refusal_says_which_numbers_are_left),
         cmocka_unit_test(nobody_takes_the_place_of_who_is_there),
         cmocka_unit_test(who_was_let_in_has_a_minute_to_come),
         cmocka_unit_test(too_few_let_nobody_in),

@@ -245,6 +245,86 @@ static void numbers_do_not_begin_again(void **context)
     assert_int_equal(members_now(*context).count, 6);
 }
 
+static uint16_t join_unused(struct fixture *fixture, char disk, const char *address, uint16_t node)
+{
+    struct op op = op_join(disk, address, node);
+
+    op.member.wish = JOIN_UNUSED_NUMBER;
+    op.member.departures = members_now(fixture).departures;
+    assert_int_equal(run(fixture, op), ERROR_OK);
+    struct members members = members_now(fixture);
+    const struct member *member = members_of(&members, op.member.incarnation);
+    return member != NULL ? member->node : 0;
+}
+
+static void unused_numbers_follow_the_last_one(void **context)
+{
+    const struct paxos_members founders = {.count = 3, .node = {2, 9, 11}};
+    struct fixture *fixture = *context;
+
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65535, 'v', "v:1")), ERROR_OK);
+    fixture->format = FORMAT_19;
+    assert_int_equal(join(fixture, 'd', "d:1", 20), 0); // a wish proves nothing
+    struct members members = members_now(fixture);
+    assert_int_equal(members_unused(&members, &founders), 8);
+    assert_int_equal(join_unused(fixture, 'd', "d:1", 8), 8);
+    assert_int_equal(run(fixture, op_gone(8)), ERROR_OK);
+    assert_int_equal(join_unused(fixture, 'e', "e:1", 8), 0); // proposed at the same time
+    members = members_now(fixture);
+    assert_int_equal(members_unused(&members, &founders), 10);
+    assert_int_equal(join_unused(fixture, 'e', "e:1", 10), 10);
+    members = members_now(fixture);
+    assert_int_equal(members_unused(&members, &founders), 0);
+}
+
+static void a_join_with_an_unused_number_needs_format_19(void **context)
+{
+    struct op op = op_join('d', "d:1", 8);
+    struct buffer encoded = {0};
+    struct command command;
+
+    op.member.wish = JOIN_UNUSED_NUMBER;
+    encode(&encoded, *context, false, &op, 1);
+    assert_int_equal(command_decode(encoded.data, encoded.length, &command), ERROR_OK);
+    assert_int_equal(command.format, FORMAT_19);
+    buffer_deinit(&encoded);
+}
+
+static void a_spare_that_always_starts_empty_never_runs_out_of_numbers(void **context)
+{
+    struct fixture *fixture = *context;
+
+    fixture->format = FORMAT_19;
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65530, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(join(fixture, 'd', "d:1", 0), 65531);
+    for (unsigned i = 0; i < 20; i++) {
+        uint16_t node = (uint16_t)(65531 + (i + 1) % 5); // the earliest departure first
+        uint16_t before = (uint16_t)(65531 + i % 5);
+        assert_int_equal(join(fixture, (char)('A' + i), "d:1", 0), node);
+        struct members members = members_now(fixture);
+        assert_int_equal(replaced(&members, node), before);
+        assert_int_equal(run(fixture, op_gone(before)), ERROR_OK);
+    }
+    struct fixture *other = fixture_load(fixture);
+    assert_int_equal(join(other, 'e', "e:1", 0), 65532);
+    fixture_teardown((void **)&other);
+}
+
+static void numbers_of_possible_voters_are_not_given_again(void **context)
+{
+    struct fixture *fixture = *context;
+
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(join(fixture, 'd', "d:1", 0), 65534); // its row has no epoch
+    fixture->format = FORMAT_19;
+    assert_int_equal(join(fixture, 'e', "e:1", 0), 65535);
+    change_voters(fixture, (struct paxos_members){.count = 3, .node = {1, 2, 65535}});
+    change_voters(fixture, (struct paxos_members){.count = 3, .node = {1, 2, 3}});
+    for (unsigned node = 65533; node <= 65535; node++)
+        assert_int_equal(run(fixture, op_gone((uint16_t)node)), ERROR_OK);
+    assert_int_equal(join(fixture, 'f', "f:1", 0), 0);
+}
+
 static void who_has_left_never_comes_back(void **context)
 {
     join(*context, 'd', "d:1", 0);
@@ -417,6 +497,38 @@ static void commands_of_a_node_that_has_left_have_no_effect(void **context)
     assert_int_equal(origin_of(*context, 8), 0);
 }
 
+static void a_new_holder_inherits_nothing(void **context)
+{
+    struct fixture *fixture = *context;
+    const struct op write = op_put("/a", "x");
+    uint8_t old[16];
+
+    fixture->format = FORMAT_19;
+    assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
+    assert_int_equal(join(fixture, 'd', "d:1", 0), 65534);
+    assert_int_equal(join(fixture, 'e', "d:1", 0), 65535);
+    const struct members first = members_now(fixture);
+    assert_int_equal(run(fixture, op_gone(65534)), ERROR_OK);
+    const struct members between = members_now(fixture);
+    assert_int_equal(join(fixture, 'f', "d:1", 0), 65534);
+    const struct members now = members_now(fixture);
+    assert_int_equal(replaced(&now, 65534), 65535);
+    assert_int_equal(replaced(&now, 65535), 0);
+
+    const uint8_t *new = members_find(&now, 65534)->incarnation;
+    uint64_t boot = members_first_boot(now.departures) + 1;
+    memset(old, 'd', sizeof old);
+    assert_true(members_is_former(&between, 65534, old, 1) &&
+                members_is_former(&now, 65534, old, 1));
+    assert_false(members_is_former(&first, 65534, new, boot) ||
+                 members_is_former(&between, 65534, new, boot) ||
+                 members_is_former(&now, 65534, new, boot));
+    assert_int_equal(run_from(fixture, 65534, 0, &write, 1), 0); // from start 1 of the old holder
+    assert_int_equal(run(fixture, op_gone(65534)), ERROR_OK);
+    const struct members after = members_now(fixture);
+    assert_true(members_is_former(&after, 65534, new, boot));
+}
+
 static void a_node_can_dismiss_itself_and_nothing_behind_counts(void **context)
 {
     const struct op ops[] = {op_put("/a", "x"), op_gone(8), op_put("/b", "x")};
@@ -481,6 +593,11 @@ int main(void)
         FOUNDED(there_are_so_many_spares_at_most),
         FOUNDED(there_are_so_many_members_at_most),
         FOUNDED(numbers_do_not_begin_again),
+        FOUNDED(unused_numbers_follow_the_last_one),
+        FOUNDED(a_join_with_an_unused_number_needs_format_19),
+        FOUNDED(a_spare_that_always_starts_empty_never_runs_out_of_numbers),
+        FOUNDED(numbers_of_possible_voters_are_not_given_again),
+        FOUNDED(a_new_holder_inherits_nothing),
         FOUNDED(who_has_left_never_comes_back),
         FOUNDED(voters_stay),
         FOUNDED(who_asks_again_for_a_voter_to_go_is_judged_anew),
