@@ -167,7 +167,9 @@ void node_follow_members(struct node *node)
     struct members members;
 
     registrar_members(node->registrar, &members);
-    atomic_store(&node->left, members_has_left(&members, node->identity.node));
+    atomic_store(&node->left,
+                 members_is_former(&members, node->identity.node, node->identity.incarnation,
+                                   node->identity.boot_count));
     core_loop_follow(node->loop, &members);
 }
 

@@ -176,7 +176,8 @@ void node_status_reason(const struct node_facts *facts, const struct core_loop_s
     reason[0] = '\0';
     if (facts->draining)
         snprintf(reason, NODE_REASON_MAX, "the node is shutting down");
-    else if (members_has_left(&facts->members, facts->identity->node))
+    else if (members_is_former(&facts->members, facts->identity->node, facts->identity->incarnation,
+                               facts->identity->boot_count))
         snprintf(reason, NODE_REASON_MAX, "node %u was removed from the cluster: stop it",
                  (unsigned)facts->identity->node);
     else if (explain_hang(facts, loop, reason))

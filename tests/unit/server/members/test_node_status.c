@@ -331,6 +331,7 @@ static void who_was_removed_says_so(void **state)
     (void)state;
     init(&fixture);
     fixture.facts.members.last = 9;
+    fixture.facts.members.departures = 1;
     fixture.identity.node = 9;
     assert_string_equal(reason(&fixture), "node 9 was removed from the cluster: stop it");
 }
