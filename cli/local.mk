@@ -57,8 +57,9 @@ curlew_SOURCES = \
 	cli/words/words.c cli/words/words.h
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
-# The command mostly waits for the network, so a small program is worth more than a fast one.
-$(curlew_OBJECTS): CFLAGS := $(patsubst -O2,-Os,$(CFLAGS))
+# The command mostly waits for the network, so a small program is worth more than a fast one. Only a debugger unwinds
+# its stack, and finds the tables for that in the debug information.
+$(curlew_OBJECTS): CFLAGS := $(patsubst -O2,-Os -fno-asynchronous-unwind-tables,$(CFLAGS))
 
 dist_man_MANS += cli/curlew.1
 
