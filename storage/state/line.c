@@ -236,6 +236,30 @@ enum error line_next_number(struct transaction *transaction, uint64_t line, uint
     return *number < behind_all ? ERROR_OK : ERROR_TOO_MANY_NODES;
 }
 
+enum error line_pass_marked(struct transaction *transaction, uint64_t line, const char *name,
+                            size_t length, uint64_t *number)
+{
+    const char *mark = mark_of(name, length);
+    struct place_name other;
+    struct children child;
+    char first[MARK_MAX + 2];
+    uint32_t seen = 0;
+
+    if (mark == NULL)
+        return ERROR_OK;
+    snprintf(first, sizeof first, "%s0", mark);
+    enum error error = children_after(&child, transaction, line, first, strlen(first));
+    for (; error == ERROR_OK && is_marked(child.name, child.length, mark);
+         error = children_next(&child)) {
+        seen += 1 + name_stems(child.length);
+        if (read_foreign(child.name, child.length, &other) && other.number >= *number)
+            *number = other.number + 1;
+        if (seen > PLACE_FOREIGN_MAX || *number >= behind_all)
+            return ERROR_TOO_MANY_NODES;
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
 // ---- Who may stand in it -----------------------------------------------------------------------
 
 // Whether all that count slots, if any do, count as many: the first and the last of them tell.

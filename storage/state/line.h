@@ -16,6 +16,10 @@ static inline bool line_is_past_counter(const struct tree *tree, const struct no
 // One more than the highest number of a child, and at least PLACE_NUMBER_MAX.
 // Errors: TOO_MANY_NODES (PLACE_FOREIGN_MAX, or ten digits are used up).
 enum error line_next_number(struct transaction *transaction, uint64_t line, uint64_t *number);
+// A sequential name can begin like an entry's, as "member-1-" does, and line_next_number overlooks the last ten digits of such
+// names. For one of them, this raises *number above all its kin. Errors: as line_next_number.
+enum error line_pass_marked(struct transaction *transaction, uint64_t line, const char *name,
+                            size_t length, uint64_t *number);
 // Whether a place may stand in the line. Errors: LOCK_DIFFERS (others count slots, or another number of them),
 // TOO_MANY_NODES.
 enum error line_admit(struct transaction *transaction, uint64_t line,

@@ -238,9 +238,13 @@ static enum error pass_highest(struct step *step, const struct spot *parent)
 {
     enum { CHILDREN_PER_WORK = 100 };
     uint64_t number;
+    size_t length;
 
     step->tree->work += parent->node.num_children / CHILDREN_PER_WORK;
+    const char *name = last_name(step->result->path, step->result->path_length, &length);
     enum error error = line_next_number(step->tree->transaction, parent->node.id, &number);
+    if (error == ERROR_OK)
+        error = line_pass_marked(step->tree->transaction, parent->node.id, name, length, &number);
     return error != ERROR_OK ? error : make_final_path(step, (int64_t)number);
 }
 

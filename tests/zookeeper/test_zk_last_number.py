@@ -44,3 +44,11 @@ def test_clients_hold_one_after_the_other_past_the_last_number(daemon, api, zk):
         lock.release()
         assert fourth.token()
     wait_until(lambda: queue(api) == [[], []])
+
+
+def test_sequential_names_that_begin_like_entries_continue(daemon, api, zk):
+    daemon.switch_format()
+    create = {'op': 'create', 'path': '/marked', 'data': '', 'next_sequence': 2**31 - 1}
+    expect(api.request('POST', '/v1/multi', json.dumps({'ops': [create]}).encode(), JSON), 200)
+    names = [zk.create(f'/marked/{prefix}', sequence=True) for prefix in ('member-7-', 'member-7-', 'member-1f-', 'member-0-')]
+    assert [int(name[-10:]) for name in names] == [2**31 - 1 + i for i in range(4)]
