@@ -260,7 +260,7 @@ void reply_problem(struct request *request, struct problem *problem)
 {
     bool znode = request->path_length > 0 && request_path(request)[0] == '/';
 
-    if (request->partly_applied && error_entry(problem->error)->outcome == OUTCOME_NOT_APPLIED)
+    if (request->partly_done > 0 && error_entry(problem->error)->outcome == OUTCOME_NOT_APPLIED)
         problem_set(problem, ERROR_OUTCOME_UNKNOWN,
                     "only a part was done before the error %s; send the request again",
                     error_entry(problem->error)->slug);

@@ -73,7 +73,8 @@ void request_reset(struct request *request)
     request->trailing_slash = false;
     request->has_body = false;
     request->finish = request->gone = NULL;
-    request->read_waited = request->partly_applied = false;
+    request->read_waited = false;
+    request->partly_done = 0;
     request->session.id = 0;
     request->session_heard = request->session_known = request->for_event_source = false;
     request->hold_until_ns = 0;

@@ -139,7 +139,7 @@ struct request {
     struct read_wait read;
     struct loan_wait borrowing;
     bool read_waited;       // and it has been completed
-    bool partly_applied;    // an earlier command of this request has changed something
+    uint64_t partly_done;   // how much the earlier commands of this request have changed
     uint64_t hold_until_ns; // before this a missing leader is waited for; 0: no longer than others
     uint64_t
         deadline_ns; // of all that it waits for, if it came before the node served or may have to try

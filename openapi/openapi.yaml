@@ -1952,16 +1952,20 @@ paths:
         The changes themselves stay, so no watcher misses an event. They have `"data_omitted":true` instead of an erased
         value. A read with `at` or a revert that needs such a value gets `410 history-gone`.
 
-        The node erases a large history in several steps. After an error, only a part may be erased, even with the
-        outcome `not_applied`: send the request again. Journals, older checkpoints and earlier backups keep their copies.
+        The node erases a large history in several steps. After a 504, only a part may be erased:
+        send the request again. Journals, older checkpoints and earlier backups keep their copies.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
-        '204':
+        '200':
           description: The old values were erased.
           headers: *write_headers
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erased'}
+              example: {erased: 2}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -1999,9 +2003,13 @@ paths:
         - $ref: '#/components/parameters/IdempotencyKey'
         - $ref: '#/components/parameters/Prefer'
       responses:
-        '204':
+        '200':
           description: All changes were erased.
           headers: *write_headers
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erased'}
+              example: {erased: 2}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4782,6 +4790,11 @@ components:
         next_format: {type: [integer, 'null'], minimum: 19, description: The format after the switch. Null if the state is `finished`.}
         switch_in_ms: {type: [integer, 'null'], minimum: 0, description: The time until the switch. Null unless the state is `scheduled`.}
         detail: {type: string, description: The same for people.}
+    Erased:
+      type: object
+      required: [erased]
+      properties:
+        erased: {type: integer, minimum: 0, description: 'How many records this attempt has erased in all histories together. A record is a transaction, or one change in a kept history. 0 may mean a mistyped path.'}
     FormatWish:
       type: object
       required: [format]

@@ -10,6 +10,17 @@
 
 enum { STEP_ROWS = 10000 }; // about as much work as the largest transaction
 
+static void reply_erased(struct request *request)
+{
+    struct json_writer json = reply_json(request, 200);
+
+    json_open(&json, '{');
+    json_key(&json, "erased");
+    json_number(&json, request->partly_done);
+    json_close(&json, '}');
+    json_end(&json);
+}
+
 // Returns true if the request needs another step. Otherwise the reply is complete.
 static bool needs_step(struct request *request)
 {
@@ -19,7 +30,7 @@ static bool needs_step(struct request *request)
     if (!result_open_single(request, &problem.error, &outcome))
         return false;
     bool more = problem.error == ERROR_OK && (outcome.flags & RESULT_MORE) != 0;
-    request->partly_applied |= more;
+    request->partly_done += outcome.deleted;
     if (more && clock_monotonic_ns() < request->deadline_ns) {
         request_forget_submission(request);
         return true;
@@ -30,7 +41,7 @@ static bool needs_step(struct request *request)
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     else
-        request->reply.status = 204;
+        reply_erased(request);
     return false;
 }
 

@@ -38,13 +38,15 @@ enum error history_trim(struct transaction *transaction, struct state_position *
 // One step of HISTORY_ERASE (erase.h).
 struct erasure {
     const struct op *op;
-    uint64_t rows; // rewritten or removed so far
-    bool more;     // the step has stopped before the end
+    uint64_t rows;    // rewritten or removed so far
+    uint32_t changes; // erased so far; in the history of watchers, a transaction counts once
+    bool more;        // the step has stopped before the end
 };
 // Call this before erasing a change. The first call always returns true, so each step makes progress.
 static inline bool erasure_continues(struct erasure *erasure)
 {
     erasure->more = erasure->rows > erasure->op->limit;
+    erasure->changes += !erasure->more;
     return !erasure->more;
 }
 enum error history_erase(struct transaction *transaction, struct state_position *position,

@@ -285,11 +285,12 @@ struct access_result {
 };
 
 struct op_result {
-    uint8_t type;     // enum op_type
-    uint8_t error;    // enum error of this op; RUNTIME_INCONSISTENCY behind the failing one
-    uint8_t flags;    // enum op_result_flag
-    uint32_t deleted; // nodes, by DELETE_TREE, REAP and what closed a session
-    int64_t number;   // the sum
+    uint8_t type;  // enum op_type
+    uint8_t error; // enum error of this op; RUNTIME_INCONSISTENCY behind the failing one
+    uint8_t flags; // enum op_result_flag
+    uint32_t
+        deleted;    // nodes, by DELETE_TREE, REAP and what closed a session; HISTORY_ERASE: changes
+    int64_t number; // the sum
     const char *path; // borrowed from the encoded result
     size_t path_length;
     struct stat_fields stat;

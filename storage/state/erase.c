@@ -16,6 +16,7 @@ enum error erase_execute(struct tree *tree, const struct op *op, struct op_resul
         error = past_erase(tree, &erasure);
     if (error == ERROR_OK && !erasure.more)
         error = history_erase(tree->transaction, tree->position, &erasure);
+    result->deleted = erasure.changes;
     if (erasure.more)
         result->flags |= RESULT_MORE;
     return error;

@@ -78,7 +78,7 @@ def test_log_erases_values_or_everything(start, tmp_path):
         assert curlew.run('log', *wrong).returncode == 64
     assert curlew('log', '--erase', '--dry-run', '/oops') == 'would erase the old values at and below /oops\n'
     assert b'hunter2' in curlew.run('backup', '-').stdout
-    curlew('log', '--erase', '/oops')
+    assert 'history: 0.' in curlew('log', '--erase', '/ooops') and 'history: 1.' in curlew('log', '--erase', '/oops')
     assert b'hunter2' not in curlew.run('backup', '-').stdout and '/oops' in curlew('log')
     curlew('log', '--erase-all')
     assert curlew('log') == ''

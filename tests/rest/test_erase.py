@@ -27,7 +27,7 @@ def api(node):
 
 
 def erase(api, url, headers=None):
-    return expect(api.request('DELETE', url, None, headers), 204)
+    return expect(api.request('DELETE', url, None, headers), 200)
 
 
 def backup(api):
@@ -129,7 +129,7 @@ def test_a_large_history_takes_several_steps_of_one_request(api, url, tmp_path):
     headers = {'Idempotency-Key': 'once', 'Prefer': 'wait=30'}
     done = erase(api, url, headers)
     assert done.zxid > before + 1 and SECRET.encode() not in backup(api)
-    assert erase(api, url, headers).zxid == done.zxid
+    assert done.json['erased'] >= 25 and erase(api, url, headers).zxid == done.zxid
 
     def audited():
         lines = [json.loads(line) for line in (tmp_path / 'audit.log').read_text().split('\n')[:-1]]

@@ -585,8 +585,9 @@ static enum error execute(struct trial *trial)
 static void check_done(const struct trial *trial, const struct op_result *done)
 {
     const uint8_t flags = RESULT_CREATED | RESULT_MORE | RESULT_NO_EFFECT;
+    bool counts_znodes = trial->op->type != OP_HISTORY_ERASE;
 
-    if (done->deleted != trial->result.deleted ||
+    if ((counts_znodes && done->deleted != trial->result.deleted) ||
         ((done->flags ^ trial->result.flags) & flags) != 0)
         DIFFERS(trial->model,
                 "operation %u on %.*s at slot %" PRIu64

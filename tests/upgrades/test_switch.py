@@ -113,7 +113,7 @@ def test_new_features_wait_for_the_switch_and_do_not_harm_an_old_node(start, lea
     restart(cluster[2], new())
     asked.switch_format()
     for request, _ in FEATURES:
-        assert asked.ask(*request).status in (200, 204), request
+        assert asked.ask(*request).status == 200, request
     cluster[2].kill()
     restart(cluster[2], new())
     for node in cluster:

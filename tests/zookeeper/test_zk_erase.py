@@ -16,7 +16,7 @@ def test_a_persistent_watch_gets_every_event_of_erased_values(daemon, api, top):
     assert raw.ask(ADD_WATCH, text(top) + integer(RECURSIVE)).error == 0
     for i in range(20):
         api.put(top, str(i))
-        expect(api.request('DELETE', '/v1/old-values' + top), 204)
+        expect(api.request('DELETE', '/v1/old-values' + top), 200)
     assert [raw.reply().event for _ in range(20)] == [(CHANGED, top)] * 20
     raw.close()
 
@@ -26,8 +26,8 @@ def test_a_watch_and_its_session_outlast_the_whole_history(daemon, api, zk, top)
     events = queue.Queue()
     zk.create(top + '/mine', ephemeral=True)
     zk.get(top, watch=events.put)
-    expect(api.request('DELETE', '/v1/old-changes'), 204)
+    expect(api.request('DELETE', '/v1/old-changes'), 200)
     api.put(top, 'x')
-    expect(api.request('DELETE', '/v1/old-changes'), 204)
+    expect(api.request('DELETE', '/v1/old-changes'), 200)
     assert events.get(timeout=patience(10)).type == 'CHANGED'
     assert zk.exists(top + '/mine').ephemeralOwner == zk.client_id[0]

@@ -6,7 +6,7 @@
 
 static enum error replied(bool partly_applied, enum error error)
 {
-    struct request request = {.partly_applied = partly_applied, .reply.has_zxid = true};
+    struct request request = {.partly_done = partly_applied, .reply.has_zxid = true};
     struct problem problem = {.error = error};
 
     reply_problem(&request, &problem);
