@@ -151,8 +151,8 @@ static enum error check_connection(struct request *request, const char *http_ver
 
     if (length > service->limits.url_bytes)
         return problem_set(problem, ERROR_URI_TOO_LONG,
-                           "the request target has %zu bytes, the limit is %u", length,
-                           service->limits.url_bytes);
+                           "the request target has %zu bytes, the limit is %u (--max-url-bytes)",
+                           length, service->limits.url_bytes);
     enum error error = guard_framing(&service->rules, &request->headers, http_version, problem);
     if (error != ERROR_OK)
         return error;

@@ -95,7 +95,7 @@
     X(GET, "/v1/cluster", "cluster_get", cluster_get, QUERIES_NONE, false, USER)                   \
     X(PUT, "/v1/cluster/leader", "leader_put", leader_put, QUERIES_NONE, true, OPERATOR)           \
     X(GET, "/v1/cluster/format", "format_get", format_get, QUERIES_STATE, false, USER)             \
-    X(PUT, "/v1/cluster/format", "format_put", format_put, QUERIES_NONE, true, OPERATOR)           \
+    X(PUT, "/v1/cluster/format", "format_put", format_put, QUERY_BIT(DRY), true, OPERATOR)         \
     X(GET, "/v1/cluster/members", "members_get", members_get, QUERIES_STATE, false, OPERATOR)      \
     X(POST, "/v1/cluster/members", "members_post", members_post, QUERIES_NONE, true, OPERATOR)     \
     X(GET, "/v1/cluster/members/{name}", "member_get", member_get, QUERIES_STATE, false, OPERATOR) \

@@ -41,8 +41,8 @@ static bool refuse_silent(const struct member_status *member, char why[UPGRADE_D
         snprintf(silence, sizeof silence, "has not responded for %" PRIu64 " s",
                  member->silent_ms / 1000);
     return say(why,
-               "node %u %s, and may run an older release: start it, remove it, or name it in "
-               "\"without\"",
+               "node %u %s, and may run an older release: start it, remove it, or leave it out "
+               "with --without (\"without\" in the API)",
                (unsigned)member->id, silence);
 }
 
@@ -126,7 +126,7 @@ static void schedule(const struct node_status *status, uint64_t wait_ms, struct 
 
 static void hold(const struct node_status *status, uint16_t holder, struct upgrade *upgrade)
 {
-    char reason[48] = "it is a preview";
+    char reason[64] = "it is a preview, whose data later releases may not open";
 
     if (holder != 0)
         snprintf(reason, sizeof reason, "node %u holds the switch back", (unsigned)holder);

@@ -417,7 +417,7 @@ paths:
                   - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, access: closed}
                   - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, access: closed}
                   - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has heard nothing of it for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: 0.398, disk_full: false, disk_free_bytes: 60129542144, access: closed}
-                upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, detail: 'the cluster uses format 19, the newest of this release'}
+                upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: true, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
@@ -508,7 +508,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Upgrade'}
-              example: {format: 18, state: waiting, next_format: 19, switch_in_ms: null, detail: 'the cluster uses format 18 and cannot switch to 19 yet: node 2 runs 0.2.0, which does not know format 19'}
+              example: {format: 18, state: waiting, next_format: 19, switch_in_ms: null, preview: true, detail: 'the cluster uses format 18 and cannot switch to 19 yet: node 2 runs 0.2.0, which does not know format 19'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -532,7 +532,13 @@ paths:
         **A switch cannot be undone**: older releases are refused afterwards.
 
         You can send the request to any node, and repeat it safely. The reply comes when that node has switched. After a
-        504, the switch may still happen.
+        504, the switch may still happen, and older releases may already refuse the directories of some nodes.
+      parameters:
+        - name: dry
+          in: query
+          description: Makes all checks, and does not switch.
+          allowEmptyValue: true
+          schema: {$ref: '#/components/schemas/Flag'}
       requestBody:
         required: true
         content:
@@ -541,12 +547,12 @@ paths:
             example: {format: 19}
       responses:
         '200':
-          description: The format is active.
+          description: The format is active. With `dry`, the switch is possible.
           headers: *v1_headers
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Upgrade'}
-              example: {format: 19, state: finished, next_format: null, switch_in_ms: null, detail: 'the cluster uses format 19, the newest of this release'}
+              example: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: true, detail: 'the cluster uses format 19, the newest of this release'}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthenticated'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -4777,7 +4783,7 @@ components:
         id: {type: integer, minimum: 1, maximum: 65535, description: The number of the leader.}
     Upgrade:
       type: object
-      required: [format, state, next_format, switch_in_ms, detail]
+      required: [format, state, next_format, switch_in_ms, preview, detail]
       properties:
         format: {type: integer, minimum: 18, description: The active format of the state.}
         state:
@@ -4789,6 +4795,7 @@ components:
             - `scheduled`: the cluster switches by itself.
         next_format: {type: [integer, 'null'], minimum: 19, description: The format after the switch. Null if the state is `finished`.}
         switch_in_ms: {type: [integer, 'null'], minimum: 0, description: The time until the switch. Null unless the state is `scheduled`.}
+        preview: {type: boolean, description: 'Whether `next_format`, or else `format`, is a preview. Later releases may not open data in such a format.'}
         detail: {type: string, description: The same for people.}
     Erased:
       type: object

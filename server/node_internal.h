@@ -57,6 +57,7 @@ struct node {
     struct waiters waiters;
     struct wishes wishes;
     struct digests digests;
+    bool switch_announced; // in the log; by the core loop
     struct node_metrics metrics;
     atomic_uint_fast64_t zxid;
     atomic_bool draining;

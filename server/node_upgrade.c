@@ -39,6 +39,16 @@ static bool is_granted(const struct node_status *status, const struct format_wis
     return wish->format > status->format && upgrade_is_possible(status, wish, why);
 }
 
+static void announce(struct node *node, const struct upgrade *upgrade)
+{
+    bool scheduled = upgrade->state == UPGRADE_SCHEDULED;
+
+    if (scheduled && !node->switch_announced)
+        log_write(LOG_INFO, "the cluster will switch its format", "next=%u in_s=%" PRIu64,
+                  upgrade->next, upgrade->switch_in_ms / 1000);
+    node->switch_announced = scheduled;
+}
+
 // The format to switch to now; 0: none.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
@@ -53,6 +63,7 @@ static uint32_t choose_format(struct node *node, const struct node_status *statu
             return member->wish.format;
     }
     upgrade_describe(status, format_frozen(), &upgrade);
+    announce(node, &upgrade);
     return upgrade.state == UPGRADE_SCHEDULED && upgrade.switch_in_ms == 0 ? upgrade.next : 0;
 }
 

@@ -31,6 +31,8 @@ void format_write(struct json_writer *json, const struct node_status *status)
     json_known_number(json, "next_format", upgrade.next, upgrade.next != 0);
     json_known_number(json, "switch_in_ms", upgrade.switch_in_ms,
                       upgrade.state == UPGRADE_SCHEDULED);
+    json_key(json, "preview");
+    json_boolean(json, (upgrade.next != 0 ? upgrade.next : status->format) > format_frozen());
     json_key(json, "detail");
     json_string(json, upgrade.detail);
     json_close(json, '}');
@@ -146,8 +148,10 @@ static void ask_leader(struct request *request, const struct node_status *status
     if (request->read_waited && request->read.wish.format != 0)
         problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
                     "this node has not seen the switch to format %u in time, and it may still "
-                    "happen; ask again",
+                    "happen; some nodes may already refuse an older release; ask again",
                     wish->format);
+    else if (possible && request->query.value[QUERY_DRY])
+        reply_format(request, status);
     else if (possible)
         read_until_format(request, wish);
     else if (!read_has_paused(request))

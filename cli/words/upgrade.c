@@ -8,6 +8,8 @@
 #include "cli/json.h"
 #include "cli/words/words.h"
 
+#define FORMAT "/v1/cluster/format"
+
 enum { DIGITS_MAX = 5 };
 
 // Appends the number at *text and moves past it. Returns false if there is none.
@@ -46,23 +48,58 @@ void upgrade_tell(struct json_object *upgrade)
     puts(".");
 }
 
-static enum status send(struct call *call, const struct buffer *body)
+// The caller owns *upgrade.
+static enum status send(struct call *call, const struct buffer *body, bool dry,
+                        struct json_object **upgrade)
 {
     const struct request request = {.method = body->length > 0 ? "PUT" : "GET",
-                                    .target = "/v1/cluster/format",
+                                    .target = dry ? FORMAT "?dry" : FORMAT,
                                     .body = body->data,
                                     .length = body->length};
+    enum status status = STATUS_DONE;
     struct reply reply = {0};
 
-    enum status status = call_send(call, &request, &reply);
-    struct json_object *upgrade = json_read(reply.body.data, reply.body.length);
+    if (client_send(&call->client, &request, &reply))
+        *upgrade = json_read(reply.body.data, reply.body.length);
+    else if (strcmp(problem_slug(&reply).text, "not-found") == 0 && !call->common.json)
+        status = complain(STATUS_NO,
+                          "this node runs an older release, which has format 18: "
+                          "upgrade all nodes first; `curlew status` shows their versions");
+    else
+        status = call_fail(call, &request, &reply);
+    reply_deinit(&reply);
+    return status;
+}
+
+static enum status send_and_tell(struct call *call, const struct buffer *body)
+{
+    struct json_object *upgrade = NULL;
+
+    enum status status = send(call, body, false, &upgrade);
     if (status == STATUS_DONE && call->common.json)
         json_print(upgrade);
     else if (status == STATUS_DONE)
         upgrade_tell(upgrade);
     json_object_put(upgrade);
-    reply_deinit(&reply);
     return status;
+}
+
+// The node checks first, so that nobody confirms a switch that it would refuse.
+static enum status switch_to(struct call *call, const char *format, const struct buffer *body)
+{
+    struct json_object *upgrade = NULL;
+
+    enum status status = send(call, body, true, &upgrade);
+    bool changes = json_number(upgrade, "format") != strtol(format, NULL, 10);
+    bool preview = json_flag(upgrade, "preview");
+    json_object_put(upgrade);
+    if (status != STATUS_DONE)
+        return status;
+    if (changes && preview)
+        notify("format %s is a preview: later releases may not open its data", format);
+    if (changes && !call_permits(call, true, "switch to format %s, with no way back", format))
+        return call_declined(call);
+    return send_and_tell(call, changes ? body : &(struct buffer){0});
 }
 
 enum status word_upgrade(struct call *call)
@@ -85,11 +122,8 @@ enum status word_upgrade(struct call *call)
             "as 19\n",
             stderr);
         status = STATUS_USAGE;
-    } else if (format != NULL &&
-               !call_permits(call, true, "switch to format %s, with no way back", format)) {
-        status = call_declined(call);
     } else {
-        status = send(call, &body);
+        status = format != NULL ? switch_to(call, format, &body) : send_and_tell(call, &body);
     }
     buffer_deinit(&body);
     return status;

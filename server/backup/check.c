@@ -20,8 +20,11 @@ static void print(const struct checkpoint_info *info)
     fputs("whole: cluster ", stdout);
     for (size_t i = 0; i < sizeof info->cluster; i++)
         printf("%02x", info->cluster[i]);
-    printf(", zxid %" PRIu64 ", last written %s, %" PRIu64 " znodes, %" PRIu64 " bytes\n",
+    printf(", zxid %" PRIu64 ", last written %s, %" PRIu64 " znodes, %" PRIu64 " bytes",
            info->position.zxid, when, info->position.node_count, info->bytes);
+    if (info->position.format > FORMAT_FIRST) // scripts of 0.2.0 may match the end of the line
+        printf(", format %u", info->position.format);
+    putchar('\n');
 }
 
 int check_run(const char *name)

@@ -26,7 +26,9 @@ def test_the_node_refuses_what_it_does_not_know(curlew):
 
 
 def test_a_dry_run_only_tells(curlew):
-    assert curlew('upgrade', '--dry-run', '19').startswith('would switch to format 19')
+    ended = curlew.run('upgrade', '--dry-run', '19')
+    assert (ended.returncode, ended.stdout) == (0, b'would switch to format 19, with no way back\n') and 'is a preview' in ended.stderr
+    assert curlew.run('upgrade', '--dry-run', '19', '--without', 'n9').returncode != 0
     assert format_of(curlew) == 18
 
 

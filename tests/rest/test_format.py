@@ -11,10 +11,11 @@ FORMAT = '/v1/cluster/format'
 
 def test_a_new_cluster_keeps_the_released_format(api):
     upgrade = expect(api.request('GET', FORMAT), 200).json
-    assert upgrade == {'format': 18, 'state': 'held', 'next_format': 19, 'switch_in_ms': None, 'detail': upgrade['detail']}
+    assert upgrade == {'format': 18, 'state': 'held', 'next_format': 19, 'switch_in_ms': None, 'preview': True, 'detail': upgrade['detail']}
     cluster = expect(api.request('GET', '/v1/cluster'), 200).json
     assert (cluster['upgrade'], cluster['members'][0]['newest_format']) == (upgrade, 19)
     assert expect(api.request('PUT', FORMAT, b'{"format":18}'), 200).json == upgrade
+    assert expect(api.request('PUT', FORMAT + '?dry', b'{"format":19}'), 200).json == upgrade
 
 
 @pytest.mark.parametrize('body', [

@@ -163,10 +163,10 @@ ACCEPTED = {'view': 'stat', 'raw': '', 'encoding': 'base64', 'detail': 'stat&vie
             'verbose': '', 'wait': '0s', 'since': '0&wait=0s', 'initial': '', 'data': '', 'path': '/',
             'ephemeral': '', 'container': '', 'ttl': '1h', 'grace': '500ms', 'match': '*&view=children',
             'sample': '20', 'shared': '', 'slots': '2', 'timeout': '5s', 'token': '1', 'add': '1', 'user': 'web',
-            'at': '0', 'dry': '&at=0'}
+            'at': '0', 'dry': 'true'}
 ACCEPTED_BY_PATCH = {'raw': '&add=1'}
 ACCEPTED_BY_WATCH = {'since': '0'}
-ACCEPTED_BY_HISTORY = {'since': '0', 'limit': '5'}
+ACCEPTED_BY_HISTORY = {'since': '0', 'limit': '5', 'dry': '&at=0'}
 ACCEPTED_BY_DELETE = {'limit': '5&recursive'}
 ACCEPTED_BY_PLAIN_LISTS = {'limit': '5'}
 PLAIN_LISTS = ('/v1/sessions', '/v1/sessions/{id}', '/v1/locks', '/v1/users', '/v1/quotas')

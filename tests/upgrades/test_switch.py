@@ -77,7 +77,9 @@ def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
     wait_upgrade(cluster[3], 'waiting', words)
     assert [member['newest_format'] for member in cluster[3].status()['members']] == [19, 18, 19]
     assert words in refusal(cluster[3], without=[2])
-    assert words in Curlew(mixed.url(cluster[3]), home=tmp_path)('status')
+    curlew = Curlew(mixed.url(cluster[3]), home=tmp_path)
+    assert words in curlew.run('status').stdout.decode() and words in curlew.run('upgrade', '--dry-run', '19').stderr
+    assert 'this node runs an older release' in Curlew(mixed.url(cluster[2]), home=tmp_path).run('upgrade').stderr
     restart(cluster[2], new())
     assert wait_upgrade(cluster[3], 'held', 'a node can go back to 0.2.0')['format'] == 18
 
@@ -150,7 +152,7 @@ def test_a_node_that_was_away_comes_back_with_the_new_release(start, far):
     away.kill()
     cluster.leader(cluster.others(away))
     wait_upgrade(cluster[1], 'waiting', 'node 3 has not responded for')
-    assert 'may run an older release: start it, remove it, or name it in "without"' in refusal(cluster[1])
+    assert 'may run an older release: start it, remove it, or leave it out with --without' in refusal(cluster[1])
     cluster[1].switch_format(without=[3])
     first = min(file.name for file in (away.directory / 'journal').iterdir())
     for node in cluster.others(away) if far else ():
@@ -195,7 +197,7 @@ def test_the_old_release_refuses_a_switched_directory_and_backup(start):
     backup = node.ask('GET', '/v1/snapshot').body
     checks = [subprocess.run([program, 'check', '-'], input=backup, capture_output=True, check=False) for program in (old(), new())]
     assert checks[0].returncode != 0 and b'has format version 19 of the state' in checks[0].stderr
-    assert checks[1].returncode == 0
+    assert checks[1].returncode == 0 and checks[1].stdout.endswith(b', format 19\n')
 
 
 def test_the_old_release_restores_a_backup_from_before_the_switch(start):
@@ -251,7 +253,8 @@ def test_the_cluster_switches_when_all_nodes_have_run_for_their_time(start, tmp_
         restart(node, next_release())
     upgrade = wait_upgrade(cluster[1], 'scheduled', 'switches from format 18 to 19 in 71 h; until then, a node can go back to 0.2.0')
     assert 71 * 3600_000 < upgrade['switch_in_ms'] <= 72 * 3600_000
-    assert upgrade['detail'] in Curlew(mixed.url(cluster[1]), home=tmp_path)('status')
+    assert upgrade['detail'] in Curlew(mixed.url(cluster[1]), home=tmp_path).run('status').stdout.decode()
+    wait_logged(cluster.leader(), 'msg="the cluster will switch its format" next=19')
     metrics = cluster[1].ask('GET', '/metrics').body.decode()
     assert '\ncurlew_format 18\n' in metrics and '\ncurlew_release_format 19\n' in metrics
     cluster[3].environ = {'CURLEW_WAY_BACK': '0s'}
