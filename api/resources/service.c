@@ -119,6 +119,8 @@ static void write_member_of_cluster(struct json_writer *json, const struct node_
     json_boolean(json, member->disk_full);
     json_known_number(json, "disk_free_bytes", member->disk_free_bytes,
                       member->disk_free_bytes != UINT64_MAX);
+    json_key(json, "state_differs");
+    json_boolean(json, member->likeness == LIKENESS_DIFFERENT);
     write_known_text(json, "access", access_text(member->access));
     json_close(json, '}');
 }

@@ -41,6 +41,8 @@ static size_t count_members(struct json_object *members)
 // What keeps a member from being well; NULL if nothing does.
 static const char *trouble_of(struct json_object *member)
 {
+    if (json_flag(member, "state_differs"))
+        return "its state differs from that of the node that replied";
     if (json_flag(member, "disk_full"))
         return "its disk is nearly full: it takes only reads and deletes";
     return json_flag(member, "ready") ? NULL : json_text(member, "reason");

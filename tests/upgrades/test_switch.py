@@ -290,7 +290,9 @@ def test_a_changed_rule_is_noticed_and_prevents_the_switch(start, tmp_path):
         cluster.wait(lambda: 'node 3 differs from most nodes' in ''.join(node.status()['warnings']), f'{node} warns')
         wait_logged(node, 'level=error msg="a peer has a different state"')
     assert 'curlew_peer_state_differs{peer="3"} 1\n' in cluster[1].ask('GET', '/metrics').body.decode()
-    assert 'node 3 has a different state than node 1, since slot' in Curlew(mixed.url(cluster[1]), home=tmp_path).run('status').stdout.decode()
+    status = Curlew(mixed.url(cluster[1]), home=tmp_path).run('status')
+    assert status.returncode == 1 and b'node 3 has a different state than node 1, since slot' in status.stdout
+    assert b'Node 3 is not well: its state differs' in status.stdout
     assert 'node 3 has a different state than node 1' in refusal(cluster[1])
     restart(odd, new())  # as the manual says: the start rebuilds its state
     cluster[1].switch_format()
