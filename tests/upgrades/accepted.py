@@ -20,6 +20,8 @@ ACCEPTED = {
     **dict.fromkeys(['cli/test_documents.py::test_the_man_page_is_what_help_prints',
                      'rest/test_options_docs.py::test_the_table_of_options_in_operations_is_that_of_the_daemon'],
                     'the help texts are reworded, so the released documents differ from them; test_offer.py compares options and defaults'),
+    'rest/test_options_docs.py::test_the_man_page_has_all_variables':
+        'the released man page lacks the new CURLEW_WAY_BACK; test_offer.py checks that no variable is gone',
     **{f'cli/test_values.py::test_what_is_wrong_is_said_and_has_its_status[words{row}-64-no word "frobnicate"]':
        'the message says "unknown subcommand"; the exit status is the same' for row in (7, 8)},
     **dict.fromkeys(['rest/test_operations.py::test_the_founding', 'rest/test_operations.py::test_a_lost_directory',
