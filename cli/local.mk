@@ -55,6 +55,7 @@ curlew_SOURCES = \
 	cli/words/who.c \
 	cli/words/whoami.c \
 	cli/words/words.c cli/words/words.h
+curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS)
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
 # The command mostly waits for the network, so a small program is worth more than a fast one. Only a debugger unwinds
