@@ -20,6 +20,7 @@ curlew_SOURCES = \
 	cli/json.c cli/json.h \
 	cli/main.c \
 	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
+	cli/outage.c cli/outage.h \
 	cli/output.c cli/output.h \
 	cli/pages.c cli/pages.h \
 	cli/place.c cli/place.h \
