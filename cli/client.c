@@ -20,7 +20,12 @@ enum {
     HOLD_MAX_S = 60,
     SLACK_MS = 1000, // by which a reply may be later than the node was asked for
     FENCE_MAX = 512,
-    PAUSE_MS = 100, // between two rounds
+    PAUSE_MS = 100,       // between two rounds
+    LONG_WAIT_MS = 10000, // after this time the pause is:
+    LONG_PAUSE_MS = 1000,
+    LIMITED_PAUSE_MS = 250, // after a 429 without Retry-After
+    LIMITED_PAUSE_MAX_MS = 30000,
+    LOOK_MS = 20, // between two checks during a pause
 };
 #define MS_NS 1000000ull
 
@@ -35,6 +40,7 @@ void client_deinit(struct client *client)
 {
     exchange_free(client->exchange);
     client->exchange = NULL;
+    explicit_bzero(client->token, sizeof client->token);
 }
 
 void client_next_node(struct client *client)
@@ -71,6 +77,7 @@ static void attempt_node(struct client *client, const struct request *request, u
 {
     struct attempt attempt = {.node = client->settings->nodes[node],
                               .stop = client->options.stop,
+                              .token = client->token,
                               .key = client->key[0] != '\0' ? client->key : NULL};
     char reason[TROUBLE_MAX];
 
@@ -101,12 +108,93 @@ static bool is_done(const struct reply *reply)
     return reply->status >= 200 && reply->status < 300 && reply->whole;
 }
 
+// ---- Tokens and limits ---------------------------------------------------------------------------
+
+static bool is_stopped(const struct client *client)
+{
+    return client->options.stop != NULL && atomic_load(client->options.stop);
+}
+
+// Returns false if the client was stopped.
+static bool pause_for(const struct client *client, unsigned ms)
+{
+    const struct timespec look = {.tv_nsec = LOOK_MS * (long)MS_NS};
+    uint64_t until_ns = clock_monotonic_ns() + ms * MS_NS;
+
+    while (!is_stopped(client) && clock_monotonic_ns() < until_ns)
+        nanosleep(&look, NULL);
+    return !is_stopped(client);
+}
+
+// Pauses after a 429. Returns false immediately if no time would be left for another attempt.
+// The random part separates clients that were refused together.
+static bool wait_out_limit(const struct client *client, const struct reply *reply,
+                           uint64_t until_ns)
+{
+    uint64_t asked_ms =
+        reply->retry_after_s != 0 ? reply->retry_after_s * 1000ull : LIMITED_PAUSE_MS;
+    unsigned ms = at_most(asked_ms, at_most(client->options.wait_ms / 4, LIMITED_PAUSE_MAX_MS));
+
+    ms += (unsigned)(random_u64() % (ms / 2 + 1));
+    return clock_monotonic_ns() + (ms + PAUSE_MS) * MS_NS < until_ns && pause_for(client, ms);
+}
+
+// Takes the newest token of the source. Returns whether it differs from the previous one.
+static bool take_token(struct client *client)
+{
+    char newest[SECRET_MAX_BYTES] = "";
+
+    if (client->settings->source != NULL)
+        token_source_copy(client->settings->source, newest);
+    bool differs = strcmp(newest, client->token) != 0;
+    memcpy(client->token, newest, sizeof newest);
+    explicit_bzero(newest, sizeof newest);
+    return differs;
+}
+
+// Whether the request renews or removes an entry of a lock or group.
+static bool names_entry(const struct request *request)
+{
+    return (strncmp(request->target, "/v1/locks/", 10) == 0 ||
+            strncmp(request->target, "/v1/groups/", 11) == 0) &&
+           strcmp(request->method, "POST") != 0;
+}
+
+// Each user has separate Idempotency-Keys, and a new token may belong to another user. A change in
+// doubt could then be applied twice, so it keeps its token. Requests for an entry are exempt,
+// because a second entry ends with its connection.
+static bool keeps_token(const struct client *client, const struct request *request)
+{
+    return client->in_doubt && takes_key(request) && request->key == NULL && !names_entry(request);
+}
+
+// Returns whether there is another token than the one that was refused.
+static bool renew_token(struct client *client, const struct request *request, uint64_t until_ns)
+{
+    struct token_source *source = client->settings->source;
+    uint64_t refused_ns = clock_monotonic_ns();
+
+    if (source == NULL || keeps_token(client, request))
+        return false;
+    while (!take_token(client)) { // another thread may have renewed it
+        if (token_source_renew(source, refused_ns) || clock_monotonic_ns() >= until_ns ||
+            !pause_for(client, LOOK_MS))
+            return take_token(client);
+    }
+    return true;
+}
+
 bool client_send_to(struct client *client, unsigned node, const struct request *request,
                     struct reply *reply)
 {
+    uint64_t until_ns = clock_monotonic_ns() + client->options.wait_ms * MS_NS;
+
     client->key[0] = '\0';
+    take_token(client);
     show(client, request, node);
-    attempt_node(client, request, node, true, client->options.wait_ms, reply);
+    do
+        attempt_node(client, request, node, true, client->options.wait_ms, reply);
+    while (reply->status == 429 && wait_out_limit(client, reply, until_ns));
     return is_done(reply);
 }
 
@@ -141,44 +229,68 @@ static void note_doubt(struct client *client, const struct request *request,
         client->in_doubt = true;
 }
 
-static bool is_stopped(const struct client *client)
-{
-    return client->options.stop != NULL && atomic_load(client->options.stop);
-}
+enum round {
+    ROUND_SETTLED,     // the reply is the outcome
+    ROUND_OPEN,        // no node has reported an outcome
+    ROUND_UNREACHABLE, // no node could be connected
+    ROUND_LIMITED,     // the reply is a 429
+    ROUND_NO_TOKEN,    // the reply is a 401
+};
 
-// Asks each node once. `*refused`: none of them could be connected.
-static bool ask_round(struct client *client, const struct request *request, uint64_t until_ns,
-                      struct reply *reply, bool *refused)
+// Asks each node once at most.
+static enum round ask_round(struct client *client, const struct request *request, uint64_t until_ns,
+                            struct reply *reply)
 {
     unsigned count = client->settings->node_count, first = client->at;
+    enum round round = ROUND_UNREACHABLE;
     bool full = true;
 
-    *refused = true;
     for (unsigned i = 0; i < count; i++) {
         uint64_t now = clock_monotonic_ns();
         client->at = (first + i) % count;
         attempt_node(client, request, client->at, i + 1 < count,
                      now < until_ns ? (until_ns - now) / MS_NS : 0, reply);
-        *refused &= reply->status == 0 && !reply->arrived;
+        if (reply->status != 0 || reply->arrived)
+            round = ROUND_OPEN;
         full &= reply->status == 507;
+        if (reply->status == 429 || reply->status == 401)
+            return reply->status == 429 ? ROUND_LIMITED : ROUND_NO_TOKEN;
         if (is_settled(client, reply))
-            return true;
+            return ROUND_SETTLED;
         note_doubt(client, request, reply);
         if (clock_monotonic_ns() >= until_ns || is_stopped(client)) {
             client_next_node(client); // this one may hang for the next question, too
-            return false;
+            return round;
         }
     }
     client->at = first;
-    return full && !client->in_doubt; // nobody has room: that is the answer
+    return full && !client->in_doubt ? ROUND_SETTLED
+                                     : round; // no node has room: that is the answer
+}
+
+// Pauses before the next round. Returns false if the client gives up.
+static bool wait_for_round(struct client *client, enum round round, const struct reply *reply,
+                           uint64_t began_ns)
+{
+    uint64_t now = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
+
+    if (round == ROUND_LIMITED || round == ROUND_NO_TOKEN)
+        client_next_node(client); // each node has its own limits
+    if (!client->in_doubt && (client->in_outage || round == ROUND_NO_TOKEN))
+        return false;
+    if (round == ROUND_LIMITED)
+        return wait_out_limit(client, reply, until_ns);
+    if (now >= until_ns || (round == ROUND_UNREACHABLE && !client->options.patient))
+        return false;
+    return pause_for(client, now - began_ns < LONG_WAIT_MS * MS_NS ? PAUSE_MS : LONG_PAUSE_MS);
 }
 
 static bool send_until_known(struct client *client, const struct request *request,
                              struct reply *reply)
 {
-    uint64_t until_ns = clock_monotonic_ns() + client->options.wait_ms * MS_NS;
-    const struct timespec pause = {.tv_nsec = PAUSE_MS * (long)MS_NS};
-    bool refused;
+    uint64_t began_ns = clock_monotonic_ns(), until_ns = began_ns + client->options.wait_ms * MS_NS;
+    bool renewed = false;
+    enum round round;
 
     client->in_doubt = false;
     client->key[0] = '\0';
@@ -186,14 +298,18 @@ static bool send_until_known(struct client *client, const struct request *reques
         snprintf(client->key, KEY_MAX, "%s", request->key);
     else if (takes_key(request))
         snprintf(client->key, KEY_MAX, "%016" PRIx64 "%016" PRIx64, random_u64(), random_u64());
+    take_token(client);
     show(client, request, client->at);
-    while (!ask_round(client, request, until_ns, reply, &refused)) {
-        if (clock_monotonic_ns() >= until_ns || is_stopped(client) ||
-            (refused && !client->options.patient))
+    while ((round = ask_round(client, request, until_ns, reply)) != ROUND_SETTLED) {
+        // A second 401 is the answer, because a command may print a new, useless token each time.
+        bool renews = round == ROUND_NO_TOKEN && (!renewed || client->in_doubt) &&
+                      renew_token(client, request, until_ns);
+        if ((!renews || renewed) && !wait_for_round(client, round, reply, began_ns))
             return false;
-        nanosleep(&pause, NULL);
+        renewed |= renews;
     }
     client->in_doubt = false;
+    client->in_outage &= reply->status == 403 || reply->status >= 500;
     return is_done(reply);
 }
 
@@ -203,10 +319,8 @@ static bool send_until_known(struct client *client, const struct request *reques
 static bool is_fenced(const struct request *request)
 {
     const char *tokens = getenv("CURLEW_FENCE");
-    bool own =
-        strncmp(request->target, "/v1/locks/", 10) == 0 && strcmp(request->method, "POST") != 0;
 
-    return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !own;
+    return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !names_entry(request);
 }
 
 // CURLEW_LOCK begins with the cluster's id. False: nobody says which cluster this is.

@@ -140,8 +140,7 @@ static struct curl_slist *add_header(struct curl_slist *headers, const char *beg
     return curl_slist_append(headers, line);
 }
 
-static struct curl_slist *make_headers(const struct exchange *exchange,
-                                       const struct request *request, const struct attempt *attempt)
+static struct curl_slist *make_headers(const struct request *request, const struct attempt *attempt)
 {
     struct curl_slist *headers = curl_slist_append(NULL, "Expect:");
     char hold[32];
@@ -152,8 +151,8 @@ static struct curl_slist *make_headers(const struct exchange *exchange,
         headers = curl_slist_append(headers, "Content-Type: application/octet-stream");
     if (attempt->key != NULL)
         headers = add_header(headers, "Idempotency-Key: ", attempt->key);
-    if (exchange->settings->token != NULL)
-        headers = add_header(headers, "Authorization: Bearer ", exchange->settings->token);
+    if (attempt->token[0] != '\0')
+        headers = add_header(headers, "Authorization: Bearer ", attempt->token);
     for (unsigned i = 0; i < REQUEST_HEADERS_MAX && request->headers[i] != NULL; i++)
         headers = curl_slist_append(headers, request->headers[i]);
     return headers;
@@ -263,10 +262,14 @@ static void note_end(struct transfer *transfer, CURLcode code)
     struct reply *reply = transfer->reply;
     struct exchange *exchange = transfer->exchange;
     long sent = 0, cause = 0;
+    curl_off_t retry_after_s = 0;
 
     curl_easy_getinfo(exchange->curl, CURLINFO_RESPONSE_CODE, &reply->status);
     curl_easy_getinfo(exchange->curl, CURLINFO_REQUEST_SIZE, &sent);
     curl_easy_getinfo(exchange->curl, CURLINFO_OS_ERRNO, &cause);
+    curl_easy_getinfo(exchange->curl, CURLINFO_RETRY_AFTER, &retry_after_s);
+    if (retry_after_s > 0)
+        reply->retry_after_s = retry_after_s < UINT_MAX ? (unsigned)retry_after_s : UINT_MAX;
     reply->arrived = sent > 0;
     reply->whole = code == CURLE_OK;
     if (code == CURLE_ABORTED_BY_CALLBACK)
@@ -298,7 +301,7 @@ void exchange_run(struct exchange *exchange, const struct request *request,
                                 .heard_ns = clock_monotonic_ns(),
                                 .stop = attempt->stop,
                                 .silence_ns = silence_ms * 1000000ull};
-    struct curl_slist *headers = make_headers(exchange, request, attempt);
+    struct curl_slist *headers = make_headers(request, attempt);
     struct buffer url = {0};
 
     reply_deinit(reply);

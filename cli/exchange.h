@@ -34,6 +34,7 @@ struct reply {
     struct buffer body; // as far as no sink took it; a NUL follows
     char etag[ETAG_MAX];
     char zxid[ZXID_MAX];       // of the state that was read or written; "" where nobody says
+    unsigned retry_after_s;    // the header Retry-After; 0: none
     bool arrived;              // the node may have got the request
     bool delivered;            // a sink took some of the reply
     bool whole;                // the reply was complete
@@ -44,6 +45,7 @@ struct reply {
 struct attempt {
     const char *node;        // its URL
     const char *key;         // Idempotency-Key; NULL: none
+    const char *token;       // of the user; "": none
     unsigned connect_ms;     // until it is connected
     unsigned silence_ms;     // until the next byte
     const atomic_bool *stop; // ends it within a second when it becomes true; NULL: nothing does

@@ -18,6 +18,7 @@ curlew_SOURCES = \
 	cli/grants.c cli/grants.h \
 	cli/guarded.c cli/guarded.h \
 	cli/json.c cli/json.h \
+	cli/lines.h \
 	cli/main.c \
 	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
 	cli/outage.c cli/outage.h \
@@ -31,6 +32,7 @@ curlew_SOURCES = \
 	cli/source.c cli/source.h \
 	cli/stream.c cli/stream.h \
 	cli/target.c cli/target.h \
+	cli/token_source.c cli/token_source.h \
 	cli/words/api.c \
 	cli/words/backup.c \
 	cli/words/changes.c cli/words/changes.h \

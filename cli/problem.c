@@ -160,6 +160,11 @@ enum status problem_tell(const struct client *client, const struct request *requ
         notify("requests go through the proxy in $%s, unless $no_proxy names the node", proxy);
     if (reply->status == 401 && client->settings->token == NULL)
         fputs("curlew: CURLEW_TOKEN_FILE names the file that has your token\n", stderr);
+    if (reply->status == 401 && client->settings->source != NULL) {
+        const struct failure failure = token_source_failure(client->settings->source);
+        if (failure.text[0] != '\0')
+            notify("%s", failure.text);
+    }
     if (status == STATUS_UNKNOWN && client->key[0] != '\0')
         fprintf(
             stderr,

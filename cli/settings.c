@@ -9,43 +9,25 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/memory.h"
+#include "cli/lines.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define BETWEEN_NODES   ",; \t"
-#define DEFAULT_PORT    "2181"
-#define DEFAULT_NODE    "http://127.0.0.1:" DEFAULT_PORT
+#define BETWEEN_NODES ",; \t"
+#define DEFAULT_PORT  "2181"
+#define DEFAULT_NODE  "http://127.0.0.1:" DEFAULT_PORT
 
-enum { LINE_MAX_BYTES = 4096, SECRET_MAX_BYTES = 1024, TOKEN_LINES_MAX = 100 };
+enum { LINE_MAX_BYTES = 4096 };
 
 typedef enum error (*setter)(struct settings *settings, const char *value, struct failure *failure);
 
 // ---- Values --------------------------------------------------------------------------------------
 
-static char *trim(char *text)
-{
-    text += strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0;
-    text += strspn(text, " \t\r\n");
-    size_t length = strlen(text);
-    while (length > 0 && strchr(" \t\r\n", text[length - 1]) != NULL)
-        length--;
-    text[length] = '\0';
-    return text;
-}
-
-// A comment begins with # or ;, and then a blank or nothing: a token may begin with either.
-static bool is_blank(const char *line)
-{
-    return line[0] == '\0' || (strchr("#;", line[0]) != NULL && strchr(" \t", line[1]) != NULL);
-}
-
 static void cut_comment(char *line)
 {
     for (char *at = line; *at != '\0'; at++) {
-        if ((at[0] == ' ' || at[0] == '\t') && at[1] == '#' && is_blank(at + 1))
+        if ((at[0] == ' ' || at[0] == '\t') && at[1] == '#' && line_is_blank(at + 1))
             *at = at[1] = '\0';
     }
 }
@@ -81,12 +63,12 @@ static enum error set_nodes(struct settings *settings, const char *value, struct
          node = strtok_r(NULL, BETWEEN_NODES, &rest)) {
         if (settings->node_count == SETTINGS_NODES_MAX)
             error = failure_set(failure, ERROR_USAGE, "more than %d URLs", SETTINGS_NODES_MAX);
-        else if (has_other_scheme(trim(node)))
-            error =
-                failure_set(failure, ERROR_USAGE,
-                            "%s is no node: its URL begins with http:// or https://", trim(node));
-        else if (trim(node)[0] != '\0')
-            settings->nodes[settings->node_count++] = url_of(trim(node));
+        else if (has_other_scheme(line_trim(node)))
+            error = failure_set(failure, ERROR_USAGE,
+                                "%s is no node: its URL begins with http:// or https://",
+                                line_trim(node));
+        else if (line_trim(node)[0] != '\0')
+            settings->nodes[settings->node_count++] = url_of(line_trim(node));
     }
     free(copy);
     return error;
@@ -121,50 +103,41 @@ static enum error set_key(struct settings *settings, const char *value, struct f
     return ERROR_OK;
 }
 
-static enum error take_token(struct settings *settings, FILE *from, const char *source,
-                             struct failure *failure)
-{
-    char line[SECRET_MAX_BYTES] = "";
-    const char *token = line;
-
-    for (unsigned i = 0;
-         i < TOKEN_LINES_MAX && is_blank(token) && fgets(line, sizeof line, from) != NULL; i++)
-        token = trim(line);
-    if (is_blank(token))
-        return failure_set(failure, ERROR_USAGE, "there is no token in %s", source);
-    if (strncmp(token, "\xff\xfe", 2) == 0 || strncmp(token, "\xfe\xff", 2) == 0)
-        return failure_set(failure, ERROR_USAGE, "%s is UTF-16; save it as UTF-8", source);
-    replace(&settings->token, token);
-    explicit_bzero(line, sizeof line);
-    return ERROR_OK;
-}
-
 static enum error set_token_file(struct settings *settings, const char *value,
                                  struct failure *failure)
 {
-    FILE *file = fopen(value, "re");
-
-    if (file == NULL)
-        return failure_set(failure, ERROR_USAGE, "the token cannot be read from %s: %s", value,
-                           strerror(errno));
-    enum error error = take_token(settings, file, value, failure);
-    fclose(file);
-    return error;
+    (void)failure;
+    token_source_free(settings->source);
+    settings->source = token_source_new(value, false);
+    return ERROR_OK;
 }
 
 static enum error set_token_command(struct settings *settings, const char *value,
                                     struct failure *failure)
 {
-    FILE *output = popen(value, "re");
+    (void)failure;
+    token_source_free(settings->source);
+    settings->source = token_source_new(value, true);
+    return ERROR_OK;
+}
 
-    if (output == NULL)
-        return failure_set(failure, ERROR_USAGE, "`%s` cannot be run: %s", value, strerror(errno));
-    enum error error = take_token(settings, output, "what the token-command prints", failure);
-    int status = pclose(output);
-    if (WIFEXITED(status) && WEXITSTATUS(status) != 0)
-        return failure_set(failure, ERROR_USAGE,
-                           "`%s`, which should print the token, ended with %d", value,
-                           WEXITSTATUS(status));
+bool settings_take_token(struct settings *settings)
+{
+    char token[SECRET_MAX_BYTES];
+
+    token_source_copy(settings->source, token);
+    if (token[0] != '\0')
+        replace(&settings->token, token);
+    explicit_bzero(token, sizeof token);
+    return settings->token != NULL;
+}
+
+static enum error read_token(struct settings *settings, struct failure *failure)
+{
+    if (settings->source == NULL)
+        return ERROR_OK;
+    enum error error = token_source_read(settings->source, failure);
+    settings_take_token(settings);
     return error;
 }
 
@@ -203,7 +176,9 @@ static enum error set_from_environment(struct settings *settings, struct failure
         if (value != NULL && value[0] != '\0')
             error = rows[i].set(settings, value, failure);
     }
-    return error;
+    if (error == ERROR_OK && settings->node_count == 0)
+        error = set_nodes(settings, DEFAULT_NODE, failure);
+    return error == ERROR_OK ? read_token(settings, failure) : error;
 }
 
 // ---- The file ------------------------------------------------------------------------------------
@@ -238,7 +213,7 @@ static enum error set_row(const struct row *row, char *value, struct settings *s
 {
     if (row->set != set_token_command)
         cut_comment(value);
-    char *text = row->is_file ? find_file(trim(value)) : memory_string(trim(value));
+    char *text = row->is_file ? find_file(line_trim(value)) : memory_string(line_trim(value));
     enum error error = row->set(settings, text, failure);
     free(text);
     return error;
@@ -252,16 +227,16 @@ static enum error set_line(struct settings *settings, char *line, struct failure
         return failure_set(failure, ERROR_USAGE, "\"%s\" is not of the form NAME = VALUE", line);
     *value++ = '\0';
     for (size_t i = 0; i < ROW_COUNT; i++) {
-        if (strcmp(rows[i].name, trim(line)) == 0)
+        if (strcmp(rows[i].name, line_trim(line)) == 0)
             return set_row(&rows[i], value, settings, failure);
     }
-    return failure_set(failure, ERROR_USAGE, "there is no setting \"%s\"", trim(line));
+    return failure_set(failure, ERROR_USAGE, "there is no setting \"%s\"", line_trim(line));
 }
 
 static bool is_section(char *line, const char *name)
 {
     cut_comment(line);
-    line = trim(line);
+    line = line_trim(line);
     return line[0] == '[' && strncmp(line + 1, name, strlen(name)) == 0 &&
            strcmp(line + 1 + strlen(name), "]") == 0;
 }
@@ -275,7 +250,7 @@ static enum error read_section(FILE *file, const char *name, struct settings *se
     enum error error = ERROR_OK;
 
     while (error == ERROR_OK && fgets(text, sizeof text, file) != NULL) {
-        char *line = trim(text);
+        char *line = line_trim(text);
         if (line[0] == '[')
             inside = is_section(line, name);
         else if (inside && strchr("#;", line[0]) == NULL)
@@ -299,6 +274,8 @@ static enum error set_from_file(const char *name, struct settings *settings,
                            strerror(errno));
     enum error error = read_section(file, name, settings, &found, &cause);
     fclose(file);
+    if (error == ERROR_OK && settings->node_count > 0)
+        error = read_token(settings, &cause);
     if (error != ERROR_OK)
         return failure_set(failure, error, "%.200s, [%s]: %s", path, name, cause.text);
     if (!found || settings->node_count == 0)
@@ -313,7 +290,7 @@ void settings_list(const char *begin)
     file_name(path, sizeof path);
     FILE *file = fopen(path, "re");
     while (file != NULL && fgets(text, sizeof text, file) != NULL) {
-        const char *line = trim(text);
+        const char *line = line_trim(text);
         if (line[0] == '[' && strncmp(line + 1, begin, strlen(begin)) == 0)
             printf("@%.*s\n", (int)strcspn(line + 1, "]"), line + 1);
     }
@@ -324,11 +301,8 @@ void settings_list(const char *begin)
 enum error settings_load(const char *name, struct settings *settings, struct failure *failure)
 {
     *settings = (struct settings){0};
-    enum error error = name != NULL ? set_from_file(name, settings, failure)
-                                    : set_from_environment(settings, failure);
-    if (error == ERROR_OK && settings->node_count == 0)
-        error = set_nodes(settings, DEFAULT_NODE, failure);
-    return error;
+    return name != NULL ? set_from_file(name, settings, failure)
+                        : set_from_environment(settings, failure);
 }
 
 void settings_deinit(struct settings *settings)
@@ -339,5 +313,6 @@ void settings_deinit(struct settings *settings)
     free(settings->certificate);
     free(settings->key);
     free(settings->token);
+    token_source_free(settings->source);
     *settings = (struct settings){0};
 }

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "base/failure.h"
+#include "cli/token_source.h"
 
 enum { SETTINGS_NODES_MAX = 16 };
 
@@ -15,12 +16,16 @@ struct settings {
     char *authority; // PEM certificates that a node's must descend from; NULL: those of the system
     char *certificate; // PEM certificate to show, and its key; NULL: none
     char *key;
-    char *token;  // NULL: none
-    bool confirm; // each change is asked about on a terminal
+    char *token;                 // the first one; NULL: none
+    struct token_source *source; // has the newest token; NULL: none
+    bool confirm;                // each change is asked about on a terminal
 };
 
-// `name`: of the cluster, NULL for that of the environment. Errors: USAGE, with a sentence.
+// `name`: of the cluster, NULL for that of the environment. Errors, with a sentence: USAGE;
+// UNAUTHENTICATED if only the token is missing, and its source may have one later.
 enum error settings_load(const char *name, struct settings *settings, struct failure *failure);
+// Sets `token` from the source. Returns whether there is one.
+bool settings_take_token(struct settings *settings);
 // Prints the names that `@` may stand before, a line each, as far as they begin like this.
 void settings_list(const char *begin);
 void settings_deinit(struct settings *settings);

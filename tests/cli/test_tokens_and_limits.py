@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A token that is replaced while `curlew` runs, and nodes that answer 429."""
+import json
+import os
+import re
+import subprocess
+import time
+
+import pytest
+
+from client import wait_until
+from command import Curlew, root_token
+from daemon import Daemon
+from pace import leisure, patience
+from relay import Relay
+from terminal import at_terminal
+
+
+class Site:
+    """A node that requires tokens, with the user web. `curlew` reaches it through `relay` with the token in `file`."""
+
+    def __init__(self, node, home):
+        self.home, self.file, self.relay = home, home / 'web.token', Relay(node.port)
+        self.root = Curlew(f'127.0.0.1:{node.port}', home=home)
+        (home / 'root.token').write_text(root_token(node))
+        self.root.environ['CURLEW_TOKEN_FILE'] = str(home / 'root.token')
+        self.root.run('user', '--delete', 'web')
+        self.file.write_text(self.root('user', 'web', '/=write'))
+        self.curlew = Curlew(self.relay.url, home=home)
+        self.curlew.environ['CURLEW_TOKEN_FILE'] = str(self.file)
+
+    def replace_token(self, write=True):
+        """Makes a new token, writes it to the file and revokes the old one."""
+        old = self.root('token', '--list', 'web').split('\t')[0]
+        token = self.root('token', 'web')
+        if write:
+            self.file.write_text(token)
+        self.root('token', '--revoke', old, 'web')
+        return token
+
+    def use_command(self, line):
+        """The cluster @site gets its token from this command."""
+        config = self.home / '.config/curlew/config'
+        config.parent.mkdir(parents=True, exist_ok=True)
+        config.write_text(f'[site]\nurl = {self.relay.url}\ntoken-command = {line}\n')
+
+    def limit(self, requests_per_s):
+        self.root('api', 'PUT', '/v1/users/web', json.dumps({'grants': {'/': 'write'}, 'requests_per_s': requests_per_s}))
+
+    def sent(self, pattern):
+        return re.findall(pattern, b''.join(self.relay.requests))
+
+
+@pytest.fixture(scope='module')
+def closed(module_path):
+    node = Daemon(module_path / 'closed', '--access', 'closed').start()
+    yield node
+    node.stop()
+
+
+@pytest.fixture
+def site(closed, tmp_path):
+    made = Site(closed, tmp_path)
+    yield made
+    made.relay.close()
+
+
+def test_request_is_repeated_with_the_new_token_and_the_same_key(site, top):
+    old = site.file.read_text().strip()
+    site.relay.before[b'PUT '] = site.replace_token
+    ended = site.curlew.run('put', '--curl', '-v', top, 'value')
+    assert ended.returncode == 0 and site.root('get', top) == 'value'
+    keys = site.sent(rb'Idempotency-Key: (\w+)')
+    assert len(keys) == 2 and keys[0] == keys[1]
+    assert old not in ended.stderr and site.file.read_text().strip() not in ended.stderr
+
+
+def test_unchanged_token_is_not_sent_again(site, top):
+    site.replace_token(write=False)
+    assert site.curlew.run('get', top).returncode == 77
+    assert len(site.sent(b'GET ')) == 1
+
+
+@pytest.mark.parametrize('spoil, reason', [(lambda file: file.write_text(''), 'there is no token in'),
+                                           (lambda file: file.unlink(), 'the token cannot be read from')],
+                         ids=['empty', 'missing'])
+def test_file_without_a_token_is_reported_and_keeps_the_old_one(site, top, spoil, reason):
+    site.replace_token(write=False)
+    site.relay.before[b'GET '] = lambda: spoil(site.file)
+    ended = site.curlew.run('get', top)
+    assert ended.returncode == 77 and reason in ended.stderr
+    assert len(site.sent(b'GET ')) == 1
+
+
+def test_named_pipe_is_read_only_once(site, top):
+    site.file.unlink()
+    os.mkfifo(site.file)
+    process = site.curlew.start('get', top)
+    site.file.write_text('wrong\n')
+    process.communicate(timeout=patience(8))
+    assert process.returncode == 77
+
+
+def test_standard_input_is_read_only_once(site, top):
+    site.curlew.environ['CURLEW_TOKEN_FILE'] = '/dev/stdin'
+    source, sink = os.pipe()
+    os.write(sink, b'wrong\n')
+    site.relay.before[b'GET '] = lambda: os.write(sink, b'data\n')
+    ended = subprocess.run([site.curlew.program, 'get', top], stdin=source, env=site.curlew.environ, timeout=patience(8), check=False)
+    os.close(sink)
+    with open(source, 'rb') as rest:
+        assert (ended.returncode, rest.read()) == (77, b'data\n')
+
+
+def test_command_that_always_prints_another_wrong_token_runs_twice(site, top):
+    site.use_command(f'echo >>{site.home}/runs; echo wrong$$')
+    assert site.curlew.run('@site', 'get', top).returncode == 77
+    assert (site.home / 'runs').read_text() == '\n\n'
+
+
+def test_output_of_a_command_that_fails_is_not_used(site, top):
+    site.use_command(f'if mkdir {site.home}/ran; then echo wrong; else cat {site.file}; cat {site.file} >&2; exit 3; fi')
+    ended = site.curlew.run('@site', 'get', top)
+    assert ended.returncode == 77 and 'the token-command has failed' in ended.stderr
+    assert site.file.read_text().strip() not in ended.stderr
+
+
+def test_command_that_hangs_is_ended_even_after_curlew(site, top):
+    site.use_command(f'if mkdir {site.home}/ran; then echo wrong; else echo $$ >{site.home}/pid; exec sleep 600; fi')
+    assert site.curlew.run('@site', 'get', '--wait', f'{leisure(1):.0f}s', top).returncode == 77
+    wait_until(lambda: (site.home / 'pid').exists() and (site.home / 'pid').read_text(), what='the second run')
+    pid = int((site.home / 'pid').read_text())
+    wait_until(lambda: not os.path.exists(f'/proc/{pid}'), 20, what='the end of the command')
+
+
+@pytest.mark.parametrize('cluster', [(), ('@site',)], ids=['file', 'command'])
+def test_lock_is_confirmed_with_the_new_token(site, top, cluster):
+    # The second run of the command would take the input of the job if it could.
+    site.use_command(f'mkdir {site.home}/ran || cat >/dev/null; cat {site.file}')
+    process = site.curlew.start(*cluster, 'lock', '-t', f'{leisure(6):.0f}s', top, '--', 'sh', '-c', 'echo in; read line; echo $line')
+    assert process.stdout.readline() == b'in\n'
+    token = site.replace_token().strip().encode()
+    wait_until(lambda: site.sent(rb'(?s)PUT /v1/locks(?:(?!\r\n\r\n).)*' + re.escape(token)), what='a confirmation')
+    assert process.communicate(b'out\n') == (b'out\n', b'') and process.returncode == 0
+    assert site.root.run('who', top).returncode == 1
+
+
+def test_change_in_doubt_is_not_repeated_as_another_user(site, top):
+    def change_user():
+        site.relay.loses_answers = False
+        site.file.write_text(site.root('user', 'other', '/=write'))
+        site.root('user', '--delete', 'web')
+
+    def lose_answer():
+        site.relay.loses_answers = True
+        site.relay.before[b'PUT /'] = change_user
+
+    site.relay.before[b'PUT '] = lose_answer
+    ended = site.curlew.run('put', '--new', '--wait', f'{leisure(2):.0f}s', top, 'value')
+    assert ended.returncode == 75 and 'it may have happened' in ended.stderr
+    assert site.root('get', top) == 'value'
+
+
+def test_large_import_finishes_under_a_rate_limit(site, top):
+    site.limit(3)
+    lines = [{'path': '/a'}] + [{'path': f'/a/{i:04}', 'data': 'x'} for i in range(6000)]
+    site.curlew('import', '-', top, stdin=''.join(json.dumps(line) + '\n' for line in lines).encode())
+    assert len(site.root('ls', top).splitlines()) == 6000
+
+
+def test_six_locks_all_run_under_a_rate_limit(site, top):
+    site.limit(3)
+    jobs = [site.curlew.start('lock', '--wait', f'{patience(10):.0f}s', f'{top}/{i}', 'echo', 'ran') for i in range(6)]
+    assert [job.communicate() for job in jobs] == [(b'ran\n', b'')] * 6
+
+
+@pytest.mark.parametrize('words, begin', [(('status',), b'GET '), (('token', '-t', '1m'), b'P')], ids=['status', 'keyless'])
+def test_429_is_waited_out_at_a_terminal(site, words, begin):
+    site.relay.refuses = begin
+    status, shown = at_terminal(site.curlew.environ, *words)
+    assert (status, site.relay.refuses) == (0, None), shown
+
+
+def test_retry_after_is_followed(site, top):
+    site.limit(1)
+    began = time.monotonic()
+    for _ in range(3):
+        site.curlew('put', top, 'value')
+    assert len(site.sent(b'PUT ')) <= 3 + (time.monotonic() - began)
+
+
+def test_429_is_the_answer_when_there_is_no_time(site, top):
+    site.relay.refuses = b'PUT '
+    assert site.curlew.run('put', '--wait', '100ms', top, 'value').returncode in (69, 75)
+    assert site.root.run('get', top).returncode == 1
