@@ -697,6 +697,19 @@ static bool is_option_variable(const char *variable)
     return false;
 }
 
+// The command `curlew` reads these, and often shares an environment with the daemon.
+static bool is_client_variable(const char *variable)
+{
+    static const char *const names[] = {"URL", "TOKEN_FILE", "AUTHORITY", "CERTIFICATE",
+                                        "KEY", "LOCK",       "FENCE"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(variable + sizeof PREFIX - 1, names[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
 // Nobody can refuse what others put there as well, such as Kubernetes the addresses of a service "curlew".
 static void warn_of_variable(const char *assignment)
 {
@@ -710,7 +723,7 @@ static void warn_of_variable(const char *assignment)
     for (char *at = name; *at != '\0'; at++)
         *at = *at == '_' ? '-' : (char)tolower((unsigned char)*at);
     const struct option_row *nearest = nearest_row(name);
-    if (nearest == NULL || is_option_variable(variable))
+    if (nearest == NULL || is_option_variable(variable) || is_client_variable(variable))
         return;
     environment_name(nearest, name);
     log_write(LOG_WARNING, "a variable of the environment is no option", "variable=%s nearest=%s",

@@ -116,6 +116,12 @@ def test_who_gave_which_option_is_logged(start):
     assert re.findall('variable="(\\w+)" nearest=(\\w+)', log) == [('CURLEW_PEER', 'CURLEW_PEERS')]
 
 
+def test_variables_of_the_command_cause_no_warning(start):
+    names = ('URL', 'TOKEN_FILE', 'AUTHORITY', 'CERTIFICATE', 'KEY', 'LOCK', 'FENCE', 'PEER')
+    daemon = start(environ={f'CURLEW_{name}': '1' for name in names})
+    assert re.findall('variable="(\\w+)"', daemon.log()) == ['CURLEW_PEER']
+
+
 def test_a_second_process_on_a_directory_is_refused(start):
     daemon = start()
     result = run('--data-dir', daemon.directory, '--listen', '127.0.0.1:0')
