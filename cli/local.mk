@@ -52,10 +52,11 @@ curlew_SOURCES = \
 	cli/words/status.c \
 	cli/words/token.c \
 	cli/words/tree.c \
+	cli/words/unlock.c \
 	cli/words/upgrade.c \
 	cli/words/user.c \
 	cli/words/watch.c \
-	cli/words/who.c \
+	cli/words/who.c cli/words/who.h \
 	cli/words/whoami.c \
 	cli/words/words.c cli/words/words.h
 curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS)

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew who: who holds a lock and who waits for it.
+// curlew who: the holders and the queue of a lock, or the members of a group.
+#include "cli/words/who.h"
+
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "cli/pages.h"
@@ -54,14 +57,17 @@ static void add_token(struct table *table, struct json_object *place)
         table_text(table, ""); // of a client that is no place
 }
 
+size_t who_count(struct json_object *entries)
+{
+    return json_object_is_type(entries, json_type_array) ? json_object_array_length(entries) : 0;
+}
+
+// The value of a member is shown as it is, even if it names a host.
 static void add_places(struct table *table, struct json_object *places, const char *state)
 {
-    size_t count =
-        json_object_is_type(places, json_type_array) ? json_object_array_length(places) : 0;
-
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < who_count(places); i++) {
         struct json_object *place = json_object_array_get_idx(places, i),
-                           *value = read_value(place);
+                           *value = strcmp(state, "member") != 0 ? read_value(place) : NULL;
         add_holder(table, place, value);
         table_text(table, state);
         table_moment(table, json_number(place, "ctime"));
@@ -71,31 +77,67 @@ static void add_places(struct table *table, struct json_object *places, const ch
     }
 }
 
-static enum status tell_line(struct call *call, const char *path)
+void who_print(const struct call *call, struct json_object *list)
+{
+    struct table table;
+
+    if (call->common.json) {
+        json_print(list);
+        return;
+    }
+    table_init(&table, &call->output, line_headings);
+    add_places(&table, json_member(list, "held"), "holds");
+    add_places(&table, json_member(list, "waiting"), "waits");
+    add_places(&table, json_member(list, "members"), "member");
+    table_flush(&table);
+    table_deinit(&table);
+}
+
+enum status who_read(struct call *call, const char *resource, const char *path,
+                     struct json_object **list)
 {
     struct buffer target = {0};
     struct reply reply = {0};
-    struct table table;
 
-    target_path(&target, "/v1/locks", path);
+    target_path(&target, resource, path);
     const struct request request = {.method = "GET", .target = target_text(&target)};
     enum status status = call_send(call, &request, &reply);
-    struct json_object *line = json_read(reply.body.data, reply.body.length);
-    table_init(&table, &call->output, line_headings);
-    if (status == STATUS_DONE && call->common.json)
-        json_print(line);
-    else if (status == STATUS_DONE) {
-        add_places(&table, json_member(line, "held"), "holds");
-        add_places(&table, json_member(line, "waiting"), "waits");
-        status = table.count > 0 ? STATUS_DONE : STATUS_NO;
-        if (status == STATUS_NO && isatty(STDERR_FILENO) == 1)
-            fprintf(stderr, "curlew: nobody holds %s\n", path);
-        table_flush(&table);
-    }
-    table_deinit(&table);
-    json_object_put(line);
+    *list = json_read(reply.body.data, reply.body.length);
     reply_deinit(&reply);
     buffer_deinit(&target);
+    return status;
+}
+
+// A client may have taken the lock between the two requests, and the API lists its entry, too.
+static bool has_members(struct json_object *group)
+{
+    struct json_object *members = json_member(group, "members");
+
+    if (who_count(members) == 0)
+        return false;
+    struct json_object *first = json_object_array_get_idx(members, 0);
+    const char *name = strrchr(json_text(first, "path"), '/');
+    return json_number(first, "token") == 0 || (name != NULL && strncmp(name, "/member-", 8) == 0);
+}
+
+static enum status tell_line(struct call *call, const char *path)
+{
+    struct json_object *lock, *group = NULL;
+
+    enum status status = who_read(call, "/v1/locks", path, &lock);
+    bool used = who_count(json_member(lock, "held")) + who_count(json_member(lock, "waiting")) > 0;
+    if (status == STATUS_DONE && !used)
+        status = who_read(call, "/v1/groups", path, &group);
+    bool is_group = has_members(group);
+    if (status == STATUS_DONE && (used || is_group || call->common.json)) {
+        who_print(call, is_group ? group : lock);
+    } else if (status == STATUS_DONE) {
+        status = STATUS_NO;
+        if (isatty(STDERR_FILENO) == 1)
+            fprintf(stderr, "curlew: nobody holds %s\n", path);
+    }
+    json_object_put(lock);
+    json_object_put(group);
     return status;
 }
 

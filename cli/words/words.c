@@ -54,11 +54,17 @@ const struct word words[] = {
      "Like lock, but if the lock is lost, elect ends CMD, waits for the lock again and\n"
      "restarts CMD. When CMD exits by itself, elect exits with its status.\n",
      word_elect},
-    {"who", "[PATH]", "Show who holds a lock and who waits for it",
-     "Without PATH, lists all locks that are held. To free a stuck lock, take the\n"
-     "holder's token (field 4 in a pipe) and delete its entry:\n"
-     "    curlew api DELETE '/v1/locks/jobs/report?token=52'\n",
+    {"who", "[PATH]", "Show the holders and the queue of a lock, or the members of a group",
+     "Exits with status 1 if there are none. In a pipe, the fields are the client or\n"
+     "value, the state (holds, waits or member), the time, the token and the command.\n"
+     "Without PATH, lists all locks that are held. `curlew unlock` frees a stuck lock.\n",
      word_who},
+    {"unlock", "PATH", "Free a stuck lock",
+     "Shows the holders, asks at a terminal, and removes exactly those entries. Exits\n"
+     "with status 1 if the lock is free, and 2 if another client holds it by then.\n"
+     "A holder's command ends only when its client notices, so it may still run when\n"
+     "the next one starts.\n",
+     word_unlock},
     {"status", "", "Show the health of the cluster and its nodes",
      "Exits with status 1 if a node is not healthy or there is no leader.\n", word_status},
     {"sessions", "[ID]", "List client sessions",

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+// The entries of locks and groups, as `who` and `unlock` read and show them.
+#pragma once
+
+#include "cli/call.h"
+#include "cli/json.h"
+
+// `resource` is /v1/locks or /v1/groups. The caller releases *list with json_object_put.
+enum status who_read(struct call *call, const char *resource, const char *path,
+                     struct json_object **list);
+// The number of entries in an array of the list; 0 if it is no array.
+size_t who_count(struct json_object *entries);
+// Prints a lock's `held` and `waiting`, or a group's `members`. Any of them may be missing.
+void who_print(const struct call *call, struct json_object *list);
