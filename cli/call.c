@@ -4,15 +4,70 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 10000, LINE_BYTES = 4096 };
+#include "base/clock.h"
+#include "cli/words/words.h"
+
+enum { WAIT_MS = 10000, LINE_BYTES = 4096, LOOK_US = 50000, RERUN_MS = 1000, RERUN_MAX_MS = 30000 };
+#define MS_NS 1000000ull
+
+int64_t call_start_left_ms(const struct call *call)
+{
+    if (call->common.wait_ms < 0)
+        return isatty(STDERR_FILENO) == 1 ? 0 : INT64_MAX;
+    return call->common.wait_ms - (int64_t)((clock_monotonic_ns() - call->began_ns) / MS_NS);
+}
+
+static bool is_agent(const struct call *call)
+{
+    const char *name = call->word->name;
+
+    return !call->common.dry_run &&
+           (strcmp(name, "watch") == 0 || strcmp(name, "elect") == 0 || strcmp(name, "join") == 0);
+}
+
+// Reads a file every second. The pauses between the runs of a command double.
+static bool wait_for_token(struct call *call)
+{
+    struct token_source *source = call->settings.source;
+    uint64_t pause_ms = RERUN_MS, due_ns = clock_monotonic_ns() + pause_ms * MS_NS;
+
+    while (!settings_take_token(&call->settings)) {
+        if (call_start_left_ms(call) <= 0)
+            return false;
+        usleep(LOOK_US);
+        if (clock_monotonic_ns() < due_ns || !token_source_renew(source, due_ns))
+            continue;
+        if (token_source_origin(source) == TOKEN_COMMAND)
+            pause_ms = 2 * pause_ms < RERUN_MAX_MS ? 2 * pause_ms : RERUN_MAX_MS;
+        due_ns = clock_monotonic_ns() + pause_ms * MS_NS;
+    }
+    return true;
+}
+
+// An agent may start before its token exists.
+static bool load_settings(struct call *call)
+{
+    struct failure failure = {0};
+
+    enum error error = settings_load(call->cluster, &call->settings, &failure);
+    if (error == ERROR_OK)
+        return true;
+    bool waits = error == ERROR_UNAUTHENTICATED && is_agent(call) && call_start_left_ms(call) > 0;
+    fprintf(stderr, "curlew: %s%s\n", failure.text, waits ? "; waiting for a token" : "");
+    if (!waits)
+        return false;
+    bool found = wait_for_token(call);
+    notify("%s", found ? "the token is there" : "there is still no token");
+    return found;
+}
 
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status)
 {
     struct common *common = &call->common;
-    struct failure failure = {0};
 
     *common = (struct common){.wait_ms = -1};
     enum argument_end end =
@@ -20,8 +75,8 @@ bool call_begin(struct call *call, const struct argument *rows, int least, int m
     *status = end == ARGUMENTS_WRONG ? STATUS_USAGE : STATUS_DONE;
     if (end != ARGUMENTS_OK)
         return false;
-    if (settings_load(call->cluster, &call->settings, &failure) != ERROR_OK) {
-        fprintf(stderr, "curlew: %s\n", failure.text);
+    call->began_ns = clock_monotonic_ns();
+    if (!load_settings(call)) {
         *status = STATUS_USAGE;
         return false;
     }

@@ -17,12 +17,16 @@ struct call {
     struct common common;
     struct operands operands;
     struct client client;
+    uint64_t began_ns;
 };
 
 // Takes the word's arguments; see arguments_take. False: return with *status.
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status);
 void call_end(struct call *call);
+// How much longer an agent may wait for its token and its first answer. Without --wait there is no
+// limit, unless a person at a terminal wants to hear of the failure.
+int64_t call_start_left_ms(const struct call *call);
 
 // Sends the request; if the reply is not a good one, says why and returns another status than STATUS_DONE.
 enum status call_send(struct call *call, const struct request *request, struct reply *reply);

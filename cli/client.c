@@ -79,6 +79,7 @@ static void attempt_node(struct client *client, const struct request *request, u
                               .stop = client->options.stop,
                               .token = client->token,
                               .key = client->key[0] != '\0' ? client->key : NULL};
+    bool misconfigured = reply->misconfigured;
     char reason[TROUBLE_MAX];
 
     snprintf(reason, sizeof reason, "%s", reply->trouble);
@@ -93,8 +94,10 @@ static void attempt_node(struct client *client, const struct request *request, u
     // The last attempt may have too little time to find the cause: then report the previous one. No
     // reliable test: it depends on how many milliseconds are left for that attempt.
     bool hurried = attempt.connect_ms < CONNECT_MS && client->settings->node_count == 1;
-    if (hurried && reply->status == 0 && !reply->arrived && reason[0] != '\0')
+    if (hurried && reply->status == 0 && !reply->arrived && reason[0] != '\0') {
         snprintf(reply->trouble, sizeof reply->trouble, "%s", reason);
+        reply->misconfigured = misconfigured;
+    }
 }
 
 static void show(const struct client *client, const struct request *request, unsigned node)
@@ -309,7 +312,6 @@ static bool send_until_known(struct client *client, const struct request *reques
         renewed |= renews;
     }
     client->in_doubt = false;
-    client->in_outage &= reply->status == 403 || reply->status >= 500;
     return is_done(reply);
 }
 

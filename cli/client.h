@@ -28,8 +28,8 @@ struct client {
     unsigned at;       // the node that has answered last
     char key[KEY_MAX]; // of the last change
     enum fence fence;
-    bool in_doubt;  // whether it may have happened although nobody said so
-    bool in_outage; // the caller pauses between requests, so each node is asked only once
+    bool in_doubt;         // whether it may have happened although nobody said so
+    atomic_bool in_outage; // the caller pauses between requests, so each node is asked only once
     char token[SECRET_MAX_BYTES]; // that requests are sent with; "": none
 };
 

@@ -272,6 +272,8 @@ static void note_end(struct transfer *transfer, CURLcode code)
         reply->retry_after_s = retry_after_s < UINT_MAX ? (unsigned)retry_after_s : UINT_MAX;
     reply->arrived = sent > 0;
     reply->whole = code == CURLE_OK;
+    reply->misconfigured = code == CURLE_URL_MALFORMAT || code == CURLE_PEER_FAILED_VERIFICATION ||
+                           code == CURLE_SSL_CACERT_BADFILE || code == CURLE_SSL_CERTPROBLEM;
     if (code == CURLE_ABORTED_BY_CALLBACK)
         snprintf(reply->trouble, TROUBLE_MAX, "no answer within %.3g s",
                  (double)transfer->silence_ns / 1e9);
@@ -305,6 +307,7 @@ void exchange_run(struct exchange *exchange, const struct request *request,
     struct buffer url = {0};
 
     reply_deinit(reply);
+    reply->node = attempt->node;
     exchange->error[0] = '\0';
     buffer_printf(&url, "%s%s", attempt->node, request->target);
     buffer_u8(&url, '\0');

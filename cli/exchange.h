@@ -30,6 +30,7 @@ struct request {
 };
 
 struct reply {
+    const char *node;   // the URL that was asked
     long status;        // 0: there was no answer
     struct buffer body; // as far as no sink took it; a NUL follows
     char etag[ETAG_MAX];
@@ -38,6 +39,7 @@ struct reply {
     bool arrived;              // the node may have got the request
     bool delivered;            // a sink took some of the reply
     bool whole;                // the reply was complete
+    bool misconfigured;        // there was no answer because of the URL or a certificate
     char trouble[TROUBLE_MAX]; // why there was no answer, or none that was whole
 };
 

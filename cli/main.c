@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew: the service from a shell. `curlew [@CLUSTER] WORD ...` runs the function that the table in cli/words/words.c names for the word.
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -9,6 +10,8 @@
 #include "cli/complete.h"
 #include "cli/words/words.h"
 #include "config.h"
+
+enum { SIGNALLED = 128 };
 
 static void print_words(FILE *to)
 {
@@ -81,12 +84,33 @@ static void fill_gaps(void)
     }
 }
 
+static void exit_by_signal(int number)
+{
+    _exit(SIGNALLED + number);
+}
+
+// The kernel discards signals for which process 1 has no handler. A subcommand may replace these
+// handlers or block the signals. A signal that the parent ignores stays ignored.
+static void handle_signals_as_process_one(void)
+{
+    static const int endings[] = {SIGTERM, SIGINT, SIGHUP};
+    const struct sigaction ending = {.sa_handler = exit_by_signal};
+    struct sigaction before;
+
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        if (sigaction(endings[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
+            sigaction(endings[i], &ending, NULL);
+    }
+}
+
 int main(int count, char **arguments)
 {
     static char name[] = "curlew"; // begins the sentences of getopt
     const char *cluster = count > 1 && arguments[1][0] == '@' ? arguments[1] + 1 : NULL;
     char **rest = arguments + (cluster != NULL ? 2 : 1);
 
+    if (getpid() == 1)
+        handle_signals_as_process_one();
     fill_gaps();
     if (rest[0] == NULL) {
         print_words(stderr);

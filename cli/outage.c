@@ -1,66 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The pauses double and have a random part, so that many agents do not return at once.
+// See the header. The pauses double and have a random part, so that agents do not return together.
 #include "cli/outage.h"
 
-#include <unistd.h>
-
-#include "base/clock.h"
 #include "base/random.h"
 
-enum { FIRST_PAUSE_MS = 1000, LAST_PAUSE_MS = 30000 };
-#define MS_NS 1000000ull
+enum {
+    FIRST_PAUSE_MS = 1000,
+    LAST_PAUSE_MS = 30000,
+    TOKEN_PAUSE_MS = 4000, // the longest after a 401, so that a new token file takes effect soon
+};
 
-// A refusal at the start is usually a mistake. Later, an operator may be changing the grants.
-static bool may_pass(const struct outage *outage, const struct call *call,
-                     const struct reply *reply)
+// An operator must do something different for each of these.
+enum cause { CAUSE_AWAY = 1, CAUSE_SETTINGS = 2, CAUSE_TOKEN = 4, CAUSE_GRANTS = 8 };
+
+static enum cause cause_of(const struct reply *reply)
 {
-    if (reply->status == 401)
-        return outage->answered || call->settings.token != NULL;
-    if (reply->status == 403)
-        return outage->answered;
-    return reply->status < 400 || reply->status >= 500 || reply->status == 408 ||
-           reply->status == 429;
+    if (reply->status == 401 || reply->status == 403)
+        return reply->status == 401 ? CAUSE_TOKEN : CAUSE_GRANTS;
+    return reply->misconfigured ? CAUSE_SETTINGS : CAUSE_AWAY;
 }
 
-// Before the first answer, a person at a terminal wants to hear of the failure.
-static bool has_time(const struct outage *outage, const struct call *call,
+// A refusal at the start is usually a mistake. Later, an operator may be changing something.
+static bool may_pass(const struct outage *outage, const struct settings *settings,
                      const struct reply *reply)
 {
-    int64_t wait_ms = call->common.wait_ms;
-
-    if (outage->answered)
-        return true;
-    if (wait_ms < 0)
-        return isatty(STDERR_FILENO) == 0;
-    // The client has already waited that long, except after a 401.
-    return reply->status == 401 &&
-           clock_monotonic_ns() - outage->began_ns < (uint64_t)wait_ms * MS_NS;
+    switch (cause_of(reply)) {
+    case CAUSE_SETTINGS:
+        return outage->answered || settings->node_count > 1; // another node may work
+    case CAUSE_TOKEN:
+        return outage->answered || token_source_origin(settings->source) != TOKEN_FIXED;
+    case CAUSE_GRANTS:
+        return outage->answered;
+    case CAUSE_AWAY:
+        break;
+    }
+    return reply->status < (outage->answered ? 400 : 300) || reply->status >= 500 ||
+           reply->status == 408 || reply->status == 429;
 }
 
 int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct request *request,
                         const struct reply *reply)
 {
-    bool begins = outage->pause_ms == 0;
+    int64_t left_ms = outage->answered ? INT64_MAX : call_start_left_ms(call);
+    enum cause cause = cause_of(reply);
 
-    if (begins)
-        outage->began_ns = clock_monotonic_ns();
-    if (!may_pass(outage, call, reply) || !has_time(outage, call, reply))
+    (void)request;
+    if (left_ms <= 0 || !may_pass(outage, &call->settings, reply))
         return -1;
-    if (begins) {
-        call_fail(call, request, reply);
-        notify("trying again until the cluster answers");
-    }
-    unsigned most = begins ? FIRST_PAUSE_MS : 2 * outage->pause_ms;
-    outage->pause_ms = most < LAST_PAUSE_MS ? most : LAST_PAUSE_MS;
-    return (int64_t)(outage->pause_ms - random_u64() % (outage->pause_ms / 2));
+    if ((outage->reported & cause) == 0)
+        problem_tell_retry(&call->settings, reply);
+    outage->reported |= cause;
+    outage->client = &call->client;
+    call->client.in_outage = true;
+
+    bool has_file = token_source_origin(call->settings.source) == TOKEN_FILE;
+    unsigned last = cause == CAUSE_TOKEN && has_file ? TOKEN_PAUSE_MS : LAST_PAUSE_MS;
+    unsigned most = outage->pause_ms == 0 ? FIRST_PAUSE_MS : 2 * outage->pause_ms;
+    outage->pause_ms = most < last ? most : last;
+    int64_t pause_ms = (int64_t)(outage->pause_ms - random_u64() % (outage->pause_ms / 2));
+    return pause_ms < left_ms ? pause_ms : left_ms;
 }
 
 bool outage_end(struct outage *outage)
 {
     bool ends = outage->pause_ms != 0;
 
-    if (ends)
+    if (ends) {
         notify("the cluster answers again");
+        outage->client->in_outage = false;
+    }
     *outage = (struct outage){.answered = true};
     return ends;
 }

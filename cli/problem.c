@@ -115,32 +115,51 @@ enum status complain_of_file(const char *name)
     return complain(STATUS_OUTPUT, "%s: %s", brief(name).text, reason);
 }
 
-static void tell_silence(const struct client *client, const struct reply *reply)
-{
-    const struct settings *settings = client->settings;
-
-    if (reply->delivered)
-        fprintf(stderr, "curlew: the reply broke off: %s\n", reply->trouble);
-    else if (settings->node_count == 1)
-        fprintf(stderr, "curlew: %s does not answer: %s\n", settings->nodes[0], reply->trouble);
-    else
-        fprintf(stderr, "curlew: none of %u nodes answers; %s: %s\n", settings->node_count,
-                settings->nodes[client->at], reply->trouble);
-}
-
-static void tell_problem(struct json_object *problem, const struct reply *reply, bool verbose)
+// `end` finishes the sentence.
+static void tell_cause(const struct settings *settings, const struct reply *reply,
+                       struct json_object *problem, const char *end)
 {
     const char *detail = json_text(problem, "detail");
+    const char *node = reply->node != NULL ? reply->node : settings->nodes[0];
 
-    if (detail[0] == '\0')
-        fprintf(stderr, "curlew: the answer is HTTP status %ld, and not of Curlew\n",
-                reply->status);
+    if (reply->delivered)
+        fprintf(stderr, "curlew: the reply broke off: %s%s\n", reply->trouble, end);
+    else if (reply->status == 0 && settings->node_count == 1)
+        fprintf(stderr, "curlew: %s does not answer: %s%s\n", node, reply->trouble, end);
+    else if (reply->status == 0)
+        fprintf(stderr, "curlew: none of %u nodes answers; %s: %s%s\n", settings->node_count, node,
+                reply->trouble, end);
+    else if (detail[0] == '\0')
+        fprintf(stderr, "curlew: the answer is HTTP status %ld, and not of Curlew%s\n",
+                reply->status, end);
     else
-        fprintf(stderr, "curlew: %s\n", detail);
-    if (verbose)
-        fprintf(stderr, "curlew: %s, HTTP status %ld, outcome %s, request %s\n",
-                json_text(problem, "code"), reply->status, json_text(problem, "outcome"),
-                json_text(problem, "request_id"));
+        fprintf(stderr, "curlew: %s%s\n", detail, end);
+}
+
+// Names the settings that may be the cause.
+static void tell_settings(const struct settings *settings, const struct reply *reply,
+                          struct json_object *problem)
+{
+    const char *proxy = exchange_proxy(reply->node != NULL ? reply->node : settings->nodes[0]);
+
+    if (problem == NULL && proxy != NULL)
+        notify("requests go through the proxy in $%s, unless $no_proxy names the node", proxy);
+    if (reply->status == 401 && settings->source == NULL)
+        fputs("curlew: CURLEW_TOKEN_FILE names the file that has your token\n", stderr);
+    if (reply->status == 401 && settings->source != NULL) {
+        const struct failure failure = token_source_failure(settings->source);
+        if (failure.text[0] != '\0')
+            notify("%s", failure.text);
+    }
+}
+
+void problem_tell_retry(const struct settings *settings, const struct reply *reply)
+{
+    struct json_object *problem = json_read(reply->body.data, reply->body.length);
+
+    tell_cause(settings, reply, problem, "; trying again until the cluster answers");
+    tell_settings(settings, reply, problem);
+    json_object_put(problem);
 }
 
 enum status problem_tell(const struct client *client, const struct request *request,
@@ -148,23 +167,18 @@ enum status problem_tell(const struct client *client, const struct request *requ
 {
     enum status status = problem_status(client, request, reply);
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
+    bool answered = reply->status != 0 && !reply->delivered;
 
-    if (reply->status == 0 || reply->delivered)
-        tell_silence(client, reply);
-    else if (json && problem != NULL)
+    if (answered && json && problem != NULL) {
         fprintf(stderr, "%.*s\n", (int)reply->body.length, (const char *)reply->body.data);
-    else
-        tell_problem(problem, reply, verbose);
-    const char *proxy = exchange_proxy(client->settings->nodes[client->at]);
-    if (problem == NULL && proxy != NULL)
-        notify("requests go through the proxy in $%s, unless $no_proxy names the node", proxy);
-    if (reply->status == 401 && client->settings->token == NULL)
-        fputs("curlew: CURLEW_TOKEN_FILE names the file that has your token\n", stderr);
-    if (reply->status == 401 && client->settings->source != NULL) {
-        const struct failure failure = token_source_failure(client->settings->source);
-        if (failure.text[0] != '\0')
-            notify("%s", failure.text);
+    } else {
+        tell_cause(client->settings, reply, problem, "");
+        if (answered && verbose)
+            fprintf(stderr, "curlew: %s, HTTP status %ld, outcome %s, request %s\n",
+                    json_text(problem, "code"), reply->status, json_text(problem, "outcome"),
+                    json_text(problem, "request_id"));
     }
+    tell_settings(client->settings, reply, problem);
     if (status == STATUS_UNKNOWN && client->key[0] != '\0')
         fprintf(
             stderr,

@@ -39,3 +39,5 @@ enum status problem_status(const struct client *client, const struct request *re
 // Says it and returns the status. `json`: the problem as the API has told it.
 enum status problem_tell(const struct client *client, const struct request *request,
                          const struct reply *reply, bool json, bool verbose);
+// Reports the reply of a request that an agent will send again.
+void problem_tell_retry(const struct settings *settings, const struct reply *reply);

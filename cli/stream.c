@@ -6,6 +6,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "cli/outage.h"
+
 enum {
     SILENCE_MS = 12000, // there is a sign of life every 5 s
     PAUSE_MS = 200,
@@ -17,14 +19,24 @@ struct progress {
     const struct stream *stream;
     struct buffer line;          // what has come of the next one
     char position[POSITION_MAX]; // header that tells where to go on; "" at the beginning
+    struct outage outage;
     bool ended;
 };
+
+// Only a stream with a position can return what happened during an outage.
+static void note_answer(struct progress *progress)
+{
+    if (outage_end(&progress->outage) && progress->position[0] == '\0')
+        notify("changes made before now are not shown; `curlew log` lists them");
+}
 
 static void take_line(struct progress *progress)
 {
     struct json_object *event = json_read(progress->line.data, progress->line.length);
     const char *id = json_text(event, "id");
 
+    if (event != NULL && strcmp(json_text(event, "event"), "problem") != 0)
+        note_answer(progress);
     if (event != NULL)
         progress->ended = !progress->stream->event(progress->stream->context, event);
     if (id[0] != '\0')
@@ -51,18 +63,6 @@ static bool take_bytes(void *context, const void *data, size_t length)
     return !progress->ended;
 }
 
-// Whether another node, or the same one later, can go on.
-static bool can_go_on(const struct stream *stream, const struct progress *progress,
-                      const struct reply *reply)
-{
-    bool for_now = reply->status == 408 || reply->status == 429;
-
-    if (reply->delivered)
-        return true;
-    return stream->lasting && progress->position[0] != '\0' &&
-           (reply->status == 0 || reply->status >= 500 || for_now);
-}
-
 // What broke before it had said where to go on begins anew.
 static void begin_anew(const struct progress *progress)
 {
@@ -75,7 +75,6 @@ static void begin_anew(const struct progress *progress)
 
 enum status stream_follow(struct call *call, const struct stream *stream)
 {
-    const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000l};
     struct progress progress = {.stream = stream};
     struct request request = {.method = "GET",
                               .target = stream->target,
@@ -92,15 +91,19 @@ enum status stream_follow(struct call *call, const struct stream *stream)
         client_send(&call->client, &request, &reply);
         if (progress.ended)
             break;
-        if (!can_go_on(stream, &progress, &reply)) {
+        int64_t pause_ms = PAUSE_MS;
+        if (!reply.delivered)
+            pause_ms =
+                stream->lasting ? outage_pause_ms(&progress.outage, call, &request, &reply) : -1;
+        if (pause_ms < 0) {
             status = call_fail(call, &request, &reply);
             break;
         }
         buffer_clear(&progress.line);
-        if (progress.position[0] == '\0')
+        if (reply.delivered && progress.position[0] == '\0')
             begin_anew(&progress);
         client_next_node(&call->client);
-        nanosleep(&pause, NULL);
+        nanosleep(&(struct timespec){pause_ms / 1000, pause_ms % 1000 * 1000000}, NULL);
     }
     buffer_deinit(&progress.line);
     reply_deinit(&reply);

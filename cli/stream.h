@@ -10,7 +10,7 @@ struct stream {
     // Returns whether to go on. A `reset` says that all begins anew, as it does in the API.
     bool (*event)(void *context, struct json_object *event);
     void *context;
-    bool lasting; // once it has begun it waits for nodes that are away, however long
+    bool lasting; // it waits out outages, as cli/outage.h decides
 };
 
 // STATUS_DONE: `event` has ended it.
