@@ -333,7 +333,7 @@ def test_nobody_waits_for_what_shall_live_on(curlew, top):
 
 def test_what_lives_on_keeps_no_lock(curlew, relay, top, tmp_path):
     """It has the connection of a place that could not be given back."""
-    relay.refuses = b'DELETE /v1/locks'
+    relay.refuses, relay.refusal = b'DELETE /v1/locks', 403
     process = Curlew(relay.url, home=tmp_path).start(
         'lock', '-t', '4s', top, '--', 'sh', '-c', 'setsid sleep 600 >/dev/null 2>&1 & echo $!; read line')
     service = int(process.stdout.readline())
