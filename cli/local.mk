@@ -2,6 +2,7 @@
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
 	cli/acl.c cli/acl.h \
+	cli/agent.c cli/agent.h \
 	cli/arguments.c cli/arguments.h \
 	cli/call.c cli/call.h \
 	cli/client.c cli/client.h \
@@ -19,6 +20,7 @@ curlew_SOURCES = \
 	cli/guarded.c cli/guarded.h \
 	cli/json.c cli/json.h \
 	cli/lines.h \
+	cli/kept_file.c cli/kept_file.h \
 	cli/main.c \
 	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
 	cli/outage.c cli/outage.h \

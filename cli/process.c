@@ -11,6 +11,8 @@
 
 enum { NO_PROGRAM = 127, NO_PERMISSION = 126, SIGNALLED = 128, PIECE = 64 << 10 };
 
+static bool reaps_orphans;
+
 static bool fill(int file, const struct buffer *from)
 {
     size_t written = 0;
@@ -51,10 +53,13 @@ static int run(char *const *command, int input, int output)
     pid_t child = fork();
     if (child == 0)
         become(command, input, output);
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
     if (child < 0)
         return PROCESS_FAILED;
+    // The command may wait until an orphan is gone, such as the service that it restarts.
+    pid_t ended;
+    do {
+        ended = waitpid(reaps_orphans ? -1 : child, &status, 0);
+    } while (ended != child && (ended > 0 || errno == EINTR));
     return WIFSIGNALED(status) ? SIGNALLED + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
@@ -87,4 +92,11 @@ int process_shell(const char *line, const char *first, const struct buffer *inpu
                              NULL};
 
     return process_run(command, input, output);
+}
+
+void process_reap_orphans(void)
+{
+    reaps_orphans = true;
+    while (waitpid(-1, NULL, WNOHANG) > 0)
+        continue;
 }

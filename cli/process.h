@@ -15,3 +15,6 @@ int process_run(char *const *command, const struct buffer *input, struct buffer 
 // Runs a line of a shell with these arguments behind it, as $1 and on.
 int process_shell(const char *line, const char *first, const struct buffer *input,
                   struct buffer *output);
+// Reaps all children that have ended: process 1 of a container inherits the orphans. From the first
+// call on, process_run also reaps them while it waits. The caller must have no other children.
+void process_reap_orphans(void);

@@ -135,7 +135,7 @@ def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
 def test_a_file_that_cannot_be_written_is_tried_again(curlew, top, watch, tmp_path):
     curlew('put', top, 'text')
     process = watch(top, '--into', tmp_path / 'later/file')
-    assert b'cannot be replaced: No such file' in process.stderr.readline()
+    assert b'cannot be written: No such file' in process.stderr.readline()
     (tmp_path / 'later').mkdir()
     wait_until(lambda: lines_of(tmp_path / 'later/file') == ['text'])
 
@@ -161,6 +161,17 @@ def test_a_file_has_the_members_of_a_group(curlew, top, watch, tmp_path):
         process.kill()
         process.communicate()
         wait_until(lambda: lines_of(file) == left)
+
+
+def test_a_group_begins_with_the_members_that_are_there(curlew, top, watch):
+    curlew('api', 'POST', f'/v1/groups{top}?ttl=1m', '10.0.0.7:8080')
+    process, as_json = watch('--group', top), watch('--group', '-j', top)
+    wait_until(lambda: has_input(process) and has_input(as_json), what='a line')
+    first = process.stdout.readline().decode().split('\t')
+    assert first[0] > '2020' and first[1:5] == ['+', f'{top}/member-0000000000', '0', '13']
+    assert json.loads(as_json.stdout.readline())['path'] == first[2]
+    curlew('api', 'POST', f'/v1/groups{top}?ttl=1m', '10.0.0.8:8080')
+    assert process.stdout.readline().decode().split('\t')[1:3] == ['+', f'{top}/member-0000000001']
 
 
 def test_a_reader_who_has_gone_ends_it(curlew, top, watch):

@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: Apache-2.0
+// See the header. Each iteration is a long poll that lasts until the next update is due. So an
+// update always uses a value that the cluster has just confirmed, and no two commands overlap.
+#include "cli/agent.h"
+
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/random.h"
+#include "cli/kept_file.h"
+#include "cli/outage.h"
+#include "cli/process.h"
+#include "cli/target.h"
+
+enum {
+    POLL_MS = 10000,
+    SLACK_MS = 5000, // by which the answer to a poll may be late
+    REST_MS = 1000,  // between two runs of the command
+    FIRST_RETRY_MS = 5000,
+    LAST_RETRY_MS = 300000,
+    SETTLE_TIMES = 5,      // a change waits for at most so many times --settle
+    DOUBT_MS = 15000,      // for the members of a group to come back after trouble
+    RESTORE_JUMP = 1 << 19 // a restore raises the zxid by about twice this per second of uptime
+};
+#define NEVER INT64_MAX
+
+// Starts zeroed: no text.
+struct memo {
+    bool known;
+    struct buffer text;
+};
+
+struct agent {
+    struct call *call;
+    struct agent_options options;
+
+    struct outage outage;
+    char zxid[ZXID_MAX]; // of the last answer; "": the next request reads the value
+    struct buffer value;
+    bool usable;   // the value exists and has enough lines
+    bool troubled; // a request has failed since the last answer
+
+    // Times are those of now_ms.
+    int64_t change_at; // when the new value is due; NEVER: there is none
+    int64_t latest_at; // the limit of change_at, however often the value changes
+    int64_t spread_ms; // the random part of change_at
+    int64_t retry_at;  // NEVER: the last update has succeeded
+    int64_t retry_ms;
+    int64_t doubt_until; // a group that is empty before this may only seem so
+    int64_t believe_at;  // no update comes before this; 0: there is no doubt
+
+    struct memo done;   // the text that was handled last
+    struct memo failed; // the text that waits for retry_at
+    bool opened;        // the file was opened before
+    bool owed;          // the command must run even if the file has the text
+    bool rests;         // the next iteration begins after REST_MS
+};
+
+static int64_t now_ms(void)
+{
+    return (int64_t)(clock_monotonic_ns() / 1000000);
+}
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static void sleep_ms(int64_t ms)
+{
+    nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000}, NULL);
+}
+
+static bool memo_is(const struct memo *memo, const struct buffer *text)
+{
+    return memo->known && buffer_equal(&memo->text, text);
+}
+
+// NULL is no text.
+static void memo_set(struct memo *memo, const struct buffer *text)
+{
+    buffer_clear(&memo->text);
+    memo->known = text != NULL;
+    if (text != NULL)
+        buffer_append(&memo->text, text->data, text->length);
+}
+
+// ---- Signals -------------------------------------------------------------------------------------
+
+static volatile sig_atomic_t updating; // the first signal waits for the end of the update
+static volatile sig_atomic_t asked;    // that signal; 0: none
+
+// Process 1 of a container survives its own signal.
+static _Noreturn void end_by(int number)
+{
+    signal(number, SIG_DFL);
+    raise(number);
+    _exit(128 + number);
+}
+
+static void take_signal(int number)
+{
+    if (updating == 0 || asked != 0)
+        end_by(number);
+    asked = number;
+}
+
+static void catch_signals(void)
+{
+    static const int endings[] = {SIGTERM, SIGINT, SIGHUP};
+    const struct sigaction take = {.sa_handler = take_signal, .sa_flags = SA_RESTART | SA_NODEFER};
+    struct sigaction before;
+
+    for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
+        if (sigaction(endings[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
+            sigaction(endings[i], &take, NULL);
+    }
+    signal(SIGCHLD, SIG_DFL); // if it is ignored, the status of the command is lost
+}
+
+// ---- Updates -------------------------------------------------------------------------------------
+
+static bool run_command(struct agent *agent, const struct buffer *text)
+{
+    char *const *command = agent->options.command;
+
+    if (command[0] == NULL)
+        return true;
+    int status = process_run(command, text, NULL);
+    if (status != 0)
+        notify("%s has ended with %d", command[0], status);
+    agent->rests = true;
+    return status == 0;
+}
+
+// A failed command may have loaded the new text, so it stays owed when the old text is back.
+static bool update_open_file(struct agent *agent, const struct kept_file *file,
+                             const struct buffer *text)
+{
+    bool changes = !file->has_old || !buffer_equal(&file->old, text);
+
+    agent->owed |= changes;
+    if (!agent->owed)
+        return true;
+    if (changes && !kept_file_write(file, text))
+        return false;
+    agent->owed = !run_command(agent, text);
+    if (agent->owed && changes && file->has_old && kept_file_write(file, &file->old))
+        notify("%s has its old text again", file->name);
+    return !agent->owed;
+}
+
+enum result { DONE, FAILED, POSTPONED };
+
+// Without a text the file stays as it is, but a command that is owed runs.
+static enum result update_file(struct agent *agent, const struct buffer *text)
+{
+    struct kept_file file;
+    enum kept_file_state state = kept_file_open(&file, agent->options.into);
+
+    if (state != KEPT_FILE_OPEN)
+        return state == KEPT_FILE_BUSY ? POSTPONED : FAILED;
+    agent->owed |= file.mark >= 0 ? file.was_marked : !agent->opened;
+    agent->opened = true;
+    // Another agent may have written the new text, and run another command.
+    if (text != NULL && file.has_old && buffer_equal(&file.old, text))
+        agent->owed |= agent->done.known && !memo_is(&agent->done, text);
+    if (text == NULL && file.has_old)
+        text = &file.old;
+    bool done = text == NULL || update_open_file(agent, &file, text);
+    kept_file_close(&file, agent->owed);
+    return done ? DONE : FAILED;
+}
+
+// Without a file, a command that has failed is not run again: it may have sent a mail.
+static enum result use_text(struct agent *agent, const struct buffer *text)
+{
+    enum result result = DONE;
+
+    updating = 1;
+    if (agent->options.into != NULL)
+        result = update_file(agent, text);
+    else if (text != NULL && !memo_is(&agent->done, text))
+        run_command(agent, text);
+    updating = 0;
+    if (asked != 0)
+        end_by(asked);
+    if (result == DONE && text != NULL)
+        memo_set(&agent->done, text);
+    return result;
+}
+
+// Returns NULL if the filter fails.
+static const struct buffer *make_text(const struct agent *agent, struct buffer *filtered)
+{
+    const char *filter = agent->options.filter;
+
+    if (filter == NULL)
+        return &agent->value;
+    int status = process_shell(filter, NULL, &agent->value, filtered);
+    if (status != 0)
+        notify("the filter `%s` has ended with %d", filter, status);
+    return status == 0 ? filtered : NULL;
+}
+
+static void try_text(struct agent *agent, const struct buffer *text, bool is_new)
+{
+    enum result result = use_text(agent, text);
+
+    if (result == POSTPONED) {
+        agent->rests = true;
+        return;
+    }
+    bool failed = result == FAILED || (agent->usable && text == NULL);
+    memo_set(&agent->failed, failed ? text : NULL);
+    agent->change_at = agent->retry_at = NEVER;
+    agent->believe_at = 0;
+    if (!failed)
+        return;
+    agent->retry_ms = is_new ? FIRST_RETRY_MS : smaller(2 * agent->retry_ms, LAST_RETRY_MS);
+    agent->retry_at = now_ms() + agent->retry_ms;
+    notify("trying again in %" PRId64 " s", agent->retry_ms / 1000);
+}
+
+static void update(struct agent *agent)
+{
+    struct buffer filtered = {0};
+    const struct buffer *text = agent->usable ? make_text(agent, &filtered) : NULL;
+
+    // A change that leads to the text that has failed does not shorten the pause.
+    if (text != NULL && memo_is(&agent->failed, text))
+        agent->change_at = NEVER;
+    bool is_new = agent->change_at != NEVER;
+    if (is_new || now_ms() >= agent->retry_at)
+        try_text(agent, text, is_new);
+    buffer_deinit(&filtered);
+}
+
+// ---- When an update is due -----------------------------------------------------------------------
+
+static int64_t due_at(const struct agent *agent)
+{
+    int64_t at = agent->change_at != NEVER ? agent->change_at : agent->retry_at;
+
+    return at > agent->believe_at ? at : agent->believe_at;
+}
+
+static void schedule_change(struct agent *agent, int64_t now)
+{
+    const struct agent_options *options = &agent->options;
+
+    if (agent->change_at == NEVER) {
+        agent->spread_ms = (int64_t)(random_u64() % (uint64_t)(options->spread_ms + 1));
+        agent->latest_at = now + SETTLE_TIMES * options->settle_ms + agent->spread_ms;
+    }
+    agent->change_at = smaller(now + options->settle_ms + agent->spread_ms, agent->latest_at);
+}
+
+static int64_t count_lines(const struct buffer *text)
+{
+    int64_t count = 0;
+
+    for (size_t i = 0; i < text->length; i++)
+        count += text->data[i] == '\n' || i + 1 == text->length;
+    return count;
+}
+
+static void take_value(struct agent *agent, const struct reply *reply, bool first, int64_t now)
+{
+    const struct agent_options *options = &agent->options;
+    bool exists = reply->status == 200, few = exists && count_lines(&reply->body) < options->least;
+
+    if (few && (first || agent->usable))
+        notify("%s has fewer than %" PRId64 " lines (--least); waiting for more", options->path,
+               options->least);
+    if (!options->group || reply->body.length > 0 || few) {
+        agent->believe_at = 0;
+    } else if (now < agent->doubt_until && (first || agent->value.length > 0)) {
+        notify("%s is empty after an outage; waiting %d s for its members", options->path,
+               DOUBT_MS / 1000);
+        agent->believe_at = now + DOUBT_MS;
+    }
+    agent->usable = exists && !few;
+    buffer_clear(&agent->value);
+    buffer_append(&agent->value, reply->body.data, reply->body.length);
+    schedule_change(agent, now);
+}
+
+static void take_answer(struct agent *agent, const struct reply *reply)
+{
+    bool first = !agent->outage.answered;
+    int64_t now = now_ms();
+    // No request fails if a backup is restored while the command runs.
+    bool restored = agent->zxid[0] != '\0' &&
+                    strtoll(reply->zxid, NULL, 10) - strtoll(agent->zxid, NULL, 10) > RESTORE_JUMP;
+
+    if (agent->troubled || restored)
+        agent->doubt_until = now + DOUBT_MS;
+    if (outage_end(&agent->outage) && agent->believe_at != 0)
+        agent->believe_at = agent->doubt_until;
+    agent->rests = agent->troubled; // a proxy may refuse every long poll
+    agent->troubled = false;
+    memcpy(agent->zxid, reply->zxid, ZXID_MAX);
+    if (reply->status != 204)
+        take_value(agent, reply, first, now);
+}
+
+// ---- Polling -------------------------------------------------------------------------------------
+
+static bool is_answer(const struct reply *reply)
+{
+    return reply->zxid[0] != '\0' && reply->whole &&
+           (reply->status == 200 || reply->status == 204 || reply->status == 404);
+}
+
+// The next request reads the value again, because the cluster may be another one by then.
+static void note_trouble(struct agent *agent)
+{
+    agent->troubled = true;
+    agent->zxid[0] = '\0';
+}
+
+// Asks for the value, or waits for its next change. `once`: does not try again or another node.
+static bool ask(struct agent *agent, bool once, struct reply *reply)
+{
+    struct client *client = &agent->call->client;
+    struct request request = {.method = "GET"};
+    struct buffer target = {0};
+
+    target_path(&target, agent->options.group ? "/v1/groups" : "/v1/znodes", agent->options.path);
+    buffer_text(&target, "?raw");
+    if (agent->zxid[0] != '\0') {
+        int64_t left_ms = smaller(due_at(agent) - now_ms(), POLL_MS);
+        unsigned wait_ms = left_ms > 0 ? (unsigned)left_ms : 0;
+        buffer_printf(&target, "&wait=%ums&since=%s", wait_ms, agent->zxid);
+        request.silence_ms = wait_ms + SLACK_MS;
+    }
+    request.target = target_text(&target);
+    if (once)
+        client_send_to(client, client->at, &request, reply);
+    else
+        client_send(client, &request, reply);
+    buffer_deinit(&target);
+    if (!is_answer(reply))
+        note_trouble(agent);
+    return is_answer(reply);
+}
+
+// client_send hides short outages, but those can empty a group too. So a single attempt comes
+// first. It also meets the 412 of a cluster that has not reached the zxid.
+static bool poll_value(struct agent *agent, struct reply *reply)
+{
+    if (!agent->troubled && (agent->options.group || agent->zxid[0] != '\0')) {
+        if (ask(agent, true, reply))
+            return true;
+        client_next_node(&agent->call->client);
+    }
+    return ask(agent, false, reply);
+}
+
+enum status agent_run(struct call *call, const struct agent_options *options)
+{
+    static const struct request request = {.method = "GET"};
+    // The first value is due immediately: change_at and latest_at are 0.
+    struct agent agent = {.call = call, .options = *options, .retry_at = NEVER};
+    struct reply reply = {0};
+
+    catch_signals();
+    for (int64_t pause_ms = 0; pause_ms >= 0;) {
+        sleep_ms(pause_ms);
+        process_reap_orphans();
+        if (!poll_value(&agent, &reply)) {
+            pause_ms = outage_pause_ms(&agent.outage, call, &request, &reply);
+            continue;
+        }
+        take_answer(&agent, &reply);
+        if (now_ms() >= due_at(&agent))
+            update(&agent);
+        pause_ms = agent.rests ? REST_MS : 0;
+    }
+    enum status status = call_fail(call, &request, &reply);
+    reply_deinit(&reply);
+    buffer_deinit(&agent.value);
+    buffer_deinit(&agent.done.text);
+    buffer_deinit(&agent.failed.text);
+    return status;
+}

@@ -1,0 +1,331 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The loop of `curlew watch --into`: retries, timing, outages and signals."""
+import os
+import signal
+import subprocess
+import time
+
+import pytest
+
+from agents import children_of, lines_of, need, service_fixture  # noqa: F401
+from client import wait_until
+from command import Curlew
+from daemon import Daemon, binary, environment
+from examples import loopback_address
+from pace import patience
+from relay import Relay
+
+ROUNDING_S = 0.02
+
+
+def now():
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+def join(curlew, group, *addresses):
+    for address in addresses:
+        curlew('api', 'POST', f'/v1/groups{group}?ttl=10m', address)
+
+
+@pytest.fixture
+def relay(daemon):
+    relay = Relay(daemon.port)
+    yield relay
+    relay.close()
+
+
+@pytest.fixture
+def node(tmp_path):
+    """A node that is not started yet, and has the same address at each start."""
+    address = loopback_address()
+    node = Daemon(tmp_path / 'data', listen=f'{address}:2181', host=address)
+    yield node
+    node.stop()
+
+
+# ---- Failures
+
+def test_a_failed_command_is_run_again(curlew, top, service):
+    service.file.write_text('old', encoding='utf-8')
+    service.broken.touch()
+    curlew('put', top, 'new')
+    service.agent(top)
+    service.await_error('trying again in 5 s')
+    assert service.text() == 'old' and service.mark.exists()
+    service.broken.unlink()
+    curlew('put', top, 'new')  # the same text does not shorten the pause
+    service.await_running('new')
+    assert service.times()[1] - service.times()[0] >= 5 - ROUNDING_S
+
+
+def test_a_failed_filter_is_run_again(curlew, top, service):
+    curlew('put', top, 'new')
+    service.agent(top, '--filter', 'if [ -e tried ]; then cat; else touch tried; echo half; false; fi')
+    service.await_running('new')
+    assert service.begun() == ['new'] and 'has ended with 1' in service.errors()
+
+
+@pytest.mark.long(20)
+def test_pauses_double_and_a_new_value_ends_them(curlew, top, service):
+    curlew('put', top, 'bad')
+    service.agent(top)
+    service.await_error('trying again in 20 s', deadline_s=30)
+    first, second, third = service.times()
+    assert second - first >= 5 - ROUNDING_S and third - second >= 10 - ROUNDING_S
+    service.broken.touch()
+    curlew('put', top, 'new')
+    service.await_error('trying again in 5 s', count=2)
+    assert service.begun()[3] == 'new' and service.times()[3] - third < 20
+
+
+@pytest.mark.parametrize('words', [['put', 'good'], ['rm']])
+def test_the_old_text_is_loaded_again_when_a_failed_value_is_withdrawn(curlew, top, service, words):
+    """The failed command may have stopped the service, or loaded a part of the text."""
+    curlew('put', top, 'good')
+    service.agent(top)
+    service.await_running('good')
+    curlew('put', top, 'bad')
+    service.await_error('has its old text again')
+    curlew(words[0], top, *words[1:])
+    wait_until(lambda: service.finished() == ['good', 'good'])
+    service.await_running('good')
+
+
+@pytest.mark.long(8)
+def test_without_a_file_a_failed_command_is_not_run_again(curlew, top, service):
+    curlew('put', top, 'one')
+    service.watch(top, '--', 'sh', '-c', 'cat >>seen; echo >>seen; false')
+    service.await_error('has ended with 1')
+    time.sleep(6)  # longer than the first pause
+    curlew('put', top, 'two')
+    wait_until(lambda: 'two' in lines_of(service.home / 'seen'))
+    assert lines_of(service.home / 'seen') == ['one', 'two']
+
+
+def test_a_failure_is_noticed_if_the_caller_ignores_sigchld(curlew, top, service):
+    curlew('put', top, 'bad')
+    service.agent(top, prefix=need('env', '--ignore-signal=CHLD'))
+    service.await_error('has ended with 1')
+
+
+# ---- Timing
+
+def test_runs_are_a_second_apart(curlew, top, service):
+    curlew('put', top, '1')
+    service.agent(top)
+    service.await_running('1')
+    curlew('put', top, '2')
+    service.await_running('2')
+    assert service.times()[1] - service.times()[0] >= 1 - ROUNDING_S
+
+
+def test_settle_waits_for_quiet_but_not_for_ever(curlew, top, service):
+    curlew('put', top, 'first')
+    service.agent(top, '--settle', '500ms')
+    service.await_running('first')
+    values = iter(range(10**6))
+    wait_until(lambda: curlew('put', top, next(values)) == '' and len(service.begun()) > 1, what='a run while the value changes')
+    time.sleep(1)  # the pause after a run must not be what delays the next one
+    before = now()
+    curlew('put', top, 'last')
+    service.await_running('last')
+    assert service.times()[-1] - before >= 0.5 - ROUNDING_S
+
+
+def test_changes_within_the_settle_time_are_one_update(curlew, top, service, relay):
+    curlew('put', top, 'first')
+    service.agent(top, '--settle', '1h', by=Curlew(relay.url, home=service.home))
+    service.await_running('first')  # the first value does not wait
+    for polls, value in enumerate('abc', 1):
+        wait_until(lambda: b''.join(relay.requests).count(b'&since=') >= polls, what='a poll')
+        curlew('put', top, value)
+    wait_until(lambda: b''.join(relay.requests).count(b'&since=') >= 4, what='a poll')
+    assert service.begun() == ['first']
+
+
+def test_spread_delays_agents_by_different_times(curlew, top, service):
+    files = [service.directory / str(number) for number in range(10)]
+    curlew('put', top, '1')
+    for file in files:
+        service.watch(top, '--spread', '3s', '--into', file)
+    wait_until(lambda: all(lines_of(file) == ['1'] for file in files))
+    curlew('put', top, '2')
+    wait_until(lambda: all(lines_of(file) == ['2'] for file in files))
+    times = [file.stat().st_mtime for file in files]
+    assert max(times) - min(times) > 0.4  # ten random times are closer once in 8 million runs
+
+
+def test_least_counts_members_before_the_filter(curlew, top, service):
+    service.file.write_text('old', encoding='utf-8')
+    join(curlew, top, 'a')
+    service.agent('--group', top, '--least', 2, '--filter', 'echo head; cat')
+    service.await_error('fewer than 2 lines')
+    join(curlew, top, 'b')
+    service.await_running('head,a,b')
+    curlew('rm', f'{top}/member-0000000000')
+    service.await_error('fewer than 2 lines', count=2)
+    join(curlew, top, 'c')
+    service.await_running('head,b,c')
+    assert service.begun() == ['head,a,b', 'head,b,c']
+
+
+def test_least_counts_a_last_line_without_an_end(curlew, top, service):
+    curlew('put', top, 'a\nb')
+    service.agent(top, '--least', 2)
+    service.await_running('a,b')
+
+
+@pytest.mark.parametrize('words', [
+    '--settle=1s', '--spread=1s', '--group --least=1', '--least=-1 true', '--least=few true', '--settle=2d true',
+    '--spread=99999999999d true', '--settle=-1s true', '--into=', '--filter= true'])
+def test_options_that_cannot_be_meant_are_refused(curlew, top, words):
+    ended = curlew.run('watch', top, *words.split())
+    assert ended.returncode == 64 and ended.stderr.startswith('curlew: --')
+
+
+def test_recursive_with_a_file_is_a_warning(curlew, top, service):
+    curlew('put', top, 'text')
+    service.agent('-r', top)
+    service.await_running('text')
+    assert '-r has no effect' in service.errors() and '`curlew export`' in service.errors()
+
+
+# ---- Outages
+
+def test_wait_limits_the_time_until_the_first_answer(node, service):
+    assert Curlew(node.listen, home=service.home).run('watch', '/a', '--wait', '200ms', '--into', service.file).returncode == 69
+
+
+@pytest.mark.long(12)
+def test_an_agent_may_start_before_the_service(node, service):
+    curlew = Curlew(node.listen, home=service.home)
+    service.agent('/a', by=curlew)
+    service.await_error('trying again until', deadline_s=30)
+    node.start()
+    curlew('put', '/a', 'text')
+    service.await_running('text')
+    assert service.errors().count('trying again until') == service.errors().count('answers again') == 1
+
+
+@pytest.mark.parametrize('status', [401, 403, 412, 500, 503])
+def test_a_refusal_does_not_end_an_agent(curlew, top, service, relay, status):
+    curlew('put', top, '1')
+    service.agent(top, by=Curlew(relay.url, home=service.home))
+    service.await_running('1')
+    relay.refusal, relay.refuses = status, b'GET'
+    relay.cut()
+    wait_until(lambda: relay.refuses is None, what='a refusal')
+    curlew('put', top, '2')
+    service.await_running('2')
+
+
+def test_an_outage_is_reported_once_and_keeps_the_file(curlew, top, service, relay):
+    curlew('put', top, '1')
+    service.agent(top, '--wait', '500ms', by=Curlew(relay.url, home=service.home))
+    service.await_running('1')
+    relay.down = True
+    relay.cut()
+    service.await_error('trying again until')
+    curlew('put', top, '2')
+    assert service.text() == '1'
+    relay.down = False
+    service.await_running('2', deadline_s=40)
+    assert service.errors().count('trying again until') == service.errors().count('answers again') == 1
+
+
+@pytest.mark.parametrize('during_reload', [False, True])
+def test_a_restore_does_not_empty_the_list(node, service, during_reload):
+    curlew = Curlew(node.start().listen, home=service.home)
+    join(curlew, '/web', 'a')
+    if during_reload:
+        service.hold.touch()
+    service.agent('--group', '/web', by=curlew)
+    wait_until(service.begun)
+    curlew('backup', service.home / 'backup')
+    node.stop()
+    node.directory = service.home / 'restored'
+    subprocess.run([binary(), 'restore', service.home / 'backup', '--data-dir', node.directory], env=environment(),
+                   capture_output=True, check=True)
+    node.start()
+    service.hold.unlink(missing_ok=True)
+    service.await_error('is empty after an outage')
+    join(curlew, '/web', 'b')
+    service.await_running('b')
+    assert service.begun() == ['a', 'b']
+
+
+@pytest.mark.long(18)
+def test_a_group_that_stays_empty_after_trouble_is_believed(curlew, top, service, relay):
+    join(curlew, top, 'a')
+    service.agent('--group', top, by=Curlew(relay.url, home=service.home))
+    service.await_running('a')
+    relay.refusal, relay.refuses = 412, b'GET'
+    relay.cut()
+    wait_until(lambda: relay.refuses is None, what='a refusal')
+    before = now()
+    curlew('rm', f'{top}/member-0000000000')
+    service.await_running('', deadline_s=30)
+    assert service.times()[-1] - before >= 15 - ROUNDING_S
+
+
+def test_an_empty_group_is_believed_while_all_is_well(curlew, top, service):
+    join(curlew, top, 'a')
+    service.agent('--group', top)
+    service.await_running('a')
+    curlew('rm', f'{top}/member-0000000000')
+    service.await_running('')
+    assert service.errors() == ''
+
+
+# ---- Signals
+
+def process_1(service, *words, **more):
+    """Starts an agent in a PID namespace. Returns `unshare`, which ends with its status, and its pid."""
+    outer = service.watch(*words, prefix=[*need('unshare', '--pid', '--fork'), 'env', '--default-signal=INT'], **more)
+    return outer, wait_until(lambda: children_of(outer.pid))[0]
+
+
+@pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT])
+@pytest.mark.parametrize('moment', ['poll', 'pause'])
+def test_process_1_ends_on_a_signal(curlew, top, service, relay, number, moment):
+    curlew('put', top, 'text')
+    outer, agent = process_1(service, top, '--into', service.file, '--wait', '1s', by=Curlew(relay.url, home=service.home))
+    wait_until(lambda: b'&since=' in b''.join(relay.requests), what='a poll')
+    if moment == 'pause':
+        relay.down = True
+        relay.cut()
+        service.await_error('trying again until')
+    os.kill(agent, number)
+    assert outer.wait(patience(1)) == 128 + number
+
+
+@pytest.mark.parametrize('into', [[], ['--into', 'etc/app.conf']])
+def test_process_1_waits_for_its_command(curlew, top, service, into):
+    service.file.write_text('old', encoding='utf-8')
+    curlew('put', top, 'text')
+    service.hold.touch()
+    outer, agent = process_1(service, top, *into, '--', *service.reload)
+    wait_until(service.begun)
+    os.kill(agent, signal.SIGTERM)
+    service.hold.unlink()
+    assert outer.wait(patience(5)) == 128 + signal.SIGTERM
+    assert service.finished() == service.begun() and not service.mark.exists()
+
+
+def test_a_second_signal_does_not_wait_for_the_command(curlew, top, service):
+    curlew('put', top, 'text')
+    service.hold.touch()
+    outer, agent = process_1(service, top, '--into', service.file, '--', *service.reload)
+    wait_until(service.begun)
+    os.kill(agent, signal.SIGINT)
+    os.kill(agent, signal.SIGTERM)
+    assert outer.wait(patience(1)) > 128 and service.mark.exists()
+
+
+def test_process_1_reaps_orphans(curlew, top, service):
+    """The command waits until one orphan is gone. Another one ends after the command."""
+    script = 'pid=$(true & echo $!); while kill -0 $pid; do sleep 0.02; done; sleep 0.3 & touch over'
+    curlew('put', top, 'text')
+    _, agent = process_1(service, top, '--', 'sh', '-c', script)
+    wait_until((service.home / 'over').exists)
+    wait_until(lambda: children_of(agent) == [], what='no zombie')
