@@ -17,6 +17,7 @@ enum {
     // - Quotas judge the end of a multi, not each of its operations (quota.c).
     // - A multi can set access lists (op_table.h).
     // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as erased.
+    // - The default history keeps the value that each change replaces (history.h).
     // - A name has up to 8,192 bytes instead of 500 (names.h).
     // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (places.h).
     // - After member number 65535 come unused numbers, then those of former spares (members.h).

@@ -17,6 +17,8 @@ enum {
     PASTS_MAX = 8,                // kept histories; none is inside another
     PAST_CHANGES_MAX = 10000,     // of one; the oldest go first
     PAST_BYTES_MAX = 32 << 20,
+    PAST_DEFAULT_FACTOR =
+        10, // the default history has this many times the changes, in the same bytes
 };
 
 enum change_kind {
@@ -69,6 +71,7 @@ enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *pos
 // ---- Kept histories ----------------------------------------------------------------------------
 // Of a subtree that was chosen (OP_HISTORY_KEEP) is also kept what was there before each change, however long ago: what
 // changes seldom is not driven out by what changes often. Ephemerals and places are not kept.
+// Since format 19, the *default history* does the same for the whole tree, beside the chosen ones.
 
 // What a change replaced. Borrowed for the call, or until the next one with the same view.
 struct past_change {
@@ -91,9 +94,11 @@ struct kept_history {
     size_t path_length; // of its top, which the path begins with
 };
 
-// The one that the path belongs to. Errors: MISSING, CORRUPT.
+// The chosen history that the path belongs to. Errors: MISSING, CORRUPT.
 enum error view_past_of(struct view *view, const char *path, size_t length,
                         struct kept_history *history);
+// Errors: MISSING (no znode has changed under format 19), CORRUPT.
+enum error view_default_past(struct view *view, struct kept_history *history);
 // The changes of a history behind a zxid, in order and without values, until visit returns false. Errors: CORRUPT.
 typedef bool (*past_visit)(void *context, const struct past_change *change);
 enum error view_past_changes(struct view *view, uint64_t history, uint64_t after, past_visit visit,

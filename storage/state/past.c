@@ -21,6 +21,8 @@ enum {
     FLAG_ERASED = 4, // since format 19: the data is missing, and the stat still has its length
 };
 
+#define DEFAULT_ID ((uint64_t)INT64_MAX) // above every zxid, so its rows are the last ones
+
 // ---- Rows --------------------------------------------------------------------------------------
 
 static struct bytes line_key(uint8_t key[LINE_KEY_BYTES], uint64_t id)
@@ -86,9 +88,13 @@ static enum error read_lines(struct transaction *transaction, struct past_lines 
     struct row row;
 
     lines->count = 0;
+    lines->all.id = 0;
     enum error error = table_first(transaction, TABLE_PAST, &row);
-    while (error == ERROR_OK && lines->count < PASTS_MAX) {
-        struct past_line *line = &lines->line[lines->count++];
+    while (error == ERROR_OK) {
+        bool chosen = bytes_get_u64_be(row.key.data) != DEFAULT_ID;
+        if (chosen && lines->count == PASTS_MAX)
+            return ERROR_CORRUPT;
+        struct past_line *line = chosen ? &lines->line[lines->count++] : &lines->all;
         error = read_line(&row, line);
         if (error == ERROR_OK)
             error = table_seek(transaction, TABLE_PAST, line_key(key, line->id + 1), &row);
@@ -106,6 +112,7 @@ void past_deinit(struct past_lines *lines)
 {
     for (size_t i = 0; i < PASTS_MAX; i++)
         buffer_deinit(&lines->line[i].path);
+    buffer_deinit(&lines->all.path);
     buffer_deinit(&lines->row);
     buffer_deinit(&lines->data);
 }
@@ -166,9 +173,10 @@ static enum error drop_oldest(struct tree *tree, struct past_line *line)
 
 static enum error trim(struct tree *tree, struct past_line *line)
 {
+    uint32_t most = PAST_CHANGES_MAX * (line->id == DEFAULT_ID ? PAST_DEFAULT_FACTOR : 1u);
     enum error error = ERROR_OK;
 
-    while (error == ERROR_OK && (line->changes > PAST_CHANGES_MAX || line->bytes > PAST_BYTES_MAX))
+    while (error == ERROR_OK && (line->changes > most || line->bytes > PAST_BYTES_MAX))
         error = drop_oldest(tree, line);
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
 }
@@ -239,13 +247,36 @@ static enum error write_parts(struct tree *tree, uint64_t id, uint64_t zxid, uin
     return error;
 }
 
-static enum error write_row(struct tree *tree, struct past_line *line, uint64_t zxid)
+// Adds the change in tree->past.row.
+static enum error add_change(struct tree *tree, struct past_line *line, uint64_t zxid)
 {
     line->index = line->zxid == zxid ? line->index + 1 : 0;
     line->zxid = zxid;
     line->changes++;
     line->bytes += tree->past.row.length;
-    return write_parts(tree, line->id, zxid, line->index);
+    enum error error = write_parts(tree, line->id, zxid, line->index);
+    return error != ERROR_OK ? error : trim(tree, line);
+}
+
+static void begin_line(struct past_line *line, uint64_t id, uint64_t from, const char *path,
+                       size_t length)
+{
+    *line = (struct past_line){.id = id, .from = from, .path = line->path};
+    buffer_clear(&line->path);
+    buffer_append(&line->path, path, length);
+}
+
+// The default history begins with the first change under format 19. A command that has pushed out
+// one of its own changes cannot be undone, so the rest of it is not copied.
+static struct past_line *default_line(struct tree *tree, uint64_t zxid)
+{
+    struct past_line *all = &tree->past.all;
+
+    if (tree->position->format < FORMAT_19)
+        return NULL;
+    if (all->id == 0)
+        begin_line(all, DEFAULT_ID, zxid - 1, "/", 1);
+    return all->from < zxid ? all : NULL;
 }
 
 enum error past_note(struct tree *tree, enum change_kind kind, const char *path, size_t length,
@@ -254,18 +285,21 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
     struct past_lines *lines = &tree->past;
     enum error error = lines->known ? ERROR_OK : read_lines(tree->transaction, lines);
 
-    if (error != ERROR_OK || lines->count == 0 || spot->node.kind == ZNODE_EPHEMERAL ||
+    if (error != ERROR_OK || spot->node.kind == ZNODE_EPHEMERAL ||
         (spot->node.flags & NODE_PLACE) != 0)
         return error;
-    struct past_line *line = find_line(lines, path, length);
-    if (line == NULL)
+    struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
+    if (kept == NULL && all == NULL)
         return ERROR_OK;
     error = make_row(tree, kind, path, length, spot, stamp);
-    if (error == ERROR_OK)
-        error = write_row(tree, line, stamp->zxid);
-    if (error == ERROR_OK)
-        error = trim(tree, line);
-    return error != ERROR_OK ? error : write_line(tree, line);
+    if (error == ERROR_OK && kept != NULL)
+        error = add_change(tree, kept, stamp->zxid);
+    if (error == ERROR_OK && all != NULL)
+        error = add_change(tree, all, stamp->zxid);
+    // These come last, because they use the buffer that has the change.
+    if (error == ERROR_OK && kept != NULL)
+        error = write_line(tree, kept);
+    return error != ERROR_OK || all == NULL ? error : write_line(tree, all);
 }
 
 // ---- Operations --------------------------------------------------------------------------------
@@ -295,9 +329,7 @@ static enum error keep(struct tree *tree, const struct op *op, uint64_t zxid)
     if (path_is_reserved(op->path, op->path_length) || is_in_the_way(lines, op))
         return ERROR_BAD_ARGUMENTS;
     struct past_line *line = &lines->line[lines->count++];
-    *line = (struct past_line){.id = zxid, .from = zxid, .path = line->path};
-    buffer_clear(&line->path);
-    buffer_append(&line->path, op->path, op->path_length);
+    begin_line(line, zxid, zxid, op->path, op->path_length);
     return write_line(tree, line);
 }
 
@@ -335,18 +367,32 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-enum error view_past_of(struct view *view, const char *path, size_t length,
-                        struct kept_history *history)
+// Without a path, it describes the default history.
+static enum error describe(struct view *view, const char *path, size_t length,
+                           struct kept_history *history)
 {
     struct past_lines lines = {0};
     enum error error = read_lines(&view->transaction, &lines);
-    const struct past_line *line = error == ERROR_OK ? find_line(&lines, path, length) : NULL;
+    const struct past_line *line = path != NULL ? find_line(&lines, path, length) : &lines.all;
 
-    if (line != NULL)
+    if (error == ERROR_OK && (line == NULL || line->id == 0))
+        error = ERROR_MISSING;
+    if (error == ERROR_OK)
         *history = (struct kept_history){
             .id = line->id, .from = line->from, .path_length = line->path.length};
     past_deinit(&lines);
-    return error == ERROR_OK && line == NULL ? ERROR_MISSING : error;
+    return error;
+}
+
+enum error view_past_of(struct view *view, const char *path, size_t length,
+                        struct kept_history *history)
+{
+    return describe(view, path, length, history);
+}
+
+enum error view_default_past(struct view *view, struct kept_history *history)
+{
+    return describe(view, NULL, 0, history);
 }
 
 // All parts of the change whose first one the cursor stands at, or only that one if it has the path and there is no list.
@@ -518,6 +564,8 @@ enum error view_get_at(struct view *view, const char *path, size_t length, uint6
 
     enum error error = view_past_of(view, path, length, &history);
     if (error == ERROR_MISSING || (error == ERROR_OK && zxid < history.from))
+        error = view_default_past(view, &history);
+    if (error == ERROR_MISSING || (error == ERROR_OK && zxid < history.from))
         return ERROR_HISTORY_GONE;
     if (error == ERROR_OK)
         error = view_past_changes(view, history.id, zxid, compare, &search);
@@ -613,9 +661,9 @@ enum error past_erase(struct tree *tree, struct erasure *erasure)
     struct past_lines *lines = &tree->past;
     enum error error = read_lines(tree->transaction, lines);
 
-    for (size_t i = 0; i < lines->count && error == ERROR_OK && !erasure->more; i++) {
-        struct past_line *line = &lines->line[i];
-        if (!overlaps(line, op))
+    for (size_t i = 0; i <= lines->count && error == ERROR_OK && !erasure->more; i++) {
+        struct past_line *line = i < lines->count ? &lines->line[i] : &lines->all;
+        if (line->id == 0 || !overlaps(line, op))
             continue;
         error = op->kind == ERASE_CHANGES ? erase_changes(tree, line, erasure)
                                           : erase_values(tree, line, erasure);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How what was before a change is kept, for the subtrees that were chosen. Private to storage/; history.h reads it.
+// Keeps the values that changes replace: for chosen subtrees, and since format 19 for the whole tree.
+// Private to storage/; history.h reads them.
 //
 // TABLE_PAST: id of a kept history (8 bytes, big-endian) -> its record; the same, zxid (8), index (4), part (4) -> what a
 // change replaced, in parts as in changes.h. The oldest go first when there are too many.

@@ -87,8 +87,9 @@ struct past_lines {
     bool known; // they were read in this transaction
     size_t count;
     struct past_line line[PASTS_MAX];
-    struct buffer row;  // scratch
-    struct buffer data; // scratch
+    struct past_line all; // the default history; its id is 0 while there is none
+    struct buffer row;    // scratch
+    struct buffer data;   // scratch
 };
 
 // The quotas that the current command has touched, if they judge only its end (quota_rows.h).

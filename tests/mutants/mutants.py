@@ -242,8 +242,8 @@ MUTANTS = [
     # Locks.
     ('sum_forgets_what_was_there', 'storage/state/operations.c', E, 'sum_add(value, added, &result->number)',
      'sum_add(value % 8, added, &result->number)'),
-    ('kept_history_lacks_deletions', 'storage/state/past.c', E, 'lines->count == 0',
-     'lines->count == 0 || kind == CHANGE_DELETED'),
+    ('kept_history_lacks_deletions', 'storage/state/past.c', E, 'kept == NULL && all == NULL',
+     '(kept == NULL && all == NULL) || kind == CHANGE_DELETED'),
     ('held_without_a_renewal', 'api/resources/place_stream.c', E, '!has_proof(place)', 'false'),
     ('holder_without_renewals_is_not_cut', 'api/resources/place_stream.c', E,
      'held && clock_monotonic_ns() >= renewed_until_ns(place)', 'false'),

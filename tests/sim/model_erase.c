@@ -82,6 +82,8 @@ void erase_model_compare(struct erase_model *model, struct world *world, struct 
         return;
     model->compared = model->erasures.length;
     ASSERT(view_changes(view, 0, check_change, &comparison) == ERROR_OK);
+    if (view_default_past(view, &kept) == ERROR_OK)
+        ASSERT(view_past_changes(view, kept.id, 0, check_past_change, &comparison) == ERROR_OK);
     for (size_t i = 0; i < TENANT_ZNODES; i++) {
         tenant_path(i, path);
         if (view_past_of(view, path, strlen(path), &kept) == ERROR_OK &&

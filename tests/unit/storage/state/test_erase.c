@@ -191,7 +191,8 @@ static void only_the_last_step_is_stored_under_a_key(void **context)
                                       .key_length = 1,
                                       .key_retention_us = 1000000,
                                       .key_capacity = 9};
-    assert_true(step(fixture, ERASE_VALUES, "/a", 0));
+    for (int i = 0; i < 2; i++) // "1" is in the default history too
+        assert_true(step(fixture, ERASE_VALUES, "/a", 0));
     assert_false(step(fixture, ERASE_VALUES, "/a", 0));
     assert_false(fixture->last.result.replayed);
     assert_false(step(fixture, ERASE_VALUES, "/a", 0));

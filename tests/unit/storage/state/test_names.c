@@ -11,6 +11,17 @@
 #include "storage/state/state_internal.h"
 
 // `head`, so many times 'n', and `tail`. The last four results are valid.
+static uint64_t bytes_without_past(struct fixture *fixture)
+{
+    struct op erase = op_make(OP_HISTORY_ERASE, "/");
+
+    erase.kind = ERASE_CHANGES;
+    erase.limit = UINT32_MAX;
+    run(fixture, op_set("/", "", -1)); // the default history has a row from its first change on
+    assert_int_equal(run(fixture, erase), ERROR_OK);
+    return bytes_of(fixture);
+}
+
 static const char *text(const char *head, size_t count, const char *tail)
 {
     static char texts[4][2 * ZNODE_LONG_NAME_MAX];
@@ -172,7 +183,7 @@ static void compare_backwards(struct fixture *fixture, const struct model *model
 static void names_with_one_beginning_stay_apart_and_in_order(void **context)
 {
     struct fixture *fixture = switched(context);
-    uint64_t bytes = bytes_of(fixture);
+    uint64_t bytes = bytes_without_past(fixture);
     struct model model = {0};
     unsigned seed = 1;
 
@@ -183,9 +194,9 @@ static void names_with_one_beginning_stay_apart_and_in_order(void **context)
         size_t i = (size_t)rand_r(&seed) % NAMES;
         struct op op =
             model.exists[i] ? op_delete(model.paths[i], -1) : op_create(model.paths[i], "v");
-        uint64_t before = bytes_of(fixture);
+        uint64_t before = bytes_without_past(fixture);
         assert_int_equal(RUN_MULTI(fixture, op, op_check("/none", -1)), ERROR_NO_NODE);
-        assert_int_equal(bytes_of(fixture), before);
+        assert_int_equal(bytes_without_past(fixture), before);
         assert_int_equal(run(fixture, op), ERROR_OK);
         model.exists[i] = !model.exists[i];
         for (size_t j = 0; j < NAMES; j++)
@@ -198,7 +209,7 @@ static void names_with_one_beginning_stay_apart_and_in_order(void **context)
     drop(loaded);
     assert_int_equal(run(fixture, op_tree("/d", 1000, 0)), ERROR_OK);
     assert_int_equal(run(fixture, op_create("/d", "")), ERROR_OK);
-    assert_int_equal(bytes_of(fixture), bytes); // no stem is left
+    assert_int_equal(bytes_without_past(fixture), bytes); // no stem is left
     for (size_t i = 0; i < NAMES; i++)
         free(model.paths[i]);
 }
@@ -250,9 +261,9 @@ static void a_quota_counts_znodes_and_no_stems(void **context)
     put.quota.max_bytes = UINT64_MAX;
     assert_int_equal(run(fixture, put), ERROR_OK);
     assert_int_equal(run(fixture, op_create(text("/d/", 2000, "c"), "")), ERROR_OK);
-    uint64_t bytes = bytes_of(fixture);
+    uint64_t bytes = bytes_without_past(fixture);
     assert_int_equal(run(fixture, op_create(text("/d/", 4000, ""), "")), ERROR_QUOTA_EXCEEDED);
-    assert_int_equal(bytes_of(fixture), bytes);
+    assert_int_equal(bytes_without_past(fixture), bytes);
 }
 
 static void long_names_wait_in_the_queue_of_a_lock(void **context)

@@ -256,6 +256,107 @@ static void values_of_any_length_come_back(void **context)
     free(data);
 }
 
+// ---- The default history -------------------------------------------------------------------------
+
+static bool count_change(void *context, const struct past_change *change)
+{
+    (void)change;
+    ++*(uint32_t *)context;
+    return true;
+}
+
+// Its id is 0 if there is none.
+static struct kept_history default_history(struct fixture *fixture, uint32_t *count)
+{
+    struct kept_history history = {0};
+    struct view *view;
+
+    *count = 0;
+    assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
+    if (view_default_past(view, &history) == ERROR_OK)
+        assert_int_equal(view_past_changes(view, history.id, history.from, count_change, count),
+                         ERROR_OK);
+    view_close(view);
+    return history;
+}
+
+static void the_default_history_begins_with_format_19(void **context)
+{
+    struct fixture *fixture = *context;
+    uint32_t count;
+
+    run(fixture, op_create("/c", "old"));
+    fixture->format = FORMAT_19;
+    assert_int_equal(RUN_MULTI(fixture, op_set("/c", "refused", -1), op_check("/c", 99)),
+                     ERROR_BAD_VERSION);
+    assert_int_equal(default_history(fixture, &count).id, 0);
+    run(fixture, op_set("/c", "new", -1));
+    assert_int_equal(default_history(fixture, &count).from, 1);
+    assert_int_equal(count, 1);
+    check_then(fixture, "/c", 1, "old");
+    assert_int_equal(error_then(fixture, "/c", 0), ERROR_HISTORY_GONE);
+}
+
+static void the_default_history_is_beside_the_chosen_ones(void **context)
+{
+    struct fixture *fixture = *context;
+    char path[] = "/0";
+
+    fixture->format = FORMAT_19;
+    run(fixture, op_create(path, "first"));
+    run(fixture, op_set(path, "second", -1));
+    for (; path[1] < '0' + PASTS_MAX; path[1]++)
+        assert_int_equal(keep(fixture, path), ERROR_OK);
+    assert_int_equal(keep(fixture, path), ERROR_BAD_ARGUMENTS);
+    assert_int_equal(run(fixture, op_make(OP_HISTORY_FORGET, "/")), ERROR_HISTORY_GONE);
+    run(fixture, op_set("/0", "third", -1));
+    check_changes(fixture, "/0", 0, "11=/0 ");
+    check_then(fixture, "/0", 1, "first");
+    assert_int_equal(run(fixture, op_make(OP_HISTORY_FORGET, "/0")), ERROR_OK);
+    check_then(fixture, "/0", 10, "second");
+}
+
+static void the_default_history_has_a_bound_in_changes(void **context)
+{
+    enum { MOST = PAST_CHANGES_MAX * PAST_DEFAULT_FACTOR, AT_ONCE = 1000 };
+    struct fixture *fixture = *context;
+    struct op *ops = memory_zalloc(AT_ONCE * sizeof *ops);
+    uint32_t count;
+
+    fixture->format = FORMAT_19;
+    run(fixture, op_create("/c", ""));
+    for (size_t i = 0; i < AT_ONCE; i++)
+        ops[i] = op_set("/c", "x", -1);
+    for (size_t i = 0; i < MOST / AT_ONCE; i++)
+        run_entry(fixture, ops, AT_ONCE);
+    assert_int_equal(default_history(fixture, &count).from, 1);
+    assert_int_equal(count, MOST);
+    free(ops);
+}
+
+static void a_deletion_above_the_bound_in_bytes_leaves_a_gap(void **context)
+{
+    enum { LARGE = 1 << 20, ZNODES = (PAST_BYTES_MAX >> 20) + 8 };
+    struct fixture *fixture = *context;
+    char *value = memset(memory_zalloc(LARGE + 1), 'x', LARGE), path[16];
+    uint32_t count;
+
+    fixture->format = FORMAT_19;
+    run(fixture, op_create("/c", ""));
+    for (int i = 0; i < ZNODES; i++) {
+        snprintf(path, sizeof path, "/c/%d", i);
+        run(fixture, op_create(path, value));
+    }
+    assert_int_equal(run(fixture, op_tree("/c", 10000, 0)), ERROR_OK);
+    uint64_t zxid = position_of(fixture).zxid;
+    assert_int_equal(error_then(fixture, "/c/0", zxid - 1), ERROR_HISTORY_GONE);
+    run(fixture, op_create("/c", "again"));
+    assert_int_equal(default_history(fixture, &count).from, zxid);
+    assert_int_equal(count, 1);
+    check_then(fixture, "/c", zxid, NULL);
+    free(value);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
@@ -268,6 +369,10 @@ int main(void)
         TEST(the_oldest_go_first),
         TEST(what_a_refused_command_has_driven_out_is_there),
         TEST(values_of_any_length_come_back),
+        TEST(the_default_history_begins_with_format_19),
+        TEST(the_default_history_is_beside_the_chosen_ones),
+        TEST(the_default_history_has_a_bound_in_changes),
+        TEST(a_deletion_above_the_bound_in_bytes_leaves_a_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
