@@ -59,6 +59,7 @@ api_libapi_a_SOURCES = \
 	api/resources/history_erase.c \
 	api/resources/history_kept.c \
 	api/resources/history_revert.c \
+	api/resources/history_trail.c api/resources/history_trail.h \
 	api/resources/json_merge.c api/resources/json_merge.h \
 	api/resources/leader.c \
 	api/resources/group.c \

@@ -28,6 +28,7 @@ enum {
     KIND_OF_history_get = KIND_READ,
     KIND_OF_history_put = KIND_WRITE,
     KIND_OF_history_post = KIND_MULTI,
+    KIND_OF_root_history_post = KIND_MULTI,
     KIND_OF_history_delete = KIND_DELETE,
     KIND_OF_old_values_delete = KIND_DELETE,
     KIND_OF_old_changes_delete = KIND_DELETE,

@@ -48,6 +48,10 @@ enum query_name {
     QUERY_DRY,
     QUERY_GROUP_VIEW, // `view` of a group
     QUERY_USER,
+    QUERY_LAST,
+    QUERY_TIME,
+    QUERY_SEEN,
+    QUERY_INEXACT,
     QUERY_COUNT
 };
 

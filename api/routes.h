@@ -21,9 +21,12 @@
      QUERY_BIT(PARENTS))
 #define QUERIES_LIST                                                                               \
     (QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR) | QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
-#define QUERIES_HISTORY (QUERIES_LIST | QUERY_BIT(SINCE))
-#define QUERIES_STATE   (QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
-#define QUERIES_DELETE  (QUERY_BIT(VERSION) | QUERY_BIT(RECURSIVE) | QUERY_BIT(LIMIT))
+#define QUERIES_HISTORY (QUERIES_LIST | QUERY_BIT(SINCE) | QUERY_BIT(AT))
+#define QUERIES_REVERT                                                                             \
+    (QUERY_BIT(AT) | QUERY_BIT(TIME) | QUERY_BIT(LAST) | QUERY_BIT(SEEN) | QUERY_BIT(INEXACT) |    \
+     QUERY_BIT(LIMIT) | QUERY_BIT(DRY))
+#define QUERIES_STATE  (QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
+#define QUERIES_DELETE (QUERY_BIT(VERSION) | QUERY_BIT(RECURSIVE) | QUERY_BIT(LIMIT))
 
 #define QUERIES_LOCK                                                                               \
     (QUERY_BIT(SHARED) | QUERY_BIT(SLOTS) | QUERY_BIT(WAIT) | QUERY_BIT(TIMEOUT) |                 \
@@ -66,11 +69,11 @@
     X(DELETE, "/v1/groups/{path}", "group_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE)    \
     X(GET, "/v1/history/{path}", "history_get", history_get, QUERIES_HISTORY, false, READ)         \
     X(PUT, "/v1/history/{path}", "history_put", history_put, QUERIES_NONE, false, OPERATOR)        \
-    X(POST, "/v1/history/{path}", "history_post", history_post, QUERY_BIT(AT) | QUERY_BIT(DRY),    \
-      false, WRITE)                                                                                \
+    X(POST, "/v1/history/{path}", "history_post", history_post, QUERIES_REVERT, false, WRITE)      \
     X(DELETE, "/v1/history/{path}", "history_delete", history_delete, QUERIES_NONE, false,         \
       OPERATOR)                                                                                    \
     X(GET, "/v1/history", "root_history_get", history_get, QUERIES_HISTORY, false, READ)           \
+    X(POST, "/v1/history", "root_history_post", history_post, QUERIES_REVERT, false, WRITE)        \
     X(DELETE, "/v1/old-values/{path}", "old_values_delete", old_values_delete, QUERIES_NONE,       \
       false, OPERATOR)                                                                             \
     X(DELETE, "/v1/old-changes", "old_changes_delete", old_changes_delete, QUERIES_NONE, false,    \

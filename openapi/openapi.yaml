@@ -1774,6 +1774,13 @@ paths:
             changes of that recent period.
           schema: {type: string, pattern: '^(([0-9a-f]{8}\.)?[0-9]{1,16}|[0-9]{1,9}(ms|s|m|h))$'}
           example: 24h
+        - name: at
+          in: query
+          description: |
+            Lists only the changes up to this zxid. If a list is not `complete`, give its `from` here: another history
+            may go back further.
+          schema: {type: integer, minimum: 0}
+          example: 812
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Consistency'
@@ -1813,7 +1820,86 @@ paths:
         '431': {$ref: '#/components/responses/HeadersTooLarge'}
         '500': {$ref: '#/components/responses/Internal'}
         '503': {$ref: '#/components/responses/Unavailable'}
-
+    post:
+      operationId: root_history_post
+      x-needs: write
+      tags: [znodes]
+      summary: Revert the whole tree to an earlier state
+      description: Works like `history_post`, for the path `/`.
+      parameters: &revert_parameters
+        - name: at
+          in: query
+          description: The zxid to revert to. All changes after it are undone.
+          schema: {type: integer, minimum: 0}
+          example: 929
+        - name: time
+          in: query
+          description: The time to revert to, in milliseconds since 1970. All later changes are undone.
+          schema: {type: integer, minimum: 0}
+          example: 1798200000000
+        - name: last
+          in: query
+          description: |
+            Reverts to just before the last change. Changes that wrote the same value again do not count. Nor do
+            changes of ephemeral znodes, locks, containers and znodes with a TTL below the path.
+          allowEmptyValue: true
+          schema: {$ref: '#/components/schemas/Flag'}
+        - name: seen
+          in: query
+          description: |
+            The `zxid` of a dry run. If the subtree has changed since, the reply is `412` and nothing changes. The same
+            changes count as for `last`.
+          schema: {type: integer, minimum: 0}
+          example: 940
+        - name: inexact
+          in: query
+          description: |
+            Also uses the history of watches, which exists with format 18 too. It has no values above 64 KiB, and does
+            not know TTLs and containers: deleted znodes are restored as persistent ones.
+          allowEmptyValue: true
+          schema: {$ref: '#/components/schemas/Flag'}
+        - name: limit
+          in: query
+          description: |
+            Makes at most about this many changes, and no more than fit into a transaction. Repeat the request until
+            it changes nothing. A dry run lists all changes. With `last` it needs `dry`.
+          schema: {type: integer, minimum: 1}
+          example: 1000
+        - name: dry
+          in: query
+          description: Reports what would change, without changing anything.
+          allowEmptyValue: true
+          schema: {$ref: '#/components/schemas/Flag'}
+        - $ref: '#/components/parameters/CurlewSession'
+        - $ref: '#/components/parameters/IdempotencyKey'
+        - $ref: '#/components/parameters/Prefer'
+      responses: &revert_responses
+        '200':
+          description: The subtree was reverted. With `dry`, the changes that a revert would make.
+          headers: *write_headers
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/WentBack'}
+              example: {zxid: 940, created: 1, changed: 2, deleted: 0}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthenticated'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '408': {$ref: '#/components/responses/RequestTimeout'}
+        '409': {$ref: '#/components/responses/Conflict'}
+        '410': {$ref: '#/components/responses/Gone'}
+        '412': {$ref: '#/components/responses/PreconditionFailed'}
+        '413': {$ref: '#/components/responses/BodyTooLarge'}
+        '414': {$ref: '#/components/responses/UriTooLong'}
+        '415': {$ref: '#/components/responses/UnsupportedEncoding'}
+        '421': {$ref: '#/components/responses/Misdirected'}
+        '422': {$ref: '#/components/responses/Unprocessable'}
+        '429': {$ref: '#/components/responses/TooManyRequests'}
+        '431': {$ref: '#/components/responses/HeadersTooLarge'}
+        '500': {$ref: '#/components/responses/Internal'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '504': {$ref: '#/components/responses/OutcomeUnknown'}
+        '507': {$ref: '#/components/responses/DiskFull'}
   /v1/history/{path}:
     parameters:
       - name: path
@@ -1890,64 +1976,27 @@ paths:
       tags: [znodes]
       summary: Revert a subtree to an earlier state
       description: |
-        Reverts the znode and everything below it to the state at the zxid `at`, in one transaction. Znodes that were
-        deleted since then are restored, and znodes that were created since then are deleted. The history records the
-        revert too, so you can undo it.
+        Reverts the znode and everything below it, in one transaction. Name the moment with one of `at`, `time` and
+        `last`. Znodes that were deleted since then are restored, and znodes that were created since then are deleted.
+        The history records the revert too, so you can undo it.
 
+        - The old values come from the kept history of the subtree (see PUT), or from the default history of format 19.
+          If neither has them, the reply is `410 history-gone` and nothing changes.
         - Ephemeral znodes, locks and their ancestors are not deleted. If an ephemeral znode or lock entry has the path
           of a znode to restore, the reply is `409` and nothing changes.
         - A leaf whose TTL or container flag has changed is deleted and created again.
         - A restored znode gets its earlier access list. An existing znode keeps its current one.
-        - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Revert smaller subtrees
-          instead.
-      parameters:
-        - name: at
-          in: query
-          required: true
-          description: The zxid to revert to. All changes after it are undone.
-          schema: {type: integer, minimum: 0}
-          example: 929
-        - name: dry
-          in: query
-          description: Reports what would change, without changing anything.
-          allowEmptyValue: true
-          schema: {$ref: '#/components/schemas/Flag'}
-        - $ref: '#/components/parameters/CurlewSession'
-        - $ref: '#/components/parameters/IdempotencyKey'
-        - $ref: '#/components/parameters/Prefer'
-      responses:
-        '200':
-          description: The subtree was reverted. With `dry`, the changes that a revert would make.
-          headers: *write_headers
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/WentBack'}
-              example: {zxid: 940, created: 1, changed: 2, deleted: 0}
-        '400': {$ref: '#/components/responses/BadRequest'}
-        '401': {$ref: '#/components/responses/Unauthenticated'}
-        '403': {$ref: '#/components/responses/Forbidden'}
-        '404': {$ref: '#/components/responses/NotFound'}
-        '408': {$ref: '#/components/responses/RequestTimeout'}
-        '409': {$ref: '#/components/responses/Conflict'}
-        '410': {$ref: '#/components/responses/Gone'}
-        '412': {$ref: '#/components/responses/PreconditionFailed'}
-        '413': {$ref: '#/components/responses/BodyTooLarge'}
-        '414': {$ref: '#/components/responses/UriTooLong'}
-        '415': {$ref: '#/components/responses/UnsupportedEncoding'}
-        '421': {$ref: '#/components/responses/Misdirected'}
-        '422': {$ref: '#/components/responses/Unprocessable'}
-        '429': {$ref: '#/components/responses/TooManyRequests'}
-        '431': {$ref: '#/components/responses/HeadersTooLarge'}
-        '500': {$ref: '#/components/responses/Internal'}
-        '503': {$ref: '#/components/responses/Unavailable'}
-        '504': {$ref: '#/components/responses/OutcomeUnknown'}
-        '507': {$ref: '#/components/responses/DiskFull'}
+        - If the changes do not fit into one transaction, the reply is `422 too-many-nodes`. Give `limit` then.
+      parameters: *revert_parameters
+      responses: *revert_responses
     delete:
       operationId: history_delete
       x-needs: operator
       tags: [znodes]
       summary: Stop keeping the history of a subtree
-      description: Stops recording changes, and deletes the stored history.
+      description: |
+        Stops recording changes, and deletes the history of this subtree. The other histories keep their old values:
+        to remove a secret, use `old_values_delete`.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -4574,13 +4623,21 @@ components:
           type: array
           description: The affected paths. Present with `dry`, and if nothing had to change.
           items: {$ref: '#/components/schemas/Path'}
+        events:
+          type: array
+          description: What happens to each of `paths`, in the same order.
+          items: {enum: [created, changed, deleted]}
+        at: {$ref: '#/components/schemas/Zxid', description: The zxid that the subtree reverts to. Present with `paths`.}
+        ttl_unknown:
+          const: true
+          description: Because of `inexact`, deleted znodes are restored as persistent ones. Present only with `paths`.
     HistoryPage:
       type: object
       required: [path, from, kept, changes, complete]
       properties:
         path: {$ref: '#/components/schemas/Path'}
         from: {$ref: '#/components/schemas/Zxid', description: No change after this zxid is missing from the list.}
-        kept: {type: boolean, description: 'Whether the replaced values are stored, so that you can revert.'}
+        kept: {type: boolean, description: Whether the changes include the values that they replaced.}
         complete: {type: boolean, description: 'Whether the history still covers the whole request, back to `since` or to the beginning.'}
         changes:
           type: array

@@ -37,11 +37,16 @@ struct window {
     struct history_place oldest; // written
 };
 
-void history_open_item(struct json_writer *json, const struct history_item *item)
+const char *history_event(uint8_t kind)
 {
     static const char *const kinds[] = {
         [CHANGE_CREATED] = "created", [CHANGE_CHANGED] = "changed", [CHANGE_DELETED] = "deleted"};
 
+    return kinds[kind];
+}
+
+void history_open_item(struct json_writer *json, const struct history_item *item)
+{
     json_open(json, '{');
     json_key(json, "zxid");
     json_number(json, item->zxid);
@@ -52,7 +57,7 @@ void history_open_item(struct json_writer *json, const struct history_item *item
         json_text(json, item->user, item->user_length);
     }
     json_key(json, "event");
-    json_string(json, kinds[item->kind]);
+    json_string(json, history_event(item->kind));
     json_key(json, "path");
     json_text(json, item->path, item->path_length);
     json_key(json, "version");
@@ -264,15 +269,33 @@ static void write_next(struct json_writer *json, const struct history_place *bef
     buffer_deinit(&next);
 }
 
+// The first of three histories that has the changes just before `end`: the chosen one, that of the
+// watchers (id 0), or the default one.
+static enum error choose(const struct request *request, struct view *view, uint64_t end,
+                         struct kept_history *kept)
+{
+    bool continues = query_has(&request->query, QUERY_AT);
+
+    enum error error = view_past_of(view, request_path(request), request->path_length, kept);
+    if (error == ERROR_OK && continues && end <= kept->from)
+        *kept = (struct kept_history){0};
+    if (error != ERROR_CORRUPT && kept->id == 0 && continues && end <= view_history_start(view))
+        error = view_default_past(view, kept);
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
 static enum error list(struct history_page *page, struct view *view)
 {
     struct request *request = page->request;
+    uint64_t end = view_position(view)->zxid, at = (uint64_t)request->query.value[QUERY_AT];
     struct kept_history kept = {0};
 
-    enum error error = view_past_of(view, request_path(request), request->path_length, &kept);
-    if (error == ERROR_OK || error == ERROR_MISSING)
+    if (query_has(&request->query, QUERY_AT) && at < end)
+        end = at;
+    enum error error = choose(request, view, end, &kept);
+    if (error == ERROR_OK)
         error = find_first(page, view, &kept);
-    const struct history_place newest = {.zxid = view_position(view)->zxid + 1};
+    const struct history_place newest = {.zxid = end + 1};
     if (!query_has(&request->query, QUERY_CURSOR) || page->before.zxid > newest.zxid)
         page->before = newest; // anybody can make a cursor of any zxid
     struct json_writer json = reply_json(request, 200);

@@ -36,13 +36,15 @@ struct history_item {
     int32_t version;
 };
 
+// The name of an enum change_kind in replies.
+const char *history_event(uint8_t kind);
 // Opens an object with what every change tells; close it with json_close.
 void history_open_item(struct json_writer *json, const struct history_item *item);
 // Appends the changes of a kept history, newest first, with what they replaced. Errors: CORRUPT.
 enum error history_list_kept(struct history_page *page, struct view *view,
                              const struct kept_history *history);
-// Whether the client may see the tree as it was at the zxid of `at`. Errors: HISTORY_GONE.
-enum error history_check_at(const struct request *request, struct view *view,
+// Whether the client may see the tree as it was at that zxid. Errors: HISTORY_GONE.
+enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
                             struct problem *problem);
-// Says why it is not known what was then.
-void history_explain_gone(const struct request *request, struct problem *problem);
+// Says that the old value of a znode is not known. Returns HISTORY_GONE.
+enum error history_explain_gone(const char *path, size_t length, struct problem *problem);

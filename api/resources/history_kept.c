@@ -104,25 +104,25 @@ enum error history_list_kept(struct history_page *page, struct view *view,
     return error;
 }
 
-enum error history_check_at(const struct request *request, struct view *view,
+enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
                             struct problem *problem)
 {
     uint64_t start = visible_past_start(&request->asker.principal, view);
 
-    if ((uint64_t)request->query.value[QUERY_AT] >= start)
+    if (at >= start)
         return ERROR_OK;
     return problem_set(problem, ERROR_HISTORY_GONE,
                        "your grants were set at zxid %" PRIu64 "; older values need admin on /",
                        start);
 }
 
-void history_explain_gone(const struct request *request, struct problem *problem)
+enum error history_explain_gone(const char *path, size_t length, struct problem *problem)
 {
-    problem_set(
+    return problem_set(
         problem, ERROR_HISTORY_GONE,
-        "the old value of %.300s was not kept, or was erased; PUT /v1/history/... keeps values "
-        "after the zxid \"from\" of its reply",
-        request_path(request));
+        "the old value of %.*s is not kept, or was erased; PUT /v1/history/PATH keeps "
+        "the old values of a subtree longer",
+        (int)(length < 300 ? length : 300), path);
 }
 
 // ---- Which ones are kept -------------------------------------------------------------------------

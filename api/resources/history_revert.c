@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The way back: everything at and below a znode becomes what it was. What is to be done follows from the first change of
-// each znode behind that moment, and is written as one multi, on condition that every znode is still as it was looked at.
+// Undo: everything at and below a znode becomes what it was. The plan follows from the trail, and is
+// written as one multi, on condition that every znode is still as it was read.
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,112 +8,40 @@
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/history.h"
+#include "api/resources/history_trail.h"
 #include "api/resources/revision.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "base/memory.h"
 #include "storage/state/access.h"
 #include "storage/state/path.h"
 
-// The first change of a znode behind the moment, and what follows from it.
-struct step {
-    size_t path; // in the plan's paths
-    size_t path_length;
-    uint64_t zxid;
-    uint32_t index;
-    uint32_t deleted_children; // by this plan
-    bool existed;
-    bool changes; // the plan has an operation for it
+// What the plan does with the znode of a step.
+struct action {
+    uint32_t deleted_children;
+    uint8_t kind; // enum change_kind; 0: nothing
 };
 
 struct plan {
     struct request *request;
     struct view *view;
-    struct kept_history history;
-    struct buffer paths;
-    struct buffer steps;     // struct step each
+    struct trail trail;
+    struct action *actions; // one for each step
+    struct buffer ops;
     uint32_t counts[OP_PUT]; // of operations, by enum op_type; at 0: of all
 };
 
-static struct step *steps_of(const struct plan *plan)
+static struct action *action_of(const struct plan *plan, const struct trail_step *step)
 {
-    return (struct step *)(void *)plan->steps.data;
+    return &plan->actions[step - plan->trail.steps];
 }
 
-static size_t count_of(const struct plan *plan)
-{
-    return plan->steps.length / sizeof(struct step);
-}
+// ---- The plan --------------------------------------------------------------------------------------
 
-static const char *path_of(const struct plan *plan, const struct step *step)
-{
-    return (const char *)plan->paths.data + step->path;
-}
-
-// ---- What was --------------------------------------------------------------------------------------
-
-static bool note(void *context, const struct past_change *change)
-{
-    struct plan *plan = context;
-    const struct request *request = plan->request;
-    const struct step step = {.path = plan->paths.length,
-                              .path_length = change->path_length,
-                              .zxid = change->zxid,
-                              .index = change->index,
-                              .existed = change->kind != CHANGE_CREATED};
-
-    if (!path_is_within(change->path, change->path_length, request_path(request),
-                        request->path_length))
-        return true;
-    buffer_append(&plan->paths, change->path, change->path_length);
-    buffer_append(&plan->steps, &step, sizeof step);
-    return true;
-}
-
-static int compare(const void *a, const void *b, void *context)
-{
-    const struct step *first = a, *second = b;
-    int order = path_order(path_of(context, first), first->path_length, path_of(context, second),
-                           second->path_length);
-
-    if (order != 0)
-        return order;
-    if (first->zxid != second->zxid)
-        return first->zxid < second->zxid ? -1 : 1;
-    return (first->index > second->index) - (first->index < second->index);
-}
-
-// Leaves the first change of each znode, parents first.
-static void keep_first(struct plan *plan)
-{
-    struct step *steps = steps_of(plan);
-    size_t count = count_of(plan), kept = 0;
-
-    if (count > 0)
-        qsort_r(steps, count, sizeof *steps, compare, plan);
-    for (size_t i = 0; i < count; i++) {
-        const struct step *before = kept > 0 ? &steps[kept - 1] : NULL;
-        bool again =
-            before != NULL && before->path_length == steps[i].path_length &&
-            memcmp(path_of(plan, before), path_of(plan, &steps[i]), before->path_length) == 0;
-        if (!again)
-            steps[kept++] = steps[i];
-    }
-    plan->steps.length = kept * sizeof *steps;
-}
-
-// ---- What is to be done ----------------------------------------------------------------------------
-
-static bool is_same(const struct znode *now, const struct znode *then)
-{
-    return now->null_data == then->null_data && now->stat.data_length == then->stat.data_length &&
-           (now->stat.data_length == 0 ||
-            memcmp(now->data, then->data, now->stat.data_length) == 0);
-}
-
-static struct op op_of(const struct plan *plan, const struct step *step, enum op_type type)
+static struct op op_of(const struct plan *plan, const struct trail_step *step, enum op_type type)
 {
     return (struct op){.type = (uint8_t)type,
-                       .path = path_of(plan, step),
+                       .path = trail_path(&plan->trail, step),
                        .path_length = step->path_length,
                        .version = -1};
 }
@@ -132,35 +60,39 @@ static void bind_to(struct op *op, const struct znode *now)
     op->match[0] = now->stat.mzxid;
 }
 
-static void add_op(struct plan *plan, struct step *step, const struct op *op, struct buffer *into)
+static void add_op(struct plan *plan, const struct trail_step *step, const struct op *op)
 {
-    command_encode_op(into, op);
-    step->changes = true;
+    struct action *action = action_of(plan, step);
+
+    command_encode_op(&plan->ops, op);
+    action->kind = action->kind != 0 || op->type == OP_SET ? CHANGE_CHANGED
+                   : op->type == OP_CREATE                 ? CHANGE_CREATED
+                                                           : CHANGE_DELETED;
     plan->counts[op->type]++;
     plan->counts[0]++;
 }
 
-static void add_delete(struct plan *plan, struct step *step, const struct znode *now,
-                       struct buffer *into)
+static void add_delete(struct plan *plan, const struct trail_step *step, const struct znode *now)
 {
     struct op op = op_of(plan, step, OP_DELETE);
 
     bind_to(&op, now);
-    add_op(plan, step, &op, into);
+    add_op(plan, step, &op);
 }
 
 // NULL if the parent has not changed.
-static struct step *parent_of(const struct plan *plan, const struct step *step)
+static struct action *parent_of(const struct plan *plan, const struct trail_step *step)
 {
-    const char *path = path_of(plan, step);
-    size_t length = path_parent_length(path, step->path_length), low = 0, high = count_of(plan);
+    const struct trail *trail = &plan->trail;
+    const char *path = trail_path(trail, step);
+    size_t length = path_parent_length(path, step->path_length), low = 0, high = trail->count;
 
     while (low < high) {
         size_t at = (low + high) / 2;
-        struct step *middle = &steps_of(plan)[at];
-        int order = path_order(path_of(plan, middle), middle->path_length, path, length);
+        const struct trail_step *middle = &trail->steps[at];
+        int order = path_order(trail_path(trail, middle), middle->path_length, path, length);
         if (order == 0)
-            return middle;
+            return &plan->actions[at];
         if (order < 0)
             low = at + 1;
         else
@@ -174,9 +106,10 @@ static bool is_held(const struct znode *node)
     return node->kind == ZNODE_EPHEMERAL || node->place;
 }
 
-static bool keeps_children(const struct step *step, const struct znode *now)
+static bool keeps_children(const struct plan *plan, const struct trail_step *step,
+                           const struct znode *now)
 {
-    return now->stat.num_children > step->deleted_children;
+    return now->stat.num_children > action_of(plan, step)->deleted_children;
 }
 
 static bool ends_alike(const struct znode *now, const struct znode *then)
@@ -185,117 +118,107 @@ static bool ends_alike(const struct znode *now, const struct znode *then)
 }
 
 // Ephemeral znodes and locks stay, and so do the znodes above them.
-static enum error encode_delete(struct plan *plan, struct step *step, struct buffer *into)
+static enum error encode_delete(struct plan *plan, const struct trail_step *step)
 {
     struct znode now;
 
-    enum error error = view_get(plan->view, path_of(plan, step), step->path_length, false, &now);
-    if (error != ERROR_OK || is_held(&now) || keeps_children(step, &now))
+    enum error error =
+        view_get(plan->view, trail_path(&plan->trail, step), step->path_length, false, &now);
+    if (error != ERROR_OK || is_held(&now) || keeps_children(plan, step, &now))
         return error == ERROR_NO_NODE ? ERROR_OK : error;
-    add_delete(plan, step, &now, into);
-    struct step *parent = parent_of(plan, step);
+    add_delete(plan, step, &now);
+    struct action *parent = parent_of(plan, step);
     if (parent != NULL)
         parent->deleted_children++;
     return ERROR_OK;
 }
 
 // No operation changes how a znode ends, so a leaf that ends in another way is created again.
-static enum error encode_return(struct plan *plan, struct step *step, struct buffer *into,
+static enum error encode_return(struct plan *plan, const struct trail_step *step,
                                 struct problem *problem)
 {
     struct op op = op_of(plan, step, OP_CREATE);
-    struct past_change change;
-    struct znode now;
+    struct znode then, now;
 
-    enum error error =
-        view_past_change(plan->view, plan->history.id, step->zxid, step->index, &change);
+    enum error error = trail_before(&plan->trail, step, &then);
+    if (error == ERROR_HISTORY_GONE)
+        return history_explain_gone(op.path, op.path_length, problem);
     if (error == ERROR_OK)
         error = view_get(plan->view, op.path, op.path_length, true, &now);
     if (error != ERROR_OK && error != ERROR_NO_NODE)
         return error;
-    if (change.hidden)
-        return ERROR_NO_AUTH;
-    if (change.erased)
-        return problem_set(problem, ERROR_HISTORY_GONE,
-                           "the old value of %.*s was erased; choose a later zxid, or a subtree "
-                           "without this znode",
-                           (int)(op.path_length < 300 ? op.path_length : 300), op.path);
     bool exists = error == ERROR_OK;
     if (exists && is_held(&now))
         return problem_set(problem, ERROR_NODE_EXISTS,
                            "%.*s is an ephemeral znode or a lock now, so it cannot be set",
                            (int)(op.path_length < 300 ? op.path_length : 300), op.path);
-    take_value(&op, &change.before);
-    if (exists && (ends_alike(&now, &change.before) || keeps_children(step, &now))) {
+    take_value(&op, &then);
+    if (exists &&
+        (plan->trail.history == 0 || ends_alike(&now, &then) || keeps_children(plan, step, &now))) {
         op.type = OP_SET;
         bind_to(&op, &now);
-        if (!is_same(&now, &change.before))
-            add_op(plan, step, &op, into);
+        if (!trail_same_value(&now, &then))
+            add_op(plan, step, &op);
         return ERROR_OK;
     }
     if (exists)
-        add_delete(plan, step, &now, into);
-    op.acl = exists && now.acl.length > 0 ? now.acl : change.before.acl;
-    op.kind = change.before.kind;
-    op.ttl_ms = change.before.ttl_ms;
-    add_op(plan, step, &op, into);
+        add_delete(plan, step, &now);
+    op.acl = exists && now.acl.length > 0 ? now.acl : then.acl;
+    op.kind = then.kind;
+    op.ttl_ms = then.ttl_ms;
+    add_op(plan, step, &op);
     return ERROR_OK;
 }
 
-static enum error check_size(const struct plan *plan, const struct buffer *ops,
-                             struct problem *problem)
+static bool fits(const struct plan *plan)
 {
-    const struct api_limits *limits = &plan->request->service->limits;
-    uint32_t most =
-        limits->transaction_nodes < COMMAND_OPS_MAX ? limits->transaction_nodes : COMMAND_OPS_MAX;
+    uint32_t most = plan->request->service->limits.transaction_nodes;
 
-    if (plan->counts[0] <= most && ops->length <= COMMAND_BYTES_MAX / 8 * 7)
-        return ERROR_OK;
-    return problem_set(
-        problem, ERROR_TOO_MANY_NODES,
-        "there is more to change than one transaction can: go back with parts of the "
-        "subtree, one after the other");
+    return plan->counts[0] <= most && plan->counts[0] <= COMMAND_OPS_MAX &&
+           plan->ops.length <= COMMAND_BYTES_MAX / 8 * 7;
 }
 
-// Leaves go first, and parents come first.
-static enum error encode(struct plan *plan, struct buffer *ops, struct problem *problem)
+// Deletes leaves first, then restores parents first, so every beginning of the plan is valid. With
+// `limit` the plan ends where it is full, except in a dry run, which lists all of it.
+static enum error encode(struct plan *plan, struct problem *problem)
 {
-    struct step *steps = steps_of(plan);
-    enum error error = ERROR_OK;
+    const struct query *query = &plan->request->query;
+    const bool in_parts = query_has(query, QUERY_LIMIT), dry = query->value[QUERY_DRY];
+    const size_t count = plan->trail.count;
 
-    for (size_t i = count_of(plan); i > 0 && error == ERROR_OK; i--) {
-        if (!steps[i - 1].existed)
-            error = encode_delete(plan, &steps[i - 1], ops);
-    }
-    for (size_t i = 0; i < count_of(plan) && error == ERROR_OK; i++) {
-        if (!steps[i].existed)
+    for (size_t i = 0; i < 2 * count; i++) {
+        const struct trail_step *step = &plan->trail.steps[i < count ? count - 1 - i : i - count];
+        const struct plan before = *plan;
+        if ((step->kind == CHANGE_CREATED) != (i < count))
             continue;
-        error = encode_return(plan, &steps[i], ops, problem);
-        if (error == ERROR_OK)
-            error = check_size(plan, ops, problem);
+        enum error error =
+            i < count ? encode_delete(plan, step) : encode_return(plan, step, problem);
+        if (error != ERROR_OK)
+            return error;
+        if (in_parts && dry) {
+            buffer_clear(&plan->ops);
+        } else if (in_parts && before.counts[0] > 0 &&
+                   (!fits(plan) || plan->counts[0] > query->value[QUERY_LIMIT])) {
+            plan->ops.length = before.ops.length;
+            memcpy(plan->counts, before.counts, sizeof plan->counts);
+            break;
+        } else if (!fits(plan)) {
+            return problem_set(problem, ERROR_TOO_MANY_NODES,
+                               "there is more to undo than fits into one transaction: add "
+                               "limit=1000, and repeat the request until it changes nothing");
+        }
     }
-    return error != ERROR_OK ? error : check_size(plan, ops, problem);
+    return ERROR_OK;
 }
 
-static enum error make_plan(struct plan *plan, struct buffer *ops, struct problem *problem)
+static enum error make_plan(struct plan *plan, struct problem *problem)
 {
-    const struct request *request = plan->request;
-    uint64_t at = (uint64_t)request->query.value[QUERY_AT];
+    enum error error = trail_read(&plan->trail, plan->request, plan->view, problem);
 
-    enum error error =
-        view_past_of(plan->view, request_path(request), request->path_length, &plan->history);
-    if (error == ERROR_MISSING || (error == ERROR_OK && at < plan->history.from)) {
-        history_explain_gone(request, problem);
-        return ERROR_HISTORY_GONE;
-    }
-    if (error == ERROR_OK)
-        error = history_check_at(request, plan->view, problem);
-    if (error == ERROR_OK)
-        error = view_past_changes(plan->view, plan->history.id, at, note, plan);
     if (error != ERROR_OK)
         return error;
-    keep_first(plan);
-    return encode(plan, ops, problem);
+    plan->actions = memory_zalloc((plan->trail.count + 1) * sizeof *plan->actions);
+    return encode(plan, problem);
 }
 
 // ---- The reply -------------------------------------------------------------------------------------
@@ -316,18 +239,33 @@ static struct json_writer open_reply(struct request *request, const uint32_t *co
     return json;
 }
 
+// Two lists of the same length, because `paths` has always been a list of strings.
+static void write_list(const struct plan *plan, struct json_writer *json, bool paths)
+{
+    json_key(json, paths ? "paths" : "events");
+    json_open(json, '[');
+    for (size_t i = 0; i < plan->trail.count; i++) {
+        const struct trail_step *step = &plan->trail.steps[i];
+        if (plan->actions[i].kind != 0 && paths)
+            json_text(json, trail_path(&plan->trail, step), step->path_length);
+        else if (plan->actions[i].kind != 0)
+            json_string(json, history_event(plan->actions[i].kind));
+    }
+    json_close(json, ']');
+}
+
 static void reply_plan(const struct plan *plan)
 {
     struct json_writer json = open_reply(plan->request, plan->counts);
-    const struct step *steps = steps_of(plan);
 
-    json_key(&json, "paths");
-    json_open(&json, '[');
-    for (size_t i = 0; i < count_of(plan); i++) {
-        if (steps[i].changes)
-            json_text(&json, path_of(plan, &steps[i]), steps[i].path_length);
+    json_key(&json, "at");
+    json_number(&json, plan->trail.at);
+    write_list(plan, &json, true);
+    write_list(plan, &json, false);
+    if (plan->trail.history == 0 && plan->counts[OP_CREATE] > 0) {
+        json_key(&json, "ttl_unknown");
+        json_boolean(&json, true);
     }
-    json_close(&json, ']');
     json_close(&json, '}');
     json_end(&json);
 }
@@ -381,13 +319,13 @@ static void finish(struct request *request)
 
 // ---- The request -----------------------------------------------------------------------------------
 
-static void submit(struct plan *plan, struct command *command, const struct buffer *ops)
+static void submit(struct plan *plan, struct command *command)
 {
     struct buffer encoded = {0};
 
     command->op_count = plan->counts[0];
     command_encode_begin(&encoded, command);
-    buffer_append(&encoded, ops->data, ops->length);
+    buffer_append(&encoded, plan->ops.data, plan->ops.length);
     revision_submit(plan->request, &encoded, finish);
     buffer_deinit(&encoded);
 }
@@ -409,7 +347,6 @@ static void go_back(struct request *request, struct live_view *view)
     struct command command = {.multi = true, .tries = true};
     struct plan plan = {.request = request, .view = view->view};
     struct problem problem = {0};
-    struct buffer ops = {0};
 
     problem.error = check_grants(request, &problem);
     if (problem.error == ERROR_OK)
@@ -418,7 +355,7 @@ static void go_back(struct request *request, struct live_view *view)
         problem.error = revision_outcome(request, view->view, &command);
     bool known = problem.error == ERROR_OK;
     if (problem.error == ERROR_MISSING)
-        problem.error = make_plan(&plan, &ops, &problem);
+        problem.error = make_plan(&plan, &problem);
     read_end(request, view);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
@@ -427,20 +364,24 @@ static void go_back(struct request *request, struct live_view *view)
     else if (request->query.value[QUERY_DRY] || plan.counts[0] == 0)
         reply_plan(&plan);
     else
-        submit(&plan, &command, &ops);
-    buffer_deinit(&plan.paths);
-    buffer_deinit(&plan.steps);
-    buffer_deinit(&ops);
+        submit(&plan, &command);
+    trail_deinit(&plan.trail);
+    free(plan.actions);
+    buffer_deinit(&plan.ops);
 }
 
 void history_post(struct request *request)
 {
+    const struct query *query = &request->query;
     struct problem problem = {0};
     struct live_view view;
 
-    if (!query_has(&request->query, QUERY_AT))
+    if (query_has(query, QUERY_AT) + query_has(query, QUERY_TIME) + query->value[QUERY_LAST] != 1)
         problem_set(&problem, ERROR_BAD_QUERY,
-                    "\"at\" must say to which zxid: GET tells when what changed");
+                    "give one of \"at\" (a zxid), \"time\" and \"last\"; GET lists the changes");
+    else if (query_has(query, QUERY_LIMIT) && query->value[QUERY_LAST] && !query->value[QUERY_DRY])
+        problem_set(&problem, ERROR_BAD_QUERY,
+                    "\"last\" takes \"limit\" only with \"dry\"; use the \"at\" of that reply");
     else if (request->trailing_slash)
         problem_set(&problem, ERROR_BAD_PATH, "the path ends with a slash");
     if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)

@@ -108,15 +108,16 @@ static enum error read_node(const struct request *request, struct view *view, bo
 {
     const char *path = request_path(request);
     size_t length = request->path_length;
+    uint64_t at = (uint64_t)request->query.value[QUERY_AT];
 
     if (!query_has(&request->query, QUERY_AT))
         return view_get(view, path, length, with_data, node);
-    enum error error = history_check_at(request, view, problem);
+    enum error error = history_check_at(request, view, at, problem);
     if (error != ERROR_OK)
         return error;
-    error = view_get_at(view, path, length, (uint64_t)request->query.value[QUERY_AT], node);
+    error = view_get_at(view, path, length, at, node);
     if (error == ERROR_HISTORY_GONE)
-        history_explain_gone(request, problem);
+        history_explain_gone(path, length, problem);
     return error;
 }
 

@@ -67,6 +67,7 @@ ROWS = {
     'quota_put': ('/v1/quotas/t/a', b'{"max_nodes":100}', '/', 201, True),
     'quota_delete': ('/v1/quotas/t/none', None, '/', 404, True),
     'root_history_get': ('/v1/history', None, '/', 200, True),
+    'root_history_post': ('/v1/history?at=0', None, '/', 410, False),
     'lock_get': ('/v1/locks/t/line', None, '/t', 200, True),
     'lock_post': ('/v1/locks/t/line?ttl=1s&wait=1s', b'x', '/t', 400, False),
     'lock_put': ('/v1/locks/t/line?token=1', b'', '/t', 412, True),
