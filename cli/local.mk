@@ -19,8 +19,8 @@ curlew_SOURCES = \
 	cli/grants.c cli/grants.h \
 	cli/guarded.c cli/guarded.h \
 	cli/json.c cli/json.h \
-	cli/lines.h \
 	cli/kept_file.c cli/kept_file.h \
+	cli/lines.h \
 	cli/main.c \
 	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
 	cli/outage.c cli/outage.h \
@@ -55,6 +55,7 @@ curlew_SOURCES = \
 	cli/words/token.c \
 	cli/words/tree.c \
 	cli/words/unlock.c \
+	cli/words/undo.c \
 	cli/words/upgrade.c \
 	cli/words/user.c \
 	cli/words/watch.c \

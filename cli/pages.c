@@ -18,8 +18,8 @@ static int64_t take_page(const struct pages *pages, struct json_object *page)
         pages->item(pages->context, json_object_array_get_idx(items, i));
     if (pages->page_end != NULL)
         pages->page_end(pages->context);
-    if (pages->complete != NULL)
-        *pages->complete = json_flag(page, "complete");
+    if (pages->page != NULL)
+        pages->page(pages->context, page);
     return (int64_t)count;
 }
 

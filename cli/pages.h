@@ -11,8 +11,8 @@ struct pages {
     void (*item)(void *context, struct json_object *item);
     void (*page_end)(void *context); // NULL: nothing to do
     void *context;
-    bool *complete; // takes the last page's member of this name; NULL: there is none
-    int64_t most;   // items after which no further page is asked for; 0: all
+    void (*page)(void *context, struct json_object *page); // after its items; may be NULL
+    int64_t most; // items after which no further page is asked for; 0: all
 };
 
 enum status pages_read(struct call *call, const struct pages *pages);

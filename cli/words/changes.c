@@ -10,8 +10,7 @@
 #include "cli/stream.h"
 #include "cli/target.h"
 
-// NULL for what a person need not know of.
-static const char *mark_of(const char *kind)
+const char *changes_mark(const char *kind)
 {
     static const char *const marks[][2] = {{"created", "+"}, {"changed", "~"}, {"deleted", "-"}};
 
@@ -76,9 +75,9 @@ static void print_words(int64_t version, int64_t size, const char *user)
     }
 }
 
-void changes_print(const struct call *call, struct json_object *change)
+void changes_print(const struct call *call, struct json_object *change, bool with_zxid)
 {
-    const char *path = json_text(change, "path"), *mark = mark_of(json_text(change, "event"));
+    const char *path = json_text(change, "path"), *mark = changes_mark(json_text(change, "event"));
     bool terminal = call->output.terminal;
 
     if (mark == NULL)
@@ -94,6 +93,8 @@ void changes_print(const struct call *call, struct json_object *change)
     (terminal ? print_words : print_columns)(gone ? -1 : number_of(change, "version"),
                                              gone ? -1 : number_of(change, "dataLength"),
                                              json_text(change, "user"));
+    if (with_zxid)
+        printf(terminal ? "   zxid %" PRId64 : "\t%" PRId64, json_number(change, "zxid"));
     putchar('\n');
 }
 
@@ -103,7 +104,7 @@ static bool take_event(void *context, struct json_object *event)
 {
     const char *kind = json_text(event, "event");
 
-    changes_print(context, event);
+    changes_print(context, event, false);
     if (strcmp(kind, "skipped") == 0 || strcmp(kind, "reset") == 0)
         fputs("curlew: changes are missing here: there were too many to follow\n", stderr);
     return output_flush();

@@ -11,30 +11,69 @@
 
 enum { DAY_MS = 86400000 };
 
+struct listing {
+    struct call *call;
+    struct buffer target;
+    int64_t from;   // all changes after this zxid are printed
+    int64_t oldest; // zxid of the last line
+    bool complete;
+};
+
 static void print_change(void *context, struct json_object *change)
 {
-    changes_print(context, change);
+    struct listing *listing = context;
+
+    changes_print(listing->call, change, true);
+    listing->oldest = json_number(change, "zxid");
 }
 
+static void end_page(void *context, struct json_object *page)
+{
+    struct listing *listing = context;
+
+    listing->from = json_number(page, "from");
+    if (listing->from >= listing->oldest) // the history has lost changes since they were printed
+        listing->from = listing->oldest - 1;
+    listing->complete = json_flag(page, "complete");
+}
+
+// Whether the node lists what came before the target's changes. One of release 0.2.0 does not.
+static bool continues(struct listing *listing)
+{
+    struct reply reply = {0};
+
+    buffer_printf(&listing->target, "&at=%" PRId64, listing->from);
+    const struct request request = {.method = "GET", .target = target_text(&listing->target)};
+    bool known = client_send(&listing->call->client, &request, &reply) || reply.status != 400;
+    reply_deinit(&reply);
+    return known;
+}
+
+// Where one history of the cluster ends, another one may go back further.
 static enum status list(struct call *call, const char *path, int64_t since_ms)
 {
-    struct buffer target = {0};
-    bool complete = false;
+    struct listing listing = {.call = call, .from = INT64_MAX, .oldest = INT64_MAX};
+    struct pages pages = {
+        .member = "changes", .item = print_change, .page = end_page, .context = &listing};
+    enum status status;
+    int64_t end;
 
-    target_path(&target, "/v1/history", path);
+    target_path(&listing.target, "/v1/history", path);
     if (since_ms % 1000 == 0 && since_ms > 0) // a time has nine digits at most
-        buffer_printf(&target, "?since=%" PRId64 "s", since_ms / 1000);
+        buffer_printf(&listing.target, "?since=%" PRId64 "s", since_ms / 1000);
     else
-        buffer_printf(&target, "?since=%" PRId64 "ms", since_ms > 0 ? since_ms : 1);
-    const struct pages pages = {.target = target_text(&target),
-                                .member = "changes",
-                                .item = print_change,
-                                .context = call,
-                                .complete = &complete};
-    enum status status = pages_read(call, &pages);
-    if (status == STATUS_DONE && !complete)
-        fputs("curlew: older changes are not known any more\n", stderr);
-    buffer_deinit(&target);
+        buffer_printf(&listing.target, "?since=%" PRId64 "ms", since_ms > 0 ? since_ms : 1);
+    size_t length = listing.target.length;
+    do {
+        end = listing.from;
+        pages.target = target_text(&listing.target);
+        status = pages_read(call, &pages);
+        listing.target.length = length;
+    } while (status == STATUS_DONE && !listing.complete && listing.from < end &&
+             continues(&listing));
+    if (status == STATUS_DONE && !listing.complete)
+        notify("older changes are not known any more");
+    buffer_deinit(&listing.target);
     return status;
 }
 

@@ -2,6 +2,7 @@
 // curlew rm: deletes a znode, with -r all that is below it, too.
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/pages.h"
@@ -56,7 +57,7 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
     struct buffer target = {0};
     struct reply reply = {0};
     enum status status = STATUS_DONE;
-    int64_t count = 0;
+    int64_t count = 0, first = 0;
     bool more = true;
 
     target_path(&target, "/v1/znodes", path);
@@ -69,10 +70,14 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
         struct json_object *deleted = json_read(reply.body.data, reply.body.length);
         more = json_flag(deleted, "more");
         count += json_number(deleted, "deleted");
+        first = first != 0 ? first : strtoll(reply.zxid, NULL, 10);
         json_object_put(deleted);
     }
     if (status != STATUS_DONE && count > 0)
         notify("%" PRId64 " znodes below %s were deleted before", count, brief(path).text);
+    if (count > PIECE && call->output.terminal)
+        notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
+               first - 1, brief(path).text);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;

@@ -35,7 +35,7 @@ static bool take_event(void *context, struct json_object *event)
         }
         members->past_top = true;
     }
-    changes_print(members->call, event);
+    changes_print(members->call, event, false);
     return output_flush();
 }
 

@@ -25,9 +25,15 @@ const struct word words[] = {
      "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n",
      word_watch},
     {"log", "[PATH]", "List recent changes in a subtree, newest first",
-     "Each line is marked + (created), ~ (changed) or - (deleted).\n"
+     "Each line is marked + (created), ~ (changed) or - (deleted), and ends with the\n"
+     "zxid of the change, for `curlew undo --to`.\n"
      "Erasing is for a secret stored by mistake. It needs format 19 and admin on /.\n",
      word_log},
+    {"undo", "PATH", "Undo the last change at or below a znode, or go back further",
+     "Shows what it will change, and asks at a terminal. A second undo takes the first\n"
+     "one back. To go back further, give --to a zxid from `curlew log`, or a time such\n"
+     "as 10m (ago), 14:30 or 2026-12-24T14:30:00Z. Locks and ephemeral znodes stay.\n",
+     word_undo},
     {"import", "DIR PATH", "Import a directory into a subtree",
      "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"
      "input, and zookeeper://HOST:PORT/PATH reads from ZooKeeper. --delete needs a\n"

@@ -40,6 +40,7 @@ enum status word_status(struct call *call);
 enum status word_token(struct call *call);
 enum status word_tree(struct call *call);
 enum status word_unlock(struct call *call);
+enum status word_undo(struct call *call);
 enum status word_upgrade(struct call *call);
 enum status word_user(struct call *call);
 enum status word_watch(struct call *call);

@@ -119,6 +119,30 @@ def live_directories(directory, memory):
         server.stop()
 
 
+def old_values(directory):
+    """What the default history of format 19 costs, beside format 18, once it is full."""
+    for size, connections, keys in ((100, 64, 10000), (4000, 64, 1000), (500000, 4, 10)):
+        servers = [curlewd(f"{directory}/format{number}-{size}") for number in (19, 18)]
+        request(servers[0].port, "PUT", "/v1/cluster/format", '{"format":19}')
+
+        def write(server):
+            before_s = server.processor_s()
+            rate = load(server.port, connections, "PUT", "/v1/znodes/w/k%u?parents", size, keys=keys)["rate"]
+            return rate, (server.processor_s() - before_s) / SECONDS / rate * 1e6
+
+        rounds = [[write(server) for server in servers] for _ in range(2 + ROUNDS)][2:]
+        for i, (what, unit) in enumerate((("writes", "req/s"), ("  processor for each", "us"))):
+            ours, other = (statistics.median(result[i] for result in column) for column in zip(*rounds))
+            row(f"{what}, {size:,} bytes, format 19 and 18", ours, unit, other, ours / other)
+        ours, other = (len(request(server.port, "GET", "/v1/snapshot")[1]) / 2**20 for server in servers)
+        row("  backup", ours, "MiB", other, ours / other)
+        started = time.monotonic()
+        request(servers[0].port, "POST", "/v1/history/w/k1?time=1&dry")
+        row("  undo that searches the whole history", (time.monotonic() - started) * 1000, "ms")
+        for server in servers:
+            server.stop()
+
+
 def tree_bytes(port):
     text = request(port, "GET", "/metrics")[1].decode()
     return float(re.search(r"^curlew_store_bytes (\S+)", text, re.MULTILINE).group(1))
@@ -221,6 +245,8 @@ def table(directory, memory, arguments, most_files):
         many_connections(directory, min(9900, most_files - 200))
     if arguments.only in (None, "live"):
         live_directories(directory, f"{memory}/live")
+    if arguments.only in (None, "undo"):
+        old_values(directory)
     if arguments.only in (None, "checkpoints"):
         checkpoints(directory)
     if arguments.only in (None, "million"):
@@ -237,7 +263,7 @@ def main():
     parser.add_argument("--zookeeper", action="store_true",
                         help="ZooKeeper's clients at three nodes of Curlew, and at three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
-    parser.add_argument("--only", choices=["small", "connections", "live", "checkpoints", "million", *nodes.PARTS,
+    parser.add_argument("--only", choices=["small", "connections", "live", "undo", "checkpoints", "million", *nodes.PARTS,
                                            *watch.PARTS, *access.PARTS, *locks.PARTS])
     arguments = parser.parse_args()
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

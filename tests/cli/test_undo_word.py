@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""curlew undo, and the zxids of curlew log."""
+import json
+import time
+
+import pytest
+
+from client import wait_until
+from command import Curlew
+from terminal import Shell, at_terminal
+
+
+def log(curlew, path):
+    return [line.split('\t') for line in curlew('log', path).splitlines()]
+
+
+def test_undo_takes_back_the_last_change_and_then_itself(curlew, top):
+    for value in ('first', 'good', 'bad'):
+        curlew('put', f'{top}/a', value)
+    assert curlew('undo', '--dry-run', top) == f'~ {top}/a\n'
+    assert curlew('get', f'{top}/a') == 'bad'
+    for value in ('good', 'bad'):
+        assert curlew('undo', top) == f'~ {top}/a\n'
+        assert curlew('get', f'{top}/a') == value
+
+
+def test_undo_brings_a_deleted_subtree_back(curlew, top):
+    curlew('put', f'{top}/a/b', 'precious')
+    curlew('rm', '-r', top)
+    orphan = curlew.run('undo', f'{top}/a')
+    assert orphan.returncode == 1 and 'parent first' in orphan.stderr
+    assert json.loads(curlew('undo', '-j', top))['paths'] == [top, f'{top}/a', f'{top}/a/b']
+    assert curlew('get', f'{top}/a/b') == 'precious'
+
+
+def test_to_takes_the_zxid_that_log_shows(curlew, api, top):
+    zxids = [api.put(top, value).zxid for value in ('good', 'bad', 'worse')]
+    assert [int(line[6]) for line in log(curlew, top)] == zxids[::-1]
+    assert f'zxid {zxids[0]}\n' in at_terminal(curlew.environ, 'log', top)[1]
+    curlew('undo', top, '--to', zxids[0])
+    assert curlew('get', top) == 'good'
+    again = curlew.run('undo', top, '--to', zxids[0])
+    assert (again.returncode, again.stdout) == (0, b'') and 'nothing to undo' in again.stderr
+
+
+def test_to_takes_the_time_that_log_shows(curlew, api, top):
+    curlew.environ['TZ'] = 'IST-5:30'
+    second = api.put(top, 'good').json['stat']['mtime'] // 1000
+    shown = log(curlew, top)[0][0]
+    wait_until(lambda: time.time() > second + 1.01, what='the next second')
+    local = time.gmtime(second + 5.5 * 3600)
+    for text in (shown, *(time.strftime(form, local) for form in ('%T', '%F %T', '%FT%T'))):
+        api.put(top, 'bad')
+        curlew('undo', top, '--to', text)
+        assert curlew('get', top) == 'good', text
+    assert curlew('undo', top, '--to', '1h') == f'- {top}\n'
+
+
+@pytest.mark.parametrize('to', ['', 'yesterday', '-5', '25:00', '2026-02-30 10:00', '2999-01-01T00:00:00Z', '99999999', '9' * 30, '999999d'])
+def test_a_moment_that_cannot_be_meant_changes_nothing(curlew, top, to):
+    curlew('put', top, 'stays')
+    assert curlew.run('undo', top, f'--to={to}').returncode == 64
+    assert curlew('get', top) == 'stays'
+
+
+def test_a_missing_or_unknown_path_changes_nothing(curlew, top):
+    curlew('put', top, 'stays')
+    assert [curlew.run('undo', *words).returncode for words in ([], [''], [top + '/never'])] == [64, 64, 1]
+    assert curlew('get', top) == 'stays'
+
+
+def test_a_person_is_asked_and_a_newer_change_stays(curlew, top):
+    for value in ('good', 'bad'):
+        curlew('put', top, value)
+    status, shown = at_terminal(curlew.environ, 'undo', top, answers=[('[y/N]', 'n\n')])
+    assert (status, curlew('get', top)) == (1, 'bad') and shown.startswith(f'~ {top}\n')
+    shell = Shell(curlew.environ)
+    try:
+        shell.type(f'curlew undo {top}; echo "status $?."\n')
+        shell.expect('[y/N]')
+        curlew('put', top, 'newer')
+        shell.type('y\n')
+        shell.expect('status 2.')
+    finally:
+        shell.close()
+    assert curlew('get', top) == 'newer'
+
+
+def test_a_deletion_in_several_transactions_names_its_undo(start, tmp_path):
+    curlew = Curlew(f'127.0.0.1:{start("--max-transaction-nodes", 1000).port}', home=tmp_path)
+    lines = ''.join(json.dumps({'path': path, 'data': path}) + '\n' for path in ['/big', *(f'/big/{i}' for i in range(2500))])
+    curlew('import', '-', '/big', stdin=lines.encode())
+    was = curlew('export', '/big', '-').splitlines()[1:]
+    shown = at_terminal(curlew.environ, 'rm', '-r', '--yes', '/big')[1]
+    words = shown.split('to undo all: curlew ')[1].splitlines()[0].split()
+    assert len(curlew(*words).splitlines()) == 2501
+    assert curlew('export', '/big', '-').splitlines()[1:] == was
+
+
+def test_log_continues_before_a_kept_history(curlew, top):
+    curlew('put', top, 'early')
+    curlew('api', 'PUT', f'/v1/history{top}')
+    curlew('put', top, 'late')
+    ended = curlew.run('log', top)
+    assert [line.split('\t')[1] for line in ended.stdout.decode().splitlines()] == ['~', '+'] and ended.stderr == ''
