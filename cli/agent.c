@@ -23,9 +23,9 @@ enum {
     REST_MS = 1000,  // between two runs of the command
     FIRST_RETRY_MS = 5000,
     LAST_RETRY_MS = 300000,
-    SETTLE_TIMES = 5,      // a change waits for at most so many times --settle
-    DOUBT_MS = 15000,      // for the members of a group to come back after trouble
-    RESTORE_JUMP = 1 << 19 // a restore raises the zxid by about twice this per second of uptime
+    SETTLE_TIMES = 5,       // a change waits for at most so many times --settle
+    DOUBT_MS = 15000,       // for the members of a group to come back after trouble
+    RESTORE_JUMP = 1 << 19, // a restore sets the zxid to the seconds since 1970 times 2^20
 };
 #define NEVER INT64_MAX
 
