@@ -44,7 +44,8 @@ static void add_children_of_thread(struct buffer *pids, pid_t parent, const char
     fclose(children);
 }
 
-static void add_children(struct buffer *pids, pid_t parent, const struct buffer *spared)
+// Other threads of the guard start only what is no part of the command, such as a token-command.
+static void add_children(struct buffer *pids, pid_t parent, const struct family *family)
 {
     char path[PATH_BYTES];
     struct dirent *thread;
@@ -54,8 +55,9 @@ static void add_children(struct buffer *pids, pid_t parent, const struct buffer 
     if (threads == NULL)
         return;
     while ((thread = readdir(threads)) != NULL) {
-        if (thread->d_name[0] != '.')
-            add_children_of_thread(pids, parent, thread->d_name, spared);
+        pid_t id = (pid_t)strtol(thread->d_name, NULL, 10);
+        if (id > 0 && (parent != family->guard || id == parent))
+            add_children_of_thread(pids, parent, thread->d_name, &family->spared);
     }
     closedir(threads);
 }
@@ -103,12 +105,10 @@ static bool knows_proc(void)
 
 void family_init(struct family *family, bool whole)
 {
-    const struct buffer nobody = {0};
-
-    *family = (struct family){.head = getpid(), .whole = whole};
+    *family = (struct family){.guard = getpid(), .head = getpid(), .whole = whole};
     if (whole)
         prctl(PR_SET_CHILD_SUBREAPER, 1);
-    add_children(&family->spared, family->head, &nobody);
+    add_children(&family->spared, family->head, family);
 }
 
 void family_deinit(struct family *family)
@@ -139,12 +139,12 @@ bool family_signal(const struct family *family, int number)
     bool reached = false;
 
     if (family->whole && knows_proc()) {
-        add_children(&pids, family->head, &family->spared);
+        add_children(&pids, family->head, family);
         if (family->marks[0] != NULL)
             add_marked(&pids, family);
     }
     for (size_t at = 0; at < pids.length; at += PID_BYTES)
-        add_children(&pids, pid_at(&pids, at), &family->spared);
+        add_children(&pids, pid_at(&pids, at), family);
     for (size_t at = 0; at < pids.length; at += PID_BYTES) {
         pid_t pid = pid_at(&pids, at);
         if (getpgid(pid) != family->group)

@@ -82,6 +82,18 @@ void guarded_block(sigset_t *waited, sigset_t *before)
     sigprocmask(SIG_BLOCK, &unasked, NULL);
 }
 
+void guarded_die(int number)
+{
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, number);
+    signal(number, SIG_DFL);
+    raise(number);
+    sigprocmask(SIG_UNBLOCK, &set, NULL);
+    _exit(SIGNALLED + number);
+}
+
 // ---- The environment -----------------------------------------------------------------------------
 
 // Outer locks first; the service takes so many. To another cluster their tokens are those of places that have ended.
@@ -144,6 +156,15 @@ static struct timespec until_next_look(const struct run *run)
 
 // ---- The start -----------------------------------------------------------------------------------
 
+void guarded_exec(char *const *command, char *const *environment, const sigset_t *mask)
+{
+    sigprocmask(SIG_SETMASK, mask, NULL);
+    execvpe(command[0], command, environment);
+    int status = errno == ENOENT ? NO_PROGRAM : NO_PERMISSION;
+    dprintf(STDERR_FILENO, "curlew: %s cannot be run: %s\n", command[0], strerror(errno));
+    _exit(status);
+}
+
 static _Noreturn void become(const struct guarded *guarded, const struct run *run, pid_t parent,
                              char **environment, const sigset_t *mask)
 {
@@ -162,11 +183,7 @@ static _Noreturn void become(const struct guarded *guarded, const struct run *ru
     if (read(run->gate[0], &opened, sizeof opened) != sizeof opened ||
         place_proof_age_ns(run->place) >= last_moment(run))
         raise(SIGKILL);
-    sigprocmask(SIG_SETMASK, mask, NULL);
-    execvpe(guarded->command[0], guarded->command, environment);
-    int status = errno == ENOENT ? NO_PROGRAM : NO_PERMISSION;
-    dprintf(STDERR_FILENO, "curlew: %s cannot be run: %s\n", guarded->command[0], strerror(errno));
-    _exit(status);
+    guarded_exec(guarded->command, environment, mask);
 }
 
 static pid_t start(const struct guarded *guarded, struct run *run, const sigset_t *mask)
@@ -342,13 +359,13 @@ static void take_stop(struct run *run, pid_t stopped, int number)
         fputs("curlew: the command waits for the terminal, which `fg` gives it\n", stderr);
 }
 
-// The command, and all orphans that it has left.
+// The command, and all orphans that it has left. Another thread waits for its own token-command.
 static void collect(struct run *run)
 {
     int status;
     pid_t child;
 
-    while ((child = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
+    while ((child = waitpid(-1, &status, WNOHANG | WUNTRACED | __WNOTHREAD)) > 0) {
         if (WIFSTOPPED(status)) {
             take_stop(run, child, WSTOPSIG(status));
         } else if (child == run->family.group) {

@@ -20,6 +20,10 @@ struct guarded {
 // The signals that guarded_run waits for, PLACE_SIGNAL among them, and none that is ignored. Blocks them, and those that a terminal sends to the
 // background; `before` gets the mask of the caller, which the command will have.
 void guarded_block(sigset_t *waited, sigset_t *before);
+// Ends this program as the signal would, even as process 1.
+_Noreturn void guarded_die(int number);
+// Replaces this process with the command, or exits with 126 or 127 as a shell does.
+_Noreturn void guarded_exec(char *const *command, char *const *environment, const sigset_t *mask);
 // Runs the command. Requires that the place is held. Returns its status as a shell tells it, or one of the above.
 int guarded_run(const struct guarded *guarded, struct place *place, int64_t timeout_ms,
                 const sigset_t *waited, const sigset_t *before);

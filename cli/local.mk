@@ -44,6 +44,7 @@ curlew_SOURCES = \
 	cli/words/find.c \
 	cli/words/get.c \
 	cli/words/import.c \
+	cli/words/join.c \
 	cli/words/lock.c \
 	cli/words/log.c \
 	cli/words/ls.c \

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -21,7 +22,11 @@
 
 enum {
     SILENCE_MS = 12000, // there is a sign of life every 5 s while it waits, and each second later
+    BEATS_MS = 10000,   // a member hears six heartbeats within this, or within a shorter timeout
     PAUSE_MS = 100,
+    REFUSED_MS = 30000,    // pause of a member after a refusal that does not pass by itself
+    WAIT_MAX_MS = 3600000, // the longest wait that the service accepts
+    POLL_MS = 30000,
     LOOK_S = 1,    // the clock of a wait stands still while the machine sleeps
     PROOFS = 3,    // in each timeout
     NODE_PART = 6, // of it: one that hangs leaves time for the others
@@ -33,14 +38,20 @@ struct place {
     const struct place_wish *wish;
     pthread_t owner; // who is woken
     pthread_t line, prover;
-    struct client stream, proofs; // one for each thread
-    char key[KEY_MAX];            // with which the same place is found again
+    struct client *stream, proofs, own; // for `line`, `prover` and `owner`
+    char key[KEY_MAX];                  // with which the same place is found again
     struct buffer target;
     struct buffer piece; // of the next line of the stream
     bool proving;
+    bool entered;      // the service has accepted the entry
+    uint64_t heard_ns; // when the last stream ended; for `lock` also an attempt without an answer
+    // With keep_ms: the ttl first began before `taken_ns`, and last began after `ttl_ns`.
+    uint64_t ttl_ns, taken_ns;
+    bool renewed; // the ttl may have begun again
+    enum status failure;
     bool told;     // that it waits
     bool replaced; // by a late request of its own
-    sem_t left;    // wakes who proves
+    sem_t left;    // wakes both threads
     atomic_bool leaving;
     atomic_uint state; // enum place_state
     _Atomic uint64_t token;
@@ -67,7 +78,17 @@ uint64_t place_proof_age_ns(const struct place *place)
 
 int place_socket(const struct place *place)
 {
-    return exchange_socket(place->stream.exchange);
+    return place->wish->keep_ms != 0 ? -1 : exchange_socket(place->stream->exchange);
+}
+
+struct client *place_client(struct place *place)
+{
+    return &place->own;
+}
+
+enum status place_failure(const struct place *place)
+{
+    return place->failure;
 }
 
 static void change_state(struct place *place, enum place_state state)
@@ -85,6 +106,43 @@ static void end_place(struct place *place, enum place_state before)
         change_state(place, now == PLACE_HELD ? PLACE_LOST : before);
 }
 
+static bool is_over(const struct place *place)
+{
+    enum place_state state = place_state(place);
+
+    return atomic_load(&place->leaving) ||
+           (!place->wish->member && state != PLACE_WAITS && state != PLACE_HELD);
+}
+
+static void name_entries(const struct place *place, struct buffer *target)
+{
+    target_path(target, place->wish->member ? "/v1/groups" : "/v1/locks", place->wish->path);
+}
+
+// Sends a request about the entry with this token. Returns the HTTP status, or 0 without a reply.
+static long ask(struct place *place, struct client *client, const char *method)
+{
+    struct buffer target = {0};
+    struct reply reply = {0};
+
+    name_entries(place, &target);
+    buffer_printf(&target, "?token=%" PRIu64, place_token(place));
+    const struct request request = {.method = method,
+                                    .target = target_text(&target),
+                                    .body = strcmp(method, "PUT") == 0 ? "" : NULL};
+    client_send(client, &request, &reply);
+    long status = reply.status;
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+    return status;
+}
+
+// A 401, 403 or 429 says nothing about the entry.
+static bool says_ended(long status)
+{
+    return status == 412 || status == 404 || status == 410;
+}
+
 // ---- Proofs --------------------------------------------------------------------------------------
 
 static void wait_to_leave(struct place *place, uint64_t ns)
@@ -98,24 +156,33 @@ static void wait_to_leave(struct place *place, uint64_t ns)
     sem_clockwait(&place->left, CLOCK_MONOTONIC, &until);
 }
 
-// Counts from when the question was sent, which is before anybody has answered it.
+static void pause_for(struct place *place, int64_t ms)
+{
+    uint64_t now = clock_monotonic_ns(), until_ns = now + (uint64_t)ms * MS_NS;
+
+    for (; now < until_ns && !is_over(place); now = clock_monotonic_ns())
+        wait_to_leave(place, until_ns - now);
+}
+
+// A proof counts from when its request was sent, and promises the whole timeout. A renewal restarts
+// the whole ttl of a kept lock, so that is only read for as long as its ttl covers the promise.
 static enum place_state prove(struct place *place)
 {
-    struct buffer target = {0};
-    struct reply reply = {0};
+    const struct place_wish *wish = place->wish;
     uint64_t sent_ns = clock_monotonic_ns();
+    bool renews = wish->keep_ms == 0 ||
+                  sent_ns - place->ttl_ns >= (uint64_t)(wish->keep_ms - wish->timeout_ms) * MS_NS;
 
-    target_path(&target, "/v1/locks", place->wish->path);
-    buffer_printf(&target, "?token=%" PRIu64, place_token(place));
-    const struct request request = {.method = "PUT", .target = target_text(&target), .body = ""};
-    bool exists = client_send(&place->proofs, &request, &reply);
-    if (exists)
+    place->renewed |= renews;
+    long status = ask(place, &place->proofs, renews ? "PUT" : "GET");
+    if (status == 200) {
+        if (renews)
+            place->ttl_ns = sent_ns;
         atomic_store(place->proven_ns, sent_ns);
-    bool ended = reply.status == 412 || reply.status == 404 || reply.status == 410;
-    reply_deinit(&reply);
-    buffer_deinit(&target);
-    if (exists || ended)
-        return exists ? PLACE_HELD : PLACE_LOST;
+        return PLACE_HELD;
+    }
+    if (says_ended(status))
+        return PLACE_LOST;
     wait_to_leave(place, PAUSE_MS * MS_NS); // a refusal comes at once, and so would the next one
     return PLACE_WAITS;
 }
@@ -172,15 +239,23 @@ static void tell_waiting(struct place *place)
 static void take_event(struct place *place, struct json_object *event)
 {
     const char *kind = json_text(event, "event");
+    uint64_t token = (uint64_t)json_number(event, "token");
+    bool held = strcmp(kind, "held") == 0, lost = strcmp(kind, "lost") == 0;
 
-    if (strcmp(kind, "held") == 0)
-        take_hold(place, (uint64_t)json_number(event, "token"));
-    else if (strcmp(kind, "waiting") == 0)
-        tell_waiting(place);
-    else if (strcmp(kind, "lost") == 0 && strcmp(json_text(event, "reason"), "replaced") == 0)
+    if (lost && strcmp(json_text(event, "reason"), "replaced") == 0) {
         place->replaced = true;
-    else if (strcmp(kind, "lost") == 0)
+    } else if (place->wish->member) {
+        if (held) {
+            atomic_store(&place->token, token);
+            change_state(place, PLACE_HELD);
+        }
+    } else if (held) {
+        take_hold(place, token);
+    } else if (lost) {
         end_place(place, PLACE_TAKEN);
+    } else if (strcmp(kind, "waiting") == 0) {
+        tell_waiting(place);
+    }
 }
 
 static bool take_bytes(void *context, const void *data, size_t length)
@@ -188,6 +263,8 @@ static bool take_bytes(void *context, const void *data, size_t length)
     struct place *place = context;
     const char *bytes = data;
 
+    if (place->wish->outage != NULL)
+        outage_end(place->wish->outage);
     for (size_t i = 0; i < length; i++) {
         if (bytes[i] != '\n') {
             buffer_u8(&place->piece, (uint8_t)bytes[i]);
@@ -201,91 +278,193 @@ static bool take_bytes(void *context, const void *data, size_t length)
     return !atomic_load(&place->leaving);
 }
 
-static bool is_over(const struct place *place)
+static void make_key(struct place *place)
 {
-    enum place_state state = place_state(place);
-
-    return atomic_load(&place->leaving) || (state != PLACE_WAITS && state != PLACE_HELD);
+    snprintf(place->key, KEY_MAX, "%016" PRIx64 "%016" PRIx64, random_u64(), random_u64());
 }
 
-// Whether the place still exists, and is found again with the key. Nobody else knows that, so what has replaced this connection is an
-// earlier request of its own, which a node that hung has read late.
-static bool can_come_back(const struct place *place, const struct reply *reply, bool entered)
+static bool is_denied(const struct reply *reply)
 {
-    bool cut = reply->status == 200 && !reply->whole;
-    bool for_now = entered && (reply->status == 408 || reply->status == 429);
-
-    return place->replaced || cut || for_now;
+    return reply->status == 401 || reply->status == 403;
 }
 
-// A reply that ends as it should says that there is nothing to come back to.
-static void judge_end(struct place *place, const struct request *request, const struct reply *reply,
-                      bool entered)
+// Whether the cluster is away or busy.
+static bool is_trouble(const struct reply *reply)
 {
-    bool goes_on = can_come_back(place, reply, entered);
+    return reply->status < 400 || reply->status >= 500 || reply->status == 408 ||
+           reply->status == 429;
+}
+
+// Returns the pause before the next request in milliseconds, or -1 if there shall be none.
+static int64_t pause_after(struct place *place, const struct request *request,
+                           const struct reply *reply)
+{
+    const struct place_wish *wish = place->wish;
+    uint64_t silent_ms = (clock_monotonic_ns() - place->heard_ns) / MS_NS;
+
+    if (wish->outage == NULL) {
+        // For a holder, only the proofs decide. A waiting lock has --wait to get a new token.
+        bool hopes = place_state(place) == PLACE_HELD || silent_ms < place->own.options.wait_ms;
+        return place->entered && (is_trouble(reply) || (is_denied(reply) && hopes)) ? PAUSE_MS : -1;
+    }
+    place->stream->in_doubt = false; // the next request has the same key, and finds out
+    wish->outage->answered |= wish->tireless && is_trouble(reply);
+    int64_t pause_ms = outage_pause_ms(wish->outage, place->call, request, reply);
+    // An entry that may still exist must be found again within its timeout. That begins anew when
+    // the cluster is back.
+    int64_t most_ms = (wish->timeout_ms < BEATS_MS ? wish->timeout_ms : BEATS_MS) / 4;
+    bool may_exist =
+        place->entered && (is_trouble(reply) || silent_ms < (uint64_t)wish->timeout_ms);
+    return may_exist && pause_ms > most_ms ? most_ms : pause_ms;
+}
+
+static int64_t judge_failure(struct place *place, const struct request *request,
+                             const struct reply *reply)
+{
+    int64_t pause_ms = pause_after(place, request, reply);
+
+    if (pause_ms >= 0)
+        return pause_ms;
+    enum status status = call_fail(place->call, request, reply);
+    if (place->failure == STATUS_DONE)
+        place->failure = status;
+    if (!place->wish->member) {
+        end_place(place, PLACE_FAILED);
+        return 0;
+    }
+    if (!place->entered)
+        change_state(place, PLACE_FAILED);
+    make_key(place); // the refusal may be stored under the old one
+    return REFUSED_MS;
+}
+
+// Returns the pause before the next request. A reply that ends normally says that the entry has
+// ended. Only this process knows the key, so a connection that has replaced this one is an earlier
+// request of its own, which a hanging node has read late.
+static int64_t judge_end(struct place *place, const struct request *request,
+                         const struct reply *reply)
+{
+    bool comes_back = place->replaced || (reply->status == 200 && !reply->whole);
+    bool ended = reply->status >= 200 && reply->status < 300;
 
     place->replaced = false;
-    if (is_over(place) || goes_on)
-        return;
-    if (reply->status >= 200 && reply->status < 300) {
+    if (is_over(place) || comes_back)
+        return PAUSE_MS;
+    if (ended && place->wish->member) {
+        notify("the entry in %s has ended; joining again", place->wish->path);
+        make_key(place);
+    } else if (ended || strcmp(problem_slug(reply).text, "lock-held") == 0) {
         end_place(place, PLACE_TAKEN);
-    } else if (strcmp(problem_slug(reply).text, "lock-held") == 0) {
-        end_place(place, PLACE_TAKEN);
-    } else if (!entered || (reply->status >= 400 && reply->status < 500)) {
-        problem_tell(&place->stream, request, reply, place->call->common.json,
-                     place->call->common.verbose);
-        end_place(place, PLACE_FAILED);
+    } else {
+        return judge_failure(place, request, reply);
     }
+    return PAUSE_MS;
 }
 
 // Makes the place, or finds it again.
 static struct request make_request(struct place *place)
 {
-    return (struct request){.method = "POST",
-                            .target = target_text(&place->target),
-                            .body = place->wish->value,
-                            .length = strlen(place->wish->value),
-                            .key = place->key,
-                            .headers = {"Accept: application/x-ndjson"},
-                            .sink = take_bytes,
-                            .context = place,
-                            .silence_ms = SILENCE_MS,
-                            .prompt = true};
+    const struct place_wish *wish = place->wish;
+    struct request request = {.method = "POST",
+                              .target = target_text(&place->target),
+                              .body = wish->value,
+                              .length = strlen(wish->value),
+                              .key = place->key};
+
+    if (wish->keep_ms != 0)
+        return request;
+    request.headers[0] = "Accept: application/x-ndjson";
+    request.sink = take_bytes;
+    request.context = place;
+    request.prompt = true;
+    // Nothing else renews a member, so it must leave a hanging node within its timeout.
+    request.silence_ms = !wish->member                 ? SILENCE_MS
+                         : wish->timeout_ms < BEATS_MS ? (unsigned)wish->timeout_ms / 2
+                                                       : BEATS_MS / 2;
+    return request;
 }
 
 static void *stand_in_line(void *context)
 {
     struct place *place = context;
-    const struct timespec pause = {.tv_nsec = PAUSE_MS * (long)MS_NS};
     const struct request request = make_request(place);
     struct reply reply = {0};
-    bool entered = false;
 
     while (!is_over(place)) {
-        client_send(&place->stream, &request, &reply);
-        entered |= reply.delivered;
-        judge_end(place, &request, &reply, entered);
+        client_send(place->stream, &request, &reply);
+        place->entered |= reply.delivered;
+        if (reply.delivered || (reply.status == 0 && place->wish->outage == NULL))
+            place->heard_ns = clock_monotonic_ns();
+        int64_t pause_ms = judge_end(place, &request, &reply);
         buffer_clear(&place->piece);
-        client_next_node(&place->stream);
-        if (!is_over(place))
-            nanosleep(&pause, NULL);
+        client_next_node(place->stream);
+        pause_for(place, pause_ms);
     }
     reply_deinit(&reply);
     return NULL;
 }
 
-// ---- Both ----------------------------------------------------------------------------------------
+// ---- A lock that is kept -------------------------------------------------------------------------
 
-// A proof is good for the whole timeout, also when a proxy has let go of the connection: then the node takes the client for gone.
+// It has no stream that reports its removal. A poll notices that long before the next proof would.
+static void watch_kept(struct place *place)
+{
+    uint64_t since = place_token(place);
+    struct buffer target = {0};
+    struct reply reply = {0};
+
+    while (!is_over(place)) {
+        buffer_clear(&target);
+        name_entries(place, &target);
+        buffer_printf(&target, "?raw&wait=%dms&since=%" PRIu64, POLL_MS, since);
+        const struct request request = {
+            .method = "GET", .target = target_text(&target), .silence_ms = POLL_MS + SILENCE_MS};
+        bool answered = client_send(place->stream, &request, &reply);
+        if (answered)
+            since = strtoull(reply.zxid, NULL, 10);
+        if (reply.status == 200 && says_ended(ask(place, place->stream, "GET")))
+            end_place(place, PLACE_LOST);
+        pause_for(place, answered ? PAUSE_MS : LOOK_S * 1000);
+    }
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+}
+
+static void *take_kept(void *context)
+{
+    struct place *place = context;
+    const struct request request = make_request(place);
+    struct reply reply = {0};
+
+    place->ttl_ns = clock_monotonic_ns();
+    client_send(place->stream, &request, &reply);
+    place->taken_ns = clock_monotonic_ns();
+    if (reply.status == 200)
+        take_hold(place, strtoull((const char *)reply.body.data, NULL, 10));
+    else
+        judge_end(place, &request, &reply);
+    reply_deinit(&reply);
+    watch_kept(place);
+    return NULL;
+}
+
+// ---- Taking and leaving --------------------------------------------------------------------------
+
+// A proof is good for the whole timeout, even if a proxy has closed the connection: hence the grace
+// of a lock. A member has none, so that it is gone as soon as this process is.
 static void make_target(struct place *place)
 {
     const struct place_wish *wish = place->wish;
 
-    target_path(&place->target, "/v1/locks", wish->path);
-    buffer_printf(&place->target, "?timeout=%" PRId64 "ms&grace=%" PRId64 "ms", wish->timeout_ms,
-                  wish->timeout_ms);
-    if (wish->wait_ms >= 0)
-        buffer_printf(&place->target, "&wait=%" PRId64 "ms", wish->wait_ms);
+    name_entries(place, &place->target);
+    if (wish->keep_ms != 0)
+        buffer_printf(&place->target, "?ttl=%" PRId64 "ms", wish->keep_ms);
+    else
+        buffer_printf(&place->target, "?timeout=%" PRId64 "ms&grace=%" PRId64 "ms",
+                      wish->timeout_ms, wish->member ? 0 : wish->timeout_ms);
+    if (wish->wait_ms >= 0 && wish->keep_ms == 0)
+        buffer_printf(&place->target, "&wait=%" PRId64 "ms",
+                      wish->wait_ms < WAIT_MAX_MS ? wish->wait_ms : WAIT_MAX_MS);
     if (wish->slots != PLACE_ALONE)
         buffer_printf(&place->target, "&slots=%" PRId64, wish->slots);
     if (wish->shared)
@@ -311,16 +490,21 @@ struct place *place_take(struct call *call, const struct place_wish *wish)
     place->wish = wish;
     place->owner = pthread_self();
     sem_init(&place->left, 0, 0);
-    snprintf(place->key, KEY_MAX, "%016" PRIx64 "%016" PRIx64, random_u64(), random_u64());
+    make_key(place);
     make_target(place);
+    // The stream gets a new client in the call, because messages about failures describe that one.
+    place->own = call->client;
+    place->stream = &call->client;
     quiet.stop = &place->leaving;
-    client_init(&place->stream, &call->settings, &quiet);
+    client_init(place->stream, &call->settings, &quiet);
     quiet.show_requests = false;
     quiet.wait_ms = (unsigned)(wish->timeout_ms / PROOFS);
     quiet.node_ms = (unsigned)(wish->timeout_ms / NODE_PART);
     quiet.patient = true;
     client_init(&place->proofs, &call->settings, &quiet);
-    if (pthread_create(&place->line, NULL, stand_in_line, place) != 0)
+    place->stream->at = place->proofs.at = place->own.at;
+    if (pthread_create(&place->line, NULL, wish->keep_ms != 0 ? take_kept : stand_in_line, place) !=
+        0)
         give_up("another thread");
     return place;
 }
@@ -338,41 +522,54 @@ static uint64_t find_token(struct place *place)
     struct reply reply = {0};
 
     request.sink = is_enough;
-    client_send(&place->call->client, &request, &reply);
+    client_send(&place->own, &request, &reply);
     uint64_t token = reply.status == 200 ? strtoull(reply.zxid, NULL, 10) : 0;
     reply_deinit(&reply);
     return token;
 }
 
-static void give_back(struct place *place, uint64_t token)
+static void give_back(struct place *place)
 {
-    struct buffer target = {0};
-    struct reply reply = {0};
+    if (place_token(place) == 0)
+        return;
+    long status = ask(place, &place->own, "DELETE");
+    if (status != 204 && status != 412 && !place->wish->member)
+        notify("the lock could not be given back: it is free after %s",
+               place->wish->keep_ms != 0 ? "the time of --keep" : "its timeout");
+}
 
-    target_path(&target, "/v1/locks", place->wish->path);
-    buffer_printf(&target, "?token=%" PRIu64, token);
-    const struct request request = {.method = "DELETE", .target = target_text(&target)};
-    if (!client_send(&place->call->client, &request, &reply) && reply.status != 412)
-        fprintf(stderr, "curlew: the lock could not be given back: it is free after its timeout\n");
-    reply_deinit(&reply);
-    buffer_deinit(&target);
+// A renewal has moved the end of the ttl, so the entry is deleted when it would have expired.
+static void end_kept(struct place *place)
+{
+    const struct timespec look = {.tv_nsec = PAUSE_MS * (long)MS_NS};
+
+    while (clock_monotonic_ns() - place->taken_ns < (uint64_t)place->wish->keep_ms * MS_NS)
+        nanosleep(&look, NULL);
+    give_back(place);
 }
 
 void place_leave(struct place *place, bool reached)
 {
     enum place_state state = place_state(place);
-    uint64_t token = place_token(place);
+    bool kept = place->wish->keep_ms != 0, member = place->wish->member;
 
     atomic_store(&place->leaving, true);
     sem_post(&place->left);
-    if (reached && state == PLACE_WAITS && token == 0)
-        token = find_token(place);
-    if (reached && (state == PLACE_WAITS || state == PLACE_HELD) && token != 0)
-        give_back(place, token);
+    sem_post(&place->left);
+    // This ends the poll of a kept lock, and frees a member even if the next request hangs.
+    if (kept || member)
+        shutdown(exchange_socket(place->stream->exchange), SHUT_RDWR);
+    else if (reached && state == PLACE_WAITS && place_token(place) == 0)
+        atomic_store(&place->token, find_token(place));
+    if (reached && !kept && (state == PLACE_WAITS || state == PLACE_HELD))
+        give_back(place);
     pthread_join(place->line, NULL); // which may just begin the other
     if (place->proving)
         pthread_join(place->prover, NULL);
-    client_deinit(&place->stream);
+    if (kept && place->renewed && place_state(place) == PLACE_HELD)
+        end_kept(place);
+    client_deinit(place->stream);
+    place->call->client = place->own;
     client_deinit(&place->proofs);
     buffer_deinit(&place->target);
     buffer_deinit(&place->piece);

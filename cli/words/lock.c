@@ -17,6 +17,7 @@
 
 enum {
     TIMEOUT_MS = 10000,
+    TIMEOUT_LEAST_MS = 500,
     LOCK_MAX = 4096,
     HOST_MAX_BYTES = 256,
     SHOWN_MAX = 200,
@@ -25,6 +26,7 @@ enum {
     SIGNALLED = 128
 };
 #define MS_NS       1000000ull
+#define YEAR_MS     (365 * 86400000ll)
 #define FAREWELL_NS (2000 * MS_NS) // for which who is asked to end gives a place back
 // Two signals within this are one wish: timeout(1) sends two, as does a window that is closed.
 #define AT_ONCE_NS  (200 * MS_NS)
@@ -37,12 +39,13 @@ struct lock {
     struct guarded guarded;
     int64_t taken_status; // when others have it
     bool at_once;
-    uint64_t until_ns; // how long it may wait; UINT64_MAX: for ever
-    bool again;        // queues again when it was lost
-    sigset_t waited;   // signals
-    sigset_t before;   // what was blocked
-    int ending;        // the signal that has asked this program to end; 0: none
-    uint64_t asked_ns; // when it came
+    uint64_t until_ns;    // how long it may wait; UINT64_MAX: for ever
+    bool again;           // queues again when it was lost
+    struct outage outage; // if it does
+    sigset_t waited;      // signals
+    sigset_t before;      // what was blocked
+    int ending;           // the signal that has asked this program to end; 0: none
+    uint64_t asked_ns;    // when it came
     char name[LOCK_MAX];
 };
 
@@ -63,35 +66,53 @@ static struct json_object *describe(char *const *command)
     return value;
 }
 
-// The cluster's id and the path: a token says nothing to another cluster.
-static enum status name_lock(struct lock *lock)
-{
-    const struct request request = {.method = "GET", .target = "/v1/cluster"};
-    struct reply reply = {0};
+static const struct request about_cluster = {.method = "GET", .target = "/v1/cluster"};
 
-    enum status status = call_send(lock->call, &request, &reply);
-    struct json_object *cluster = json_read(reply.body.data, reply.body.length);
+// The cluster's id and the path: a token says nothing to another cluster.
+static bool name_lock(struct lock *lock, struct client *client, struct reply *reply)
+{
+    if (!client_send(client, &about_cluster, reply))
+        return false;
+    struct json_object *cluster = json_read(reply->body.data, reply->body.length);
     snprintf(lock->name, sizeof lock->name, "%s%s", json_text(cluster, "cluster_id"),
              lock->wish.path);
     json_object_put(cluster);
+    return true;
+}
+
+// An election may start before the service. Its outage ends only once it is in the queue, so that a
+// missing grant still counts as a refusal at the start.
+static bool reach_cluster(struct lock *lock)
+{
+    struct reply reply = {0};
+    bool named;
+
+    while (!(named = name_lock(lock, &lock->call->client, &reply))) {
+        uint64_t now = clock_monotonic_ns();
+        int64_t pause_ms = lock->again && now < lock->until_ns
+                               ? outage_pause_ms(&lock->outage, lock->call, &about_cluster, &reply)
+                               : -1;
+        if (pause_ms < 0) {
+            call_fail(lock->call, &about_cluster, &reply);
+            break;
+        }
+        uint64_t pause_ns = (uint64_t)pause_ms * MS_NS, left_ns = lock->until_ns - now;
+        usleep((useconds_t)((pause_ns < left_ns ? pause_ns : left_ns) / 1000));
+    }
     reply_deinit(&reply);
-    return status;
+    return named;
+}
+
+// A backup may have been restored since the election began, which gives the cluster another id.
+static void rename_lock(struct lock *lock, struct place *place)
+{
+    struct reply reply = {0};
+
+    name_lock(lock, place_client(place), &reply);
+    reply_deinit(&reply);
 }
 
 // ---- Signals -------------------------------------------------------------------------------------
-
-// Ends this program as the signal would any other.
-static _Noreturn void die(int number)
-{
-    sigset_t set;
-
-    sigemptyset(&set);
-    sigaddset(&set, number);
-    signal(number, SIG_DFL);
-    raise(number);
-    sigprocmask(SIG_UNBLOCK, &set, NULL);
-    _exit(GUARDED_FAILED);
-}
 
 // Who stood still in the line would be given the lock, and keep it from all behind him. The job waits on in the background.
 static void step_back(void)
@@ -119,7 +140,7 @@ static void take_signal(struct lock *lock, uint64_t within_ns)
         lock->ending = received;
         lock->asked_ns = clock_monotonic_ns();
     } else if (clock_monotonic_ns() - lock->asked_ns >= AT_ONCE_NS) {
-        die(received);
+        guarded_die(received);
     }
 }
 
@@ -170,20 +191,20 @@ static void leave_in_time(struct lock *lock, struct place *place, bool reached)
     }
     while (!atomic_load(&farewell.done)) {
         if (lock->ending != 0 && clock_monotonic_ns() - lock->asked_ns >= FAREWELL_NS)
-            die(lock->ending);
+            guarded_die(lock->ending);
         take_signal(lock, LOOK_MS * MS_NS);
     }
     pthread_join(thread, NULL);
 }
 
-// A place that ended while it waited, since the network was cut for longer than its timeout, says nothing of the lock. Returns whether
-// there is time to take another one.
+// An entry can end while it waits: the network was cut for longer than its timeout, or the longest
+// wait of the service is over. Returns whether there is time to take another one.
 static bool waits_on(struct lock *lock)
 {
     uint64_t now = clock_monotonic_ns();
 
-    if (lock->until_ns != UINT64_MAX && now < lock->until_ns)
-        lock->wish.wait_ms = (int64_t)((lock->until_ns - now) / MS_NS);
+    if (lock->until_ns != UINT64_MAX)
+        lock->wish.wait_ms = now < lock->until_ns ? (int64_t)((lock->until_ns - now) / MS_NS) : 0;
     return now < lock->until_ns;
 }
 
@@ -195,10 +216,12 @@ static int run_once(struct lock *lock)
     enum place_state state = wait_for_lock(lock, place);
     if (lock->ending != 0) {
         leave_in_time(lock, place, true);
-        die(lock->ending);
+        guarded_die(lock->ending);
     }
     switch (state) {
     case PLACE_HELD:
+        if (lock->again)
+            rename_lock(lock, place);
         status =
             guarded_run(&lock->guarded, place, lock->wish.timeout_ms, &lock->waited, &lock->before);
         break;
@@ -224,24 +247,28 @@ static int run_once(struct lock *lock)
 static void begin_wait(struct lock *lock, int64_t wait_ms)
 {
     lock->wish.wait_ms = wait_ms;
-    if (wait_ms >= 0)
+    if (wait_ms >= 0 && wait_ms < 100 * YEAR_MS) // more would overflow
         lock->until_ns = clock_monotonic_ns() + (uint64_t)wait_ms * MS_NS;
 }
 
 static enum status run(struct lock *lock)
 {
-    struct json_object *value = describe(lock->guarded.command);
     const int64_t wait_ms = lock->wish.wait_ms;
     int status;
 
     if (!call_permits(lock->call, false, "run %s under the lock %s", lock->guarded.command[0],
                       lock->wish.path))
         return call_declined(lock->call);
-    if (name_lock(lock) != STATUS_DONE)
+    begin_wait(lock, wait_ms);
+    if (!reach_cluster(lock))
         return (enum status)GUARDED_FAILED;
+    if (lock->outage.pause_ms != 0)
+        waits_on(lock); // the outage has used up a part of -w
+    else
+        begin_wait(lock, wait_ms);
+    struct json_object *value = describe(lock->guarded.command);
     lock->wish.value = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
     lock->guarded.lock = lock->name;
-    begin_wait(lock, wait_ms);
     guarded_block(&lock->waited, &lock->before);
     do {
         status = run_once(lock);
@@ -251,7 +278,7 @@ static enum status run(struct lock *lock)
              (status == NOT_HELD ? waits_on(lock) : lock->again && status == GUARDED_LOST));
     json_object_put(value);
     if (lock->ending != 0 && status == NOT_HELD)
-        die(lock->ending);
+        guarded_die(lock->ending);
     if (status == GUARDED_INTERRUPTED) {
         foreground_interrupt();
         status = SIGNALLED + SIGINT;
@@ -259,6 +286,41 @@ static enum status run(struct lock *lock)
     if (status == GUARDED_DISMISSED)
         status = GUARDED_LOST;
     return (enum status)(status == NOT_HELD ? lock->taken_status : status);
+}
+
+// A machine that asks for longer than the lock is kept could run the job a second time.
+static const char *check_keep(const struct lock *lock)
+{
+    const struct place_wish *wish = &lock->wish;
+
+    if (wish->keep_ms < 2 * TIMEOUT_LEAST_MS || wish->keep_ms > YEAR_MS)
+        return "--keep must be from 1s to 365d";
+    if (wish->wait_ms > 0 || wish->shared)
+        return "--keep excludes -w and -s, because other machines would run the job too";
+    if (wish->timeout_ms > wish->keep_ms / 2 || lock->call->common.wait_ms > wish->keep_ms / 2)
+        return "-t and --wait must be at most half of --keep";
+    if (wish->timeout_ms >= 0 && wish->timeout_ms < TIMEOUT_LEAST_MS)
+        return "-t must be at least 500ms";
+    return NULL;
+}
+
+static void set_defaults(struct lock *lock)
+{
+    struct place_wish *wish = &lock->wish;
+    unsigned *patience_ms = &lock->call->client.options.wait_ms;
+    bool kept = wish->keep_ms > 0;
+    int64_t most_ms = kept ? wish->keep_ms / 2 : INT64_MAX;
+
+    if (wish->timeout_ms < 0)
+        wish->timeout_ms = TIMEOUT_MS < most_ms ? TIMEOUT_MS : most_ms;
+    if (*patience_ms > most_ms)
+        *patience_ms = (unsigned)most_ms;
+    if (!kept)
+        wish->keep_ms = 0;
+    if (lock->at_once || kept)
+        wish->wait_ms = 0;
+    if (lock->again)
+        wish->outage = &lock->outage;
 }
 
 // What cannot be meant is refused, and not taken for something else.
@@ -272,6 +334,8 @@ static bool is_right(const struct lock *lock)
         wrong = "--conflict-exit-code must be from 0 to 255";
     else if (lock->wish.path[strspn(lock->wish.path, "/")] == '\0')
         wrong = "a lock has a name, such as /jobs/report";
+    else if (lock->wish.keep_ms >= 0)
+        wrong = check_keep(lock);
     if (wrong != NULL)
         fprintf(stderr, "curlew: %s\n", wrong);
     return wrong == NULL;
@@ -281,6 +345,8 @@ static enum status take_arguments(struct lock *lock)
 {
     struct place_wish *wish = &lock->wish;
     const struct argument rows[] = {
+        {0, "keep", ARGUMENT_DURATION, &wish->keep_ms, "TIME",
+         "keep the lock for this long, even if CMD ends sooner; implies -n"},
         {'n', "nonblock", ARGUMENT_FLAG, &lock->at_once, NULL,
          "exit immediately if the lock is taken"},
         {'w', "max-wait", ARGUMENT_DURATION, &wish->wait_ms, "TIME",
@@ -299,34 +365,35 @@ static enum status take_arguments(struct lock *lock)
     };
     enum status status;
 
-    if (!call_begin(lock->call, rows, 2, -1, &status))
+    // An election has no --keep.
+    if (!call_begin(lock->call, lock->again ? rows + 1 : rows, 2, -1, &status))
         return status;
     wish->path = lock->call->operands.at[0];
     if (!is_right(lock))
         return STATUS_USAGE;
     lock->guarded.command = lock->call->operands.at + 1;
-    if (lock->at_once)
-        wish->wait_ms = 0;
+    set_defaults(lock);
     return run(lock);
+}
+
+static enum status lock_or_elect(struct call *call, bool again)
+{
+    struct lock lock = {
+        .call = call,
+        .wish = {.timeout_ms = -1, .wait_ms = -1, .keep_ms = -1, .slots = PLACE_ALONE},
+        .taken_status = STATUS_NO,
+        .until_ns = UINT64_MAX,
+        .again = again};
+
+    return take_arguments(&lock);
 }
 
 enum status word_lock(struct call *call)
 {
-    struct lock lock = {.call = call,
-                        .wish = {.timeout_ms = TIMEOUT_MS, .wait_ms = -1, .slots = PLACE_ALONE},
-                        .taken_status = STATUS_NO,
-                        .until_ns = UINT64_MAX};
-
-    return take_arguments(&lock);
+    return lock_or_elect(call, false);
 }
 
 enum status word_elect(struct call *call)
 {
-    struct lock lock = {.call = call,
-                        .wish = {.timeout_ms = TIMEOUT_MS, .wait_ms = -1, .slots = PLACE_ALONE},
-                        .taken_status = STATUS_NO,
-                        .until_ns = UINT64_MAX,
-                        .again = true};
-
-    return take_arguments(&lock);
+    return lock_or_elect(call, true);
 }

@@ -50,17 +50,23 @@ const struct word words[] = {
      word_diff},
     {"lock", "PATH [--] CMD...", "Run a command while holding a cluster-wide lock",
      "Exits with the status of CMD. If the lock is lost, ends CMD and exits with 123.\n"
-     "To free a stuck lock, see `curlew help who`.\n"
+     "`curlew unlock` frees a stuck lock.\n"
      "\n"
-     "-n only prevents runs that overlap: a short cron job runs again on a machine\n"
-     "that starts it a moment later. To prevent that, end the job with a sleep, or use\n"
-     "a lock with a TTL, which stays after the job has ended:\n"
-     "    curlew api POST '/v1/locks/jobs/nightly?ttl=50m' \"$(hostname)\" && CMD\n",
+     "To run a cron job on only one machine, use --keep with a time somewhat shorter\n"
+     "than the interval. With -n alone, a short job runs again on a later machine.\n"
+     "    0 * * * *  curlew lock --keep 50m /jobs/report -- CMD\n"
+     "The lock is kept even if CMD fails, and for longer if CMD still runs.\n",
      word_lock},
     {"elect", "PATH [--] CMD...", "Run a command while this process is the elected leader",
      "Like lock, but if the lock is lost, elect ends CMD, waits for the lock again and\n"
-     "restarts CMD. When CMD exits by itself, elect exits with its status.\n",
+     "restarts CMD. It waits out outages of the cluster. When CMD exits by itself,\n"
+     "elect exits with its status. `curlew unlock` makes the leader step down.\n",
      word_elect},
+    {"join", "GROUP VALUE [-- CMD...]", "Be a member of a group while a command runs",
+     "VALUE is usually an address. Exits with the status of CMD. An outage never ends\n"
+     "CMD: join comes back by itself. On SIGTERM, it leaves the group before CMD gets\n"
+     "the signal. Without CMD, it stays a member until it is ended.\n",
+     word_join},
     {"who", "[PATH]", "Show the holders and the queue of a lock, or the members of a group",
      "Exits with status 1 if there are none. In a pipe, the fields are the client or\n"
      "value, the state (holds, waits or member), the time, the token and the command.\n"

@@ -29,6 +29,7 @@ enum status word_export(struct call *call);
 enum status word_find(struct call *call);
 enum status word_get(struct call *call);
 enum status word_import(struct call *call);
+enum status word_join(struct call *call);
 enum status word_lock(struct call *call);
 enum status word_log(struct call *call);
 enum status word_ls(struct call *call);

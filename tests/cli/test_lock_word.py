@@ -364,10 +364,13 @@ def test_locks_of_two_clusters_go_together(curlew, start, top, tmp_path):
     assert other('get', '/a') == '1'
 
 
-def test_writes_end_with_the_lock(curlew, top):
-    script = f'{program()} put {top}/a 1; {program()} api DELETE "/v1/locks{top}/lock?token=$CURLEW_FENCE"; {program()} put {top}/a 2; echo $?'
-    ended = curlew.run('lock', f'{top}/lock', '--', 'sh', '-c', f'trap "" TERM; {script}')
-    assert ended.stdout == b'2\n' and '$CURLEW_FENCE has the token' in ended.stderr
+def test_writes_end_with_the_lock(curlew, top, tmp_path):
+    """The late write is made outside of the command, which is killed two seconds after the lock is lost."""
+    script = f'{program()} put {top}/a 1; echo $CURLEW_LOCK $CURLEW_FENCE'
+    late = Curlew(curlew.environ['CURLEW_URL'], home=tmp_path)
+    late.environ['CURLEW_LOCK'], late.environ['CURLEW_FENCE'] = curlew('lock', f'{top}/lock', '--', 'sh', '-c', script).split()
+    ended = late.run('put', f'{top}/a', 2)
+    assert ended.returncode == 2 and '$CURLEW_FENCE has the token' in ended.stderr
     assert curlew('get', f'{top}/a') == '1'
     assert curlew('lock', '-o', f'{top}/lock', '--', 'sh', '-c', 'echo "$CURLEW_LOCK$CURLEW_FENCE"') == '\n'
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The recipe for a job that runs each minute on exactly one machine, on ten of them, while nodes and machines die. A minute
-lasts until all ten have done with it."""
+"""Cron jobs on ten machines that must run exactly once: with the recipe for curl, and with `curlew lock --keep`."""
 import os
+import pathlib
 import random
 import re
 import signal
@@ -11,8 +11,8 @@ import time
 import pytest
 
 from cluster import CLIENT_PORT
-from daemon import SOURCE, environment
-from pace import patience
+from daemon import SOURCE, binary, environment
+from pace import leisure, patience
 from promise import promised
 
 MACHINES = 10
@@ -64,6 +64,7 @@ def strike(cluster, machines, chance):
 
 @pytest.mark.long
 def test_a_job_runs_on_one_machine_each_minute(make_cluster, tmp_path, seed):
+    """Nodes and machines die. A minute lasts until all ten machines are done with it."""
     for word, text in WORDS.items():
         (tmp_path / word).write_text(f'#!/bin/sh\n{text}\n')
         (tmp_path / word).chmod(0o755)
@@ -85,4 +86,46 @@ def test_a_job_runs_on_one_machine_each_minute(make_cluster, tmp_path, seed):
         assert runs == [held['value']] or (runs == [] and dead is not None and held['value'] == dead.name), (minute, runs, held)
         winners.update(runs)
     assert len(winners) > 1
+    cluster.check_logs()
+
+
+# Name, interval, --keep and duration of each job, in minutes. The last one takes longer than --keep.
+JOBS = [('short', 5, 3.5, 0), ('long', 15, 13, 10), ('overlong', 15, 5, 10)]
+
+
+def start_job(machine, minute, job, minute_s):
+    """The line of the crontab. The job notes when it begins and ends."""
+    name, _, keep, duration = job
+    script = f'echo begin {minute} >>{name}; sleep {max(0.01, duration * minute_s)}; echo end {minute} >>{name}'
+    return subprocess.Popen(
+        [*machine.space.prefix(), pathlib.Path(binary()).parent / 'curlew', 'lock', '--keep', f'{keep * minute_s * 1000:.0f}ms',
+         f'/jobs/{name}', '--', 'sh', '-c', script],
+        cwd=machine.directory, pass_fds=[machine.space.descriptor], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT, env=environment(CURLEW_URL=','.join(machine.nodes), HOME=str(machine.directory)))
+
+
+@pytest.mark.long
+def test_jobs_with_keep_run_exactly_once_for_an_hour(make_cluster, tmp_path, seed):
+    """The clocks of the machines differ by up to half a minute, and a node restarts in each quarter of the hour."""
+    cluster, chance, minute_s = make_cluster(3).start(), random.Random(seed), leisure(2)
+    machines = [Machine(cluster, tmp_path, number) for number in range(MACHINES)]
+    for machine in machines:
+        chance.shuffle(machine.nodes)
+    started, began = [], time.monotonic()
+    for minute in range(0, 60, 5):
+        for late, machine in zip(sorted(chance.uniform(0, 0.5) for _ in machines), chance.sample(machines, MACHINES)):
+            time.sleep(max(0, began + (minute + late) * minute_s - time.monotonic()))
+            started += [(job[0], minute, start_job(machine, minute, job, minute_s)) for job in JOBS if minute % job[1] == 0]
+        if minute % 15 == 5:
+            time.sleep(minute_s)
+            cluster.leader().terminate()
+            cluster.heal()
+    ends = {}
+    for name, minute, process in started:
+        ends.setdefault((name, minute), []).append((process.communicate(timeout=patience(90))[0], process.returncode))
+    for name, interval, _, _ in JOBS:
+        minutes = range(0, 60, interval)
+        assert (tmp_path / name).read_text() == ''.join(f'begin {minute}\nend {minute}\n' for minute in minutes), name
+        for minute in minutes:
+            assert sorted(ends[name, minute]) == [(b'', 0)] + [(b'', 1)] * (MACHINES - 1), (name, minute)
     cluster.check_logs()

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+// curlew join: a value is a member of a group while a command runs. Unlike the command of a lock, it
+// needs no guard, so it stays in the process group of this program and shares its terminal.
+#include <errno.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/guarded.h"
+#include "cli/words/words.h"
+
+enum {
+    TIMEOUT_MS = 10000,
+    TIMEOUT_LEAST_MS = 500,
+    TIMEOUT_MOST_MS = 86400000,
+    VALUE_MAX = 4096,
+    START_MS = 2000, // for which the command waits for the first answer, without --wait
+    LEAVE_MS = 700,  // for which the cluster may take to confirm that the member has left
+    LOOK_MS = 100,
+    SIGNALLED = 128,
+};
+#define MS_NS 1000000l
+
+struct join {
+    struct place_wish wish;
+    struct outage outage;
+    struct place *place; // NULL: it has left
+    bool abandoned;      // a thread still tries to leave
+    sigset_t waited, before;
+};
+
+static void *leave_place(void *place)
+{
+    place_leave(place, true);
+    return NULL;
+}
+
+static void leave(struct join *join)
+{
+    struct timespec until;
+    pthread_t thread;
+
+    if (join->place == NULL)
+        return;
+    clock_gettime(CLOCK_REALTIME, &until);
+    until.tv_nsec += LEAVE_MS * MS_NS;
+    until.tv_sec += until.tv_nsec / (1000 * MS_NS);
+    until.tv_nsec %= 1000 * MS_NS;
+    if (pthread_create(&thread, NULL, leave_place, join->place) != 0) {
+        place_leave(join->place, false);
+    } else if (pthread_timedjoin_np(thread, NULL, &until) != 0) {
+        pthread_detach(thread);
+        join->abandoned = true;
+    }
+    join->place = NULL;
+}
+
+// Any signal from outside ends this program while it has no command.
+static void wait_without_command(struct join *join, uint64_t until_ns)
+{
+    const struct timespec look = {.tv_nsec = LOOK_MS * MS_NS};
+
+    for (;;) {
+        enum place_state state = place_state(join->place);
+        if (state == PLACE_FAILED ||
+            (join->wish.tireless && (state == PLACE_HELD || clock_monotonic_ns() >= until_ns)))
+            return;
+        int received = sigtimedwait(&join->waited, NULL, join->wish.tireless ? &look : NULL);
+        if (received > 0 && received != SIGCHLD && received != PLACE_SIGNAL) {
+            leave(join);
+            guarded_die(received);
+        }
+    }
+}
+
+static pid_t start(const struct join *join, char *const *command)
+{
+    pid_t parent = getpid(), child = fork();
+
+    if (child != 0)
+        return child;
+    // Without this program, the command would run on and never be a member again.
+    prctl(PR_SET_PDEATHSIG, SIGTERM);
+    if (getppid() != parent)
+        _exit(GUARDED_FAILED);
+    guarded_exec(command, environ, &join->before);
+}
+
+static void pass_on(struct join *join, pid_t child, const siginfo_t *received)
+{
+    int number = received->si_signo;
+    // The terminal sends these to the command too.
+    bool typed = received->si_code == SI_KERNEL && (number == SIGINT || number == SIGQUIT) &&
+                 getpgid(child) == getpgrp();
+
+    if (number == SIGTERM || number == SIGINT)
+        leave(join);
+    if (!typed && number != SIGCHLD && number != PLACE_SIGNAL)
+        kill(child, number);
+}
+
+// Returns the wait status of the command.
+static int wait_for_command(struct join *join, pid_t child)
+{
+    siginfo_t received;
+    pid_t ended;
+    int status;
+
+    for (;;) {
+        if (sigwaitinfo(&join->waited, &received) > 0)
+            pass_on(join, child, &received);
+        // Process 1 inherits orphans. Another thread waits for its own token-command.
+        while ((ended = waitpid(-1, &status, WNOHANG | __WNOTHREAD)) > 0) {
+            if (ended == child)
+                return status;
+        }
+    }
+}
+
+static int run_command(struct join *join, char *const *command)
+{
+    pid_t child = start(join, command);
+
+    if (child < 0)
+        return complain(GUARDED_FAILED, "no process can be started: %s", strerror(errno));
+    int status = wait_for_command(join, child);
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGINT) {
+        leave(join);
+        guarded_die(SIGINT); // so that Ctrl-C also ends a script around this program
+    }
+    return WIFSIGNALED(status) ? SIGNALLED + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+static enum status run(struct call *call, struct join *join, char *const *command)
+{
+    int64_t start_ms = call->common.wait_ms < 0 ? START_MS : call->client.options.wait_ms;
+
+    // Ctrl-Z and the like stop this program together with its command.
+    guarded_block(&join->waited, &join->before);
+    sigdelset(&join->waited, SIGTSTP);
+    sigset_t blocked;
+    sigorset(&blocked, &join->waited, &join->before);
+    sigprocmask(SIG_SETMASK, &blocked, NULL);
+    join->place = place_take(call, &join->wish);
+    wait_without_command(join, clock_monotonic_ns() + (uint64_t)start_ms * MS_NS);
+    int status = place_state(join->place) == PLACE_FAILED ? (int)place_failure(join->place)
+                                                          : run_command(join, command);
+    leave(join);
+    if (join->abandoned)
+        _exit(status); // the thread uses the call
+    return (enum status)status;
+}
+
+// The service checks this too, but the command starts even if no node answers.
+static const char *check(const struct place_wish *wish)
+{
+    size_t length = 0;
+
+    while ((unsigned char)wish->value[length] >= ' ' && wish->value[length] != '\x7f')
+        length++;
+    if (length == 0 || length > VALUE_MAX || wish->value[length] != '\0')
+        return "VALUE must be one line of 1 to 4096 bytes, such as 10.0.0.7:8080";
+    if (wish->path[strspn(wish->path, "/")] == '\0')
+        return "a group has a name, such as /web";
+    if (wish->timeout_ms < TIMEOUT_LEAST_MS || wish->timeout_ms > TIMEOUT_MOST_MS)
+        return "-t must be from 500ms to 24h";
+    return NULL;
+}
+
+// In `join /web -- ./server -v`, the command must not be taken for the value.
+static int count_after_dashes(char *const *arguments)
+{
+    int count = 0;
+
+    while (*arguments != NULL && strcmp(*arguments++, "--") != 0)
+        continue;
+    while (arguments[count] != NULL)
+        count++;
+    return count;
+}
+
+enum status word_join(struct call *call)
+{
+    struct join join = {.wish = {.timeout_ms = TIMEOUT_MS,
+                                 .wait_ms = -1,
+                                 .slots = PLACE_ALONE,
+                                 .member = true,
+                                 .outage = &join.outage}};
+    const struct argument rows[] = {
+        {'t', "timeout", ARGUMENT_DURATION, &join.wish.timeout_ms, "TIME",
+         "how long the member stays if this machine or its network fails; default: 10s"},
+        {0},
+    };
+    int command_length = count_after_dashes(call->arguments);
+    enum status status;
+
+    if (!call_begin(call, rows, 2, -1, &status))
+        return status;
+    if (call->operands.count - command_length != 2)
+        return complain(STATUS_USAGE, "usage: curlew join [OPTION]... %s", call->word->operands);
+    join.wish.path = call->operands.at[0];
+    join.wish.value = call->operands.at[1];
+    join.wish.tireless = command_length > 0;
+    const char *wrong = check(&join.wish);
+    if (wrong != NULL)
+        return complain(STATUS_USAGE, "%s", wrong);
+    if (!call_permits(call, false, "join %s as %s", join.wish.path, join.wish.value))
+        return call_declined(call);
+    return run(call, &join, call->operands.at + 2);
+}

@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: Apache-2.0
+"""curlew join: a member of a group for as long as a command runs."""
+import json
+import signal
+import subprocess
+
+import pytest
+
+from client import wait_until
+from command import Curlew, command as program, root_token
+from daemon import Daemon, binary
+from examples import loopback_address
+from pace import leisure, patience
+from terminal import at_terminal
+from test_lock_word import runs
+
+WAITS = ['sh', '-c', 'echo in; read line; exit 7']
+PATIENT = ['--wait', '60s']  # the command starts only when the node has answered
+
+
+def members(curlew, group):
+    """The values by their tokens."""
+    return {member['token']: member['value'] for member in json.loads(curlew('api', f'/v1/groups{group}'))['members']}
+
+
+@pytest.fixture
+def node(tmp_path):
+    """It is not started yet, and always has the same address."""
+    address = loopback_address()
+    made = Daemon(tmp_path / 'data', listen=f'{address}:2191', host=address)
+    yield made
+    made.stop()
+
+
+def test_a_member_while_the_command_runs(curlew, top):
+    process = curlew.start('join', *PATIENT, top, '10.0.0.7:80', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    assert list(members(curlew, top).values()) == ['10.0.0.7:80']
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 7
+    wait_until(lambda: not members(curlew, top))
+
+
+def test_a_program_that_is_not_there(curlew, top):
+    ended = curlew.run('join', top, 'a', '--', '/no/such/program')
+    assert ended.returncode == 127 and 'No such file' in ended.stderr
+
+
+@pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT, signal.SIGKILL])
+def test_without_a_command_it_stays_until_it_is_ended(curlew, top, number):
+    process = curlew.start('join', '-t', '1h', top, 'a')
+    wait_until(lambda: members(curlew, top))
+    process.send_signal(number)
+    assert process.communicate() == (b'', b'') and process.returncode == -number
+    wait_until(lambda: not members(curlew, top))
+
+
+def test_a_killed_join_leaves_the_group_and_ends_the_command(curlew, top):
+    process = curlew.start('join', *PATIENT, '-t', '1h', top, 'a', '--', 'sh', '-c', 'sleep 600 & echo $$ $!; wait')
+    shell, child = map(int, process.stdout.readline().split())
+    process.kill()
+    wait_until(lambda: not members(curlew, top) and not runs(shell))
+    subprocess.run(['sh', '-c', f'kill {child}'], check=True)
+    process.communicate()
+
+
+def test_signals_are_passed_on_and_sigterm_leaves_first(curlew, top):
+    script = 'trap "echo reload" HUP; trap "echo ending; read line; exit 5" TERM; echo in; while :; do sleep 0.1; done'
+    process = curlew.start('join', *PATIENT, top, 'a', '--', 'sh', '-c', script)
+    assert process.stdout.readline() == b'in\n'
+    process.send_signal(signal.SIGHUP)
+    assert process.stdout.readline() == b'reload\n' and members(curlew, top)
+    process.terminate()
+    assert process.stdout.readline() == b'ending\n'
+    wait_until(lambda: not members(curlew, top))
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 5
+
+
+def test_the_command_has_the_terminal_and_gets_ctrl_c(curlew, top):
+    script = 'trap "exit 6" INT; printf "name? "; read name; echo "hello $name"; while :; do sleep 0.1; done'
+    status, shown = at_terminal(curlew.environ, 'join', top, 'a', '--', 'sh', '-c', script,
+                                answers=[('name? ', 'ann\n'), ('hello ann', '\x03')])
+    assert status == 6, shown
+
+
+@pytest.mark.parametrize('command', [[], ['--', 'sh', '-c', '(true &); exec sleep 600']], ids=['alone', 'command'])
+def test_as_process_1(curlew, top, command):
+    unshare = ['unshare', '--pid', '--fork', '--kill-child']
+    if subprocess.run([*unshare, 'true'], capture_output=True, check=False).returncode != 0:
+        pytest.skip('no PID namespace can be made')
+
+    def children(pid):
+        with open(f'/proc/{pid}/task/{pid}/children', encoding='ascii') as listed:
+            return listed.read().split()
+
+    def only_sleeps(pids):
+        with open(f'/proc/{pids[0]}/comm', encoding='ascii') as name:
+            return len(pids) == 1 and name.read() == 'sleep\n'
+
+    with subprocess.Popen([*unshare, program(), 'join', top, 'a', *command], env=curlew.environ) as process:
+        try:
+            wait_until(lambda: members(curlew, top))
+            first, = children(process.pid)
+            wait_until(lambda: not command or (children(first) and only_sleeps(children(first))), what='no zombie')
+            subprocess.run(['sh', '-c', f'kill {first}'], check=True)
+            assert process.wait(patience(20)) == 128 + signal.SIGTERM
+        finally:
+            process.kill()
+    wait_until(lambda: not members(curlew, top))
+
+
+def test_a_removed_member_joins_again(curlew, top):
+    process = curlew.start('join', *PATIENT, top, 'a', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    first, = members(curlew, top)
+    curlew('api', 'DELETE', f'/v1/groups{top}?token={first}')
+    assert list(wait_until(lambda: members(curlew, top)).values()) == ['a']
+    assert b'joining again' in process.communicate(b'\n')[1] and process.returncode == 7
+
+
+def test_the_command_runs_before_the_service_and_through_its_restart_and_restore(node, tmp_path):
+    curlew = Curlew(node.listen, home=tmp_path)
+    timeout_s = leisure(3)
+    process = curlew.start('join', '--wait', '200ms', '-t', f'{timeout_s * 1000:.0f}ms', '/web', 'a', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    assert b'does not answer' in process.stderr.readline()
+    node.start()
+    before = wait_until(lambda: members(curlew, '/web'))
+    node.kill()
+    node.start()
+    # The poll returns as soon as the list changes.
+    assert curlew('api', f'/v1/groups/web?wait={timeout_s * 1500:.0f}ms&since={max(before)}') == ''
+    assert members(curlew, '/web') == before
+    curlew('backup', tmp_path / 'backup')
+    node.terminate()
+    node.directory = tmp_path / 'restored'
+    subprocess.run([binary(), 'restore', tmp_path / 'backup', '--data-dir', node.directory], capture_output=True, check=True)
+    node.start()
+    wait_until(lambda: (now := members(curlew, '/web')) != before and list(now.values()) == ['a'])
+    process.communicate(b'\n')
+    assert process.returncode == 7
+
+
+def test_a_hanging_node_delays_neither_the_start_nor_sigterm(start, tmp_path):
+    node = start()
+    node.process.send_signal(signal.SIGSTOP)
+    try:
+        process = Curlew(f'127.0.0.1:{node.port}', home=tmp_path).start('join', '/web', 'a', '--', 'sh', '-c', 'echo in; exec sleep 600')
+        assert process.stdout.readline() == b'in\n'
+        process.terminate()
+        assert process.wait(patience(5)) == 128 + signal.SIGTERM
+    finally:
+        node.process.send_signal(signal.SIGCONT)
+    process.communicate()
+
+
+def test_without_a_command_wait_limits_the_start(node, tmp_path):
+    assert Curlew(node.listen, home=tmp_path).run('join', '--wait', '100ms', '/web', 'a').returncode == 69
+
+
+def test_a_refusal_at_the_start_runs_no_command(start, tmp_path):
+    node = start('--access', 'closed')
+    curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
+    line = ['join', *PATIENT, '/web', 'a', '--', 'echo', 'ran']
+    without_token = curlew.run(*line)
+    token = tmp_path / 'token'
+    token.write_text(root_token(node))
+    curlew.environ['CURLEW_TOKEN_FILE'] = str(token)
+    token.write_text(curlew('user', 'web', '/web=read'))
+    for ended in (without_token, curlew.run(*line)):
+        assert (ended.returncode, ended.stdout) == (77, b'')
+
+
+@pytest.mark.parametrize('words', [
+    ['/web'], ['/web', ''], ['/web', 'a\nb'], ['/web', 'a' * 4097], ['/', 'a'], ['/a/../b', 'a'], ['-t', '1ms', '/web', 'a'],
+    ['/web', 'a', 'b']], ids=range(8))
+def test_bad_arguments_run_no_command(curlew, words):
+    ended = curlew.run('join', *PATIENT, *words, '--', 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (64, b'') and ended.stderr != ''

@@ -1,0 +1,120 @@
+# SPDX-License-Identifier: Apache-2.0
+"""curlew lock --keep: a job that several machines start runs once."""
+import signal
+import time
+
+import pytest
+
+from client import wait_until
+from command import Curlew, command as program
+from pace import leisure, patience
+from relay import Relay
+from test_lock_word import holder, is_free, runs
+
+WAITS = ['sh', '-c', 'echo in; read line']
+
+
+@pytest.fixture
+def relay(daemon):
+    made = Relay(daemon.port)
+    yield made
+    made.close()
+
+
+def count(relay, method):
+    return sum(sent.count(f'{method} /v1/locks'.encode()) for sent in relay.requests)
+
+
+def ms(seconds):
+    return f'{seconds * 1000:.0f}ms'
+
+
+def test_a_short_job_runs_on_one_of_ten_machines(curlew, top):
+    line = ['lock', '--keep', '50m', top, '--', 'echo', 'ran']
+    machines = [curlew.start(*line) for _ in range(9)]
+    ends = sorted((*machine.communicate(), machine.returncode) for machine in machines)
+    assert ends == [(b'', b'', 1)] * 8 + [(b'ran\n', b'', 0)]
+    late = curlew.run('lock', '-E', 0, *line[1:])
+    assert (late.returncode, late.stdout, late.stderr) == (0, b'', '')
+    winner, = (machine.pid for machine in machines if machine.returncode == 0)
+    (who, state), = holder(curlew, top)
+    assert f'pid {winner}' in who and state == 'holds'
+
+
+@pytest.mark.parametrize('command, status', [(['false'], 1), (['/no/such/program'], 127)])
+def test_a_job_that_fails_keeps_the_lock(curlew, top, command, status):
+    assert curlew.run('lock', '--keep', '50m', '-E', 9, top, *command).returncode == status
+    assert not is_free(curlew, top)
+
+
+def test_slots_allow_that_many_runs(curlew, top):
+    assert [curlew.run('lock', '--keep', '50m', '-N', 2, top, 'true').returncode for _ in range(3)] == [0, 0, 1]
+
+
+def test_a_job_within_the_time_does_not_move_its_end(relay, top, tmp_path):
+    process = Curlew(relay.url, home=tmp_path).start('lock', '--keep', '50m', '-t', ms(leisure(2)), top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    wait_until(lambda: count(relay, 'GET') >= 5, what='several proofs')
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
+    assert count(relay, 'PUT') == count(relay, 'DELETE') == 0
+
+
+def test_a_job_that_ends_just_after_a_renewal_frees_the_lock_on_time(curlew, relay, top, tmp_path):
+    keep_s, began = leisure(4), time.monotonic()
+    process = Curlew(relay.url, home=tmp_path).start('lock', '--keep', ms(keep_s), top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    wait_until(lambda: count(relay, 'PUT') > 0, what='a renewal')
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
+    assert time.monotonic() - began >= keep_s
+    assert count(relay, 'DELETE') == 1 and holder(curlew, top) == []
+
+
+def test_a_longer_job_holds_the_lock_until_it_ends(curlew, top):
+    keep_s = leisure(3)
+    process = curlew.start('lock', '--keep', ms(keep_s), top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    assert curlew.run('lock', '-w', ms(2 * keep_s + 1), top, 'true').returncode == 1
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
+    assert is_free(curlew, top)
+
+
+def test_a_removed_lock_ends_the_job_before_the_next_proof(curlew, top):
+    script = f'{program()} put {top}-result 1; echo $CURLEW_FENCE; exec sleep 600'
+    process = curlew.start('lock', '--keep', '50h', '-t', '10h', top, '--', 'sh', '-c', script)
+    curlew('api', 'DELETE', f'/v1/locks{top}?token={int(process.stdout.readline())}')
+    assert b'the lock is lost' in process.communicate(timeout=patience(20))[1] and process.returncode == 123
+    assert curlew('get', f'{top}-result') == '1'
+
+
+def test_a_lock_that_cannot_be_confirmed_ends_the_job(relay, top, tmp_path):
+    process = Curlew(relay.url, home=tmp_path).start('lock', '--keep', '50m', '-t', ms(leisure(2)), top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    relay.down = True
+    relay.cut()
+    assert process.wait(patience(20)) == 123
+    process.communicate()
+
+
+def test_a_lost_reply_does_not_lose_the_run(relay, top, tmp_path):
+    relay.before[b'POST /v1/locks'] = lambda: setattr(relay, 'cuts_after', 0)
+    assert Curlew(relay.url, home=tmp_path)('lock', '--keep', '50m', top, 'echo', 'ran') == 'ran\n'
+    assert count(relay, 'POST') == 2
+
+
+@pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGKILL])
+def test_a_signal_ends_the_job_and_keeps_the_lock(curlew, top, number):
+    process = curlew.start('lock', '--keep', '50m', top, '--', 'sh', '-c', 'echo $$; exec sleep 600')
+    job = int(process.stdout.readline())
+    process.send_signal(number)
+    process.communicate()
+    wait_until(lambda: not runs(job))
+    assert not is_free(curlew, top)
+
+
+@pytest.mark.parametrize('words', [
+    'lock --keep 0', 'lock --keep 999ms', 'lock --keep 366d', 'lock --keep 50m -w 1s', 'lock --keep 50m -s',
+    'lock --keep 50m -t 26m', 'lock --keep 50m -t 0', 'lock --keep 50m --wait 26m', 'elect --keep 50m'])
+def test_what_cannot_be_meant_is_refused(curlew, top, words):
+    ended = curlew.run(*words.split(), top, '--', 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (64, b'') and ended.stderr != ''
+    assert holder(curlew, top) == []

@@ -1,0 +1,175 @@
+# SPDX-License-Identifier: Apache-2.0
+"""curlew lock, elect and join while the service is away, refuses requests, or a token is replaced."""
+import json
+import signal
+import subprocess
+
+import pytest
+
+from client import wait_until
+from command import Curlew, root_token
+from daemon import Daemon, binary
+from examples import loopback_address
+from pace import leisure, patience
+from relay import Relay
+from terminal import at_terminal
+from test_lock_word import holder
+
+WAITS = ['sh', '-c', 'echo in; read line']
+
+
+@pytest.fixture
+def node(tmp_path):
+    """It is not started yet, and always has the same address."""
+    address = loopback_address()
+    made = Daemon(tmp_path / 'data', listen=f'{address}:2192', host=address)
+    yield made
+    made.stop()
+
+
+def test_a_wait_of_more_than_an_hour(curlew, top):
+    first = curlew.start('lock', top, '--', *WAITS)
+    assert first.stdout.readline() == b'in\n'
+    second = curlew.start('lock', '-w', '2h', top, 'echo', 'mine')
+    wait_until(lambda: len(holder(curlew, top)) == 2)
+    first.communicate(b'\n')
+    assert second.communicate() == (b'mine\n', b'')
+
+
+@pytest.mark.parametrize('word', ['lock', 'elect'])
+@pytest.mark.parametrize('status', [401, 403])
+def test_a_refused_connection_costs_no_lock(daemon, top, tmp_path, word, status):
+    relay = Relay(daemon.port)
+    process = Curlew(relay.url, home=tmp_path).start(word, top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    relay.refuses, relay.refusal = b'POST /v1/locks', status
+    relay.cut()
+    wait_until(lambda: sum(sent.count(b'POST /v1/locks') for sent in relay.requests) >= 2, what='another try')
+    assert process.communicate(b'\n')[0] == b'' and process.returncode == 0
+    relay.close()
+
+
+def test_an_election_waits_for_the_service_and_survives_a_restore(node, tmp_path):
+    curlew = Curlew(node.listen, home=tmp_path)
+    process = curlew.start('elect', '/leader', '--', 'sh', '-c', 'echo $CURLEW_LOCK; exec sleep 600')
+    assert b'does not answer' in process.stderr.readline()
+    node.start()
+    first = process.stdout.readline()
+    curlew('backup', tmp_path / 'backup')
+    node.terminate()
+    node.directory = tmp_path / 'restored'
+    subprocess.run([binary(), 'restore', tmp_path / 'backup', '--data-dir', node.directory], capture_output=True, check=True)
+    node.start()
+    restored = json.loads(curlew('api', '/v1/cluster'))['cluster_id']
+    assert first != process.stdout.readline() == f'{restored}/leader\n'.encode()
+    process.terminate()
+    process.communicate()
+
+
+def test_an_election_that_has_queued_outlasts_an_outage(node, tmp_path):
+    node.start()
+    process = Curlew(node.listen, home=tmp_path).start(
+        'elect', '--wait', f'{leisure(1000):.0f}ms', '-t', f'{leisure(1500):.0f}ms', '/leader', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    node.kill()
+    assert any(b'the command is ended' in line for line in process.stderr)
+    with pytest.raises(subprocess.TimeoutExpired):
+        process.wait(leisure(3))
+    node.start()
+    assert process.stdout.readline() == b'in\n'
+    process.communicate(b'\n')
+    assert process.returncode == 0
+
+
+def test_an_election_does_not_wait_at_a_terminal_or_beyond_wait(node, tmp_path):
+    curlew = Curlew(node.listen, home=tmp_path)
+    assert at_terminal(curlew.environ, 'elect', '/leader', 'true')[0] == 125
+    assert curlew.run('elect', '--wait', '100ms', '/leader', 'true').returncode == 125
+
+
+@pytest.mark.long
+@pytest.mark.parametrize('option', [['-n'], ['-w', '12s']], ids=['n', 'w'])
+def test_an_election_does_not_wait_beyond_its_limit(node, tmp_path, option):
+    assert Curlew(node.listen, home=tmp_path).run('elect', *option, '/leader', 'true').returncode == 125
+
+
+class Tokens:
+    """A user whose token is in a file, on a node that requires tokens."""
+
+    def __init__(self, node, home):
+        self.root, self.user = (Curlew(f'127.0.0.1:{node.port}', home=home) for _ in range(2))
+        self.file, self.home = home / 'token', home
+        (home / 'root').write_text(root_token(node))
+        self.root.environ['CURLEW_TOKEN_FILE'] = str(home / 'root')
+        self.user.environ['CURLEW_TOKEN_FILE'] = str(self.file)
+        self.file.write_text(self.root('user', 'web', '/web=write'))
+
+    def revoke(self):
+        self.root('token', '--revoke', self.root('token', '--list', 'web').split('\t')[0], 'web')
+
+    def replace(self):
+        old = self.root('token', '--list', 'web').split('\t')[0]
+        (self.home / 'next').write_text(self.root('token', 'web'))
+        (self.home / 'next').rename(self.file)
+        self.root('token', '--revoke', old, 'web')
+
+    def use_command(self):
+        config = self.home / '.config/curlew/config'
+        config.parent.mkdir(parents=True)
+        config.write_text(f'[own]\nurl = {self.user.environ["CURLEW_URL"]}\ntoken-command = sleep 0.1; cat {self.file}\n')
+        return '@own'
+
+
+@pytest.fixture
+def tokens(start, tmp_path):
+    return Tokens(start('--access', 'closed'), tmp_path)
+
+
+def test_an_election_without_the_grant_ends(tokens):
+    ended = tokens.user.run('elect', '/other', 'true')
+    assert ended.returncode == 125 and 'may not write' in ended.stderr
+
+
+@pytest.mark.parametrize('source', ['file', 'command'])
+def test_entries_survive_a_replaced_token(tokens, source):
+    cluster = [tokens.use_command()] if source == 'command' else []
+    timeout_s = leisure(3)
+    running = []
+    for word, *operands in (['lock', '/web/a'], ['lock', '--keep', '50m', '/web/b'], ['elect', '/web/c'], ['join', '/web/d', 'x']):
+        running.append(tokens.user.start(*cluster, word, '--wait', '60s', '-t', f'{timeout_s * 1000:.0f}ms', *operands, '--', *WAITS))
+        assert running[-1].stdout.readline() == b'in\n'
+    waiting = tokens.user.start(*cluster, 'lock', '-t', f'{timeout_s * 1000:.0f}ms', '/web/a', 'echo', 'mine')
+    wait_until(lambda: len(holder(tokens.root, '/web/a')) == 2)
+    before = tokens.root('tree', '/web')
+    tokens.replace()
+    with pytest.raises(subprocess.TimeoutExpired):
+        running[0].wait(timeout_s * 1.5)
+    assert tokens.root('tree', '/web') == before
+    for process in running:
+        assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
+    assert waiting.communicate() == (b'mine\n', b'')
+
+
+def test_a_revoked_token_ends_a_lock_in_time_but_no_agent(tokens):
+    timeout = ['-t', f'{leisure(2000):.0f}ms']
+    script = ['sh', '-c', f'echo in; while :; do test -e {tokens.home}/next-holder && echo overlap; sleep 0.05; done']
+    holding = tokens.user.start('lock', *timeout, '/web/a', '--', *script)
+    leading = tokens.user.start('elect', *timeout, '/web/b', '--', *WAITS)
+    member = tokens.user.start('join', '--wait', '60s', *timeout, '/web/c', 'x', '--', *WAITS)
+    for process in (holding, leading, member):
+        assert process.stdout.readline() == b'in\n'
+    waiting = tokens.user.start('lock', '--wait', f'{leisure(1000):.0f}ms', *timeout, '/web/a', 'true')
+    wait_until(lambda: len(holder(tokens.root, '/web/a')) == 2)
+    tokens.revoke()
+    tokens.root('lock', '/web/a', 'touch', tokens.home / 'next-holder')
+    assert holding.communicate()[0] == b'' and holding.returncode == 123
+    assert waiting.wait(patience(20)) == 125
+    waiting.communicate()
+    wait_until(lambda: holder(tokens.root, '/web/b') == [] and tokens.root('api', '/v1/groups/web/c?raw') == '')
+    tokens.file.write_text(tokens.root('token', 'web'))
+    assert leading.stdout.readline() == b'in\n'
+    wait_until(lambda: tokens.root('api', '/v1/groups/web/c?raw') == 'x\n', 40)
+    for process in (leading, member):
+        process.send_signal(signal.SIGTERM)
+        process.communicate()
+        assert process.returncode == 128 + signal.SIGTERM
