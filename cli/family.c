@@ -44,8 +44,7 @@ static void add_children_of_thread(struct buffer *pids, pid_t parent, const char
     fclose(children);
 }
 
-// Other threads of the guard start only what is no part of the command, such as a token-command.
-static void add_children(struct buffer *pids, pid_t parent, const struct family *family)
+static void add_children(struct buffer *pids, pid_t parent, const struct buffer *spared)
 {
     char path[PATH_BYTES];
     struct dirent *thread;
@@ -55,9 +54,8 @@ static void add_children(struct buffer *pids, pid_t parent, const struct family 
     if (threads == NULL)
         return;
     while ((thread = readdir(threads)) != NULL) {
-        pid_t id = (pid_t)strtol(thread->d_name, NULL, 10);
-        if (id > 0 && (parent != family->guard || id == parent))
-            add_children_of_thread(pids, parent, thread->d_name, &family->spared);
+        if (thread->d_name[0] != '.')
+            add_children_of_thread(pids, parent, thread->d_name, spared);
     }
     closedir(threads);
 }
@@ -105,10 +103,12 @@ static bool knows_proc(void)
 
 void family_init(struct family *family, bool whole)
 {
-    *family = (struct family){.guard = getpid(), .head = getpid(), .whole = whole};
+    const struct buffer nobody = {0};
+
+    *family = (struct family){.head = getpid(), .whole = whole};
     if (whole)
         prctl(PR_SET_CHILD_SUBREAPER, 1);
-    add_children(&family->spared, family->head, family);
+    add_children(&family->spared, family->head, &nobody);
 }
 
 void family_deinit(struct family *family)
@@ -139,12 +139,12 @@ bool family_signal(const struct family *family, int number)
     bool reached = false;
 
     if (family->whole && knows_proc()) {
-        add_children(&pids, family->head, family);
+        add_children(&pids, family->head, &family->spared);
         if (family->marks[0] != NULL)
             add_marked(&pids, family);
     }
     for (size_t at = 0; at < pids.length; at += PID_BYTES)
-        add_children(&pids, pid_at(&pids, at), family);
+        add_children(&pids, pid_at(&pids, at), &family->spared);
     for (size_t at = 0; at < pids.length; at += PID_BYTES) {
         pid_t pid = pid_at(&pids, at);
         if (getpgid(pid) != family->group)

@@ -9,7 +9,6 @@
 
 struct family {
     pid_t group;          // of the command; the caller sets it
-    pid_t guard;          // the process that has called family_init, in its main thread
     pid_t head;           // whose descendants count
     bool whole;           // false: nobody counts but the group
     struct buffer spared; // pids that do not count, nor what is below them

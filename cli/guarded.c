@@ -359,13 +359,13 @@ static void take_stop(struct run *run, pid_t stopped, int number)
         fputs("curlew: the command waits for the terminal, which `fg` gives it\n", stderr);
 }
 
-// The command, and all orphans that it has left. Another thread waits for its own token-command.
+// The command, and all orphans that it has left.
 static void collect(struct run *run)
 {
     int status;
     pid_t child;
 
-    while ((child = waitpid(-1, &status, WNOHANG | WUNTRACED | __WNOTHREAD)) > 0) {
+    while ((child = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
         if (WIFSTOPPED(status)) {
             take_stop(run, child, WSTOPSIG(status));
         } else if (child == run->family.group) {

@@ -307,8 +307,9 @@ static int64_t pause_after(struct place *place, const struct request *request,
         bool hopes = place_state(place) == PLACE_HELD || silent_ms < place->own.options.wait_ms;
         return place->entered && (is_trouble(reply) || (is_denied(reply) && hopes)) ? PAUSE_MS : -1;
     }
-    place->stream->in_doubt = false; // the next request has the same key, and finds out
-    wish->outage->answered |= wish->tireless && is_trouble(reply);
+    // Once a 401 has been waited out, the end of --wait must not make it a refusal.
+    bool awaits_token = reply->status == 401 && wish->outage->pause_ms != 0;
+    wish->outage->answered |= wish->tireless && (is_trouble(reply) || awaits_token);
     int64_t pause_ms = outage_pause_ms(wish->outage, place->call, request, reply);
     // An entry that may still exist must be found again within its timeout. That begins anew when
     // the cluster is back.

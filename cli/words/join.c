@@ -113,8 +113,8 @@ static int wait_for_command(struct join *join, pid_t child)
     for (;;) {
         if (sigwaitinfo(&join->waited, &received) > 0)
             pass_on(join, child, &received);
-        // Process 1 inherits orphans. Another thread waits for its own token-command.
-        while ((ended = waitpid(-1, &status, WNOHANG | __WNOTHREAD)) > 0) {
+        // Process 1 inherits orphans.
+        while ((ended = waitpid(-1, &status, WNOHANG)) > 0) {
             if (ended == child)
                 return status;
         }

@@ -140,6 +140,21 @@ def test_the_command_runs_before_the_service_and_through_its_restart_and_restore
     assert process.returncode == 7
 
 
+def test_a_member_keeps_its_entry_when_its_node_hangs(cluster, top, tmp_path):
+    urls = [f'{node.host}:{node.port}' for node in cluster]
+    others, timeout_s = Curlew(*urls[1:], home=tmp_path), leisure(6)
+    process = Curlew(*urls, home=tmp_path).start('join', *PATIENT, '-t', f'{timeout_s:.0f}s', top, 'a', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    before = members(others, top)
+    cluster[0].process.send_signal(signal.SIGSTOP)
+    try:
+        assert others('api', f'/v1/groups{top}?wait={timeout_s + 2:.0f}s&since={max(before)}', '--wait', '60s') == ''
+    finally:
+        cluster[0].process.send_signal(signal.SIGCONT)
+    assert members(others, top) == before
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 7
+
+
 def test_a_hanging_node_delays_neither_the_start_nor_sigterm(start, tmp_path):
     node = start()
     node.process.send_signal(signal.SIGSTOP)

@@ -125,6 +125,16 @@ def tokens(start, tmp_path):
     return Tokens(start('--access', 'closed'), tmp_path)
 
 
+def test_the_command_of_join_starts_while_the_token_is_not_valid(tokens):
+    tokens.revoke()
+    process = tokens.user.start('join', '--wait', f'{leisure(2000):.0f}ms', '/web/a', 'x', '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    tokens.file.write_text(tokens.root('token', 'web'))
+    wait_until(lambda: tokens.root('api', '/v1/groups/web/a?raw') == 'x\n')
+    process.communicate(b'\n')
+    assert process.returncode == 0
+
+
 def test_an_election_without_the_grant_ends(tokens):
     ended = tokens.user.run('elect', '/other', 'true')
     assert ended.returncode == 125 and 'may not write' in ended.stderr
@@ -171,5 +181,5 @@ def test_a_revoked_token_ends_a_lock_in_time_but_no_agent(tokens):
     wait_until(lambda: tokens.root('api', '/v1/groups/web/c?raw') == 'x\n', 40)
     for process in (leading, member):
         process.send_signal(signal.SIGTERM)
+        assert process.wait(patience(20)) == 128 + signal.SIGTERM
         process.communicate()
-        assert process.returncode == 128 + signal.SIGTERM
