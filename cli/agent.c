@@ -375,7 +375,7 @@ enum status agent_run(struct call *call, const struct agent_options *options)
         sleep_ms(pause_ms);
         process_reap_orphans();
         if (!poll_value(&agent, &reply)) {
-            pause_ms = outage_pause_ms(&agent.outage, call, &request, &reply);
+            pause_ms = outage_pause_ms(&agent.outage, call, &reply);
             continue;
         }
         take_answer(&agent, &reply);

@@ -34,17 +34,17 @@ static bool may_pass(const struct outage *outage, const struct settings *setting
     case CAUSE_AWAY:
         break;
     }
-    return reply->status < (outage->answered ? 400 : 300) || reply->status >= 500 ||
-           reply->status == 408 || reply->status == 429;
+    if (outage->answered && problem_slug(reply).text[0] == '\0')
+        return true; // such as the 404 of a proxy that has lost its route
+    return reply->status < 300 || reply->status >= 500 || reply->status == 408 ||
+           reply->status == 429;
 }
 
-int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct request *request,
-                        const struct reply *reply)
+int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct reply *reply)
 {
     int64_t left_ms = outage->answered ? INT64_MAX : call_start_left_ms(call);
     enum cause cause = cause_of(reply);
 
-    (void)request;
     if (left_ms <= 0 || !may_pass(outage, &call->settings, reply))
         return -1;
     if ((outage->reported & cause) == 0)

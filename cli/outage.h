@@ -15,7 +15,6 @@ struct outage {
 // Call this after a request has failed. The first failure of an outage is reported on standard
 // error, and so is the first one with another cause. Returns how many milliseconds to pause before
 // the next try, or -1 if the agent must end. The caller then reports the reply with call_fail.
-int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct request *request,
-                        const struct reply *reply);
+int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct reply *reply);
 // Call this after each good answer. Returns whether it has ended an outage, and reports that.
 bool outage_end(struct outage *outage);

@@ -296,8 +296,7 @@ static bool is_trouble(const struct reply *reply)
 }
 
 // Returns the pause before the next request in milliseconds, or -1 if there shall be none.
-static int64_t pause_after(struct place *place, const struct request *request,
-                           const struct reply *reply)
+static int64_t pause_after(struct place *place, const struct reply *reply)
 {
     const struct place_wish *wish = place->wish;
     uint64_t silent_ms = (clock_monotonic_ns() - place->heard_ns) / MS_NS;
@@ -310,7 +309,7 @@ static int64_t pause_after(struct place *place, const struct request *request,
     // Once a 401 has been waited out, the end of --wait must not make it a refusal.
     bool awaits_token = reply->status == 401 && wish->outage->pause_ms != 0;
     wish->outage->answered |= wish->tireless && (is_trouble(reply) || awaits_token);
-    int64_t pause_ms = outage_pause_ms(wish->outage, place->call, request, reply);
+    int64_t pause_ms = outage_pause_ms(wish->outage, place->call, reply);
     // An entry that may still exist must be found again within its timeout. That begins anew when
     // the cluster is back.
     int64_t most_ms = (wish->timeout_ms < BEATS_MS ? wish->timeout_ms : BEATS_MS) / 4;
@@ -322,7 +321,7 @@ static int64_t pause_after(struct place *place, const struct request *request,
 static int64_t judge_failure(struct place *place, const struct request *request,
                              const struct reply *reply)
 {
-    int64_t pause_ms = pause_after(place, request, reply);
+    int64_t pause_ms = pause_after(place, reply);
 
     if (pause_ms >= 0)
         return pause_ms;

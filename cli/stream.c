@@ -93,8 +93,7 @@ enum status stream_follow(struct call *call, const struct stream *stream)
             break;
         int64_t pause_ms = PAUSE_MS;
         if (!reply.delivered)
-            pause_ms =
-                stream->lasting ? outage_pause_ms(&progress.outage, call, &request, &reply) : -1;
+            pause_ms = stream->lasting ? outage_pause_ms(&progress.outage, call, &reply) : -1;
         if (pause_ms < 0) {
             status = call_fail(call, &request, &reply);
             break;

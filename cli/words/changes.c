@@ -100,13 +100,22 @@ void changes_print(const struct call *call, struct json_object *change, bool wit
 
 // ---- What happens from now on --------------------------------------------------------------------
 
+static const char *why_missing(const char *reason)
+{
+    if (strcmp(reason, "access") == 0)
+        return "your grants have changed";
+    if (strcmp(reason, "cluster") == 0 || strcmp(reason, "future") == 0)
+        return "the cluster was restored or replaced";
+    return "there were too many to follow";
+}
+
 static bool take_event(void *context, struct json_object *event)
 {
     const char *kind = json_text(event, "event");
 
     changes_print(context, event, false);
     if (strcmp(kind, "skipped") == 0 || strcmp(kind, "reset") == 0)
-        fputs("curlew: changes are missing here: there were too many to follow\n", stderr);
+        notify("changes are missing here: %s", why_missing(json_text(event, "reason")));
     return output_flush();
 }
 

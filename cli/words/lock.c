@@ -90,7 +90,7 @@ static bool reach_cluster(struct lock *lock)
     while (!(named = name_lock(lock, &lock->call->client, &reply))) {
         uint64_t now = clock_monotonic_ns();
         int64_t pause_ms = lock->again && now < lock->until_ns
-                               ? outage_pause_ms(&lock->outage, lock->call, &about_cluster, &reply)
+                               ? outage_pause_ms(&lock->outage, lock->call, &reply)
                                : -1;
         if (pause_ms < 0) {
             call_fail(lock->call, &about_cluster, &reply);

@@ -152,11 +152,12 @@ def test_watch_lives_through_a_403(site, watch, top):
     agent.says(AGAIN)
     site.root('user', 'web', '/=read')
     agent.says(OVER)
+    agent.says('changes are missing here: your grants have changed')
     site.root('put', f'{top}/after', '')
     agent.shows('after')
 
 
-@pytest.mark.parametrize('status', [429, 503])
+@pytest.mark.parametrize('status', [404, 429, 503])
 def test_watch_pauses_during_an_outage_and_misses_nothing(site, watch, top, status):
     agent = watch('--wait', f'{patience(1):.0f}s')
     agent.follows()
