@@ -74,6 +74,23 @@ def run_a_job_alone_and_see_who_does(curlew, _):
     assert job.returncode == 0
 
 
+def run_a_cron_job_once_and_free_its_lock(curlew, _):
+    job = ('lock', '--keep', '50m', '/jobs/hourly', '--', 'echo', 'runs')
+    assert [curlew.run(*job).stdout for _ in range(3)] == [b'runs\n', b'', b'']
+    curlew('unlock', '/jobs/hourly')
+    assert curlew(*job) == 'runs\n'
+
+
+def see_who_is_alive(curlew, _):
+    assert curlew('join', '--wait', '30s', '/web', '10.0.0.7:80', '--', curlew.program, 'who', '/web').startswith('10.0.0.7:80\t')
+
+
+def undo_a_mistake(curlew, _):
+    curlew('rm', '-r', '/config')
+    curlew('undo', '/config')
+    assert curlew('get', '/config/app') == '{"max": 40}'
+
+
 def see_all_sessions(curlew, _):
     assert 'etl-7' in [line.split('\t')[1] for line in curlew('sessions').splitlines()]
 
@@ -104,7 +121,8 @@ def test_ten_jobs_are_one_command_each(cluster, curlew, tmp_path):
     api.close()
     with restarting(cluster[0]):
         for job in (store_a_configuration, edit_it_safely, follow_it, run_a_job_alone_and_see_who_does, see_all_sessions,
-                    see_what_has_changed_since_yesterday, bring_a_folder, take_everything_away):
+                    run_a_cron_job_once_and_free_its_lock, see_who_is_alive, see_what_has_changed_since_yesterday, undo_a_mistake,
+                    bring_a_folder, take_everything_away):
             job(curlew, tmp_path)
     why_is_a_node_not_ready(cluster, curlew)
 
