@@ -36,6 +36,13 @@ ACCEPTED = {
     **dict.fromkeys(['zookeeper/test_zk_access.py::test_only_ruok_is_told_to_strangers',
                      'zookeeper/test_zk_tls.py::test_from_another_machine_only_ruok_is_answered_in_clear'],
                     'monitoring tools got an empty answer from closed nodes; they now get the counts'),
+    'cli/test_lock_word.py::test_what_lives_on_keeps_no_lock': 'a 429 is waited out, so the lock is given back after all',
+    **dict.fromkeys([*(f'rest/test_openapi.py::test_every_other_method_is_405_with_allow[{method}-/v1/history]'
+                       for method in ('PUT', 'POST', 'DELETE', 'PATCH')),
+                     'rest/test_openapi.py::test_options_names_the_documented_methods[/v1/history]'],
+                    '/v1/history also takes POST, to undo changes of the whole tree'),
+    **{f'rest/test_openapi.py::test_undocumented_parameters_are_unknown[{name}]': 'the history takes `at` for GET, and `limit` for POST'
+       for name in ('history_post', 'history_get', 'root_history_get')},
 }
 
 # These tests expect the parser of libmicrohttpd 0.9. With 1.0 they fail for the released programs too, so they are skipped there.
