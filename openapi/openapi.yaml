@@ -1847,8 +1847,9 @@ paths:
         - name: seen
           in: query
           description: |
-            The `zxid` of a dry run. If the subtree has changed since, the reply is `412` and nothing changes. The same
-            changes count as for `last`.
+            The `zxid` of a dry run. If a znode to revert has changed since, the reply is `412` and nothing changes. A
+            container or a znode with a TTL below the path is skipped instead. With `limit`, give the same number in
+            each request.
           schema: {type: integer, minimum: 0}
           example: 940
         - name: inexact
@@ -4628,6 +4629,7 @@ components:
           description: What happens to each of `paths`, in the same order.
           items: {enum: [created, changed, deleted]}
         at: {$ref: '#/components/schemas/Zxid', description: The zxid that the subtree reverts to. Present with `paths`.}
+        since: {type: integer, minimum: 0, description: 'When the first change to revert was made, in milliseconds since 1970. Present if `paths` is not empty.'}
         ttl_unknown:
           const: true
           description: Because of `inexact`, deleted znodes are restored as persistent ones. Present only with `paths`.

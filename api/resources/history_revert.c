@@ -170,6 +170,27 @@ static enum error encode_return(struct plan *plan, const struct trail_step *step
     return ERROR_OK;
 }
 
+// With `seen`, a znode that has changed since then is never touched. One that expires is skipped,
+// because leases and locks change all the time. Any other stops the request. A znode that an earlier
+// part of the same undo has restored needs no operation, so it passes.
+static enum error encode_step(struct plan *plan, const struct trail_step *step,
+                              struct problem *problem)
+{
+    const struct query *query = &plan->request->query;
+    bool newer = query_has(query, QUERY_SEEN) && step->latest > (uint64_t)query->value[QUERY_SEEN];
+
+    if (newer && step->path_length != plan->request->path_length &&
+        trail_expires(&plan->trail, step))
+        return ERROR_OK;
+    enum error error = step->kind == CHANGE_CREATED ? encode_delete(plan, step)
+                                                    : encode_return(plan, step, problem);
+    if (error != ERROR_OK || !newer || action_of(plan, step)->kind == 0)
+        return error;
+    return problem_set(problem, ERROR_PRECONDITION_FAILED, "%.*s has changed in the meantime",
+                       (int)(step->path_length < 300 ? step->path_length : 300),
+                       trail_path(&plan->trail, step));
+}
+
 static bool fits(const struct plan *plan)
 {
     uint32_t most = plan->request->service->limits.transaction_nodes;
@@ -179,34 +200,32 @@ static bool fits(const struct plan *plan)
 }
 
 // Deletes leaves first, then restores parents first, so every beginning of the plan is valid. With
-// `limit` the plan ends where it is full, except in a dry run, which lists all of it.
+// `limit`, the steps that do not fit are only checked, so that a refusal comes before the first part.
 static enum error encode(struct plan *plan, struct problem *problem)
 {
     const struct query *query = &plan->request->query;
     const bool in_parts = query_has(query, QUERY_LIMIT), dry = query->value[QUERY_DRY];
     const size_t count = plan->trail.count;
+    bool full = false;
 
     for (size_t i = 0; i < 2 * count; i++) {
         const struct trail_step *step = &plan->trail.steps[i < count ? count - 1 - i : i - count];
-        const struct plan before = *plan;
         if ((step->kind == CHANGE_CREATED) != (i < count))
             continue;
-        enum error error =
-            i < count ? encode_delete(plan, step) : encode_return(plan, step, problem);
+        const struct plan before = *plan;
+        enum error error = encode_step(plan, step, problem);
         if (error != ERROR_OK)
             return error;
-        if (in_parts && dry) {
-            buffer_clear(&plan->ops);
-        } else if (in_parts && before.counts[0] > 0 &&
-                   (!fits(plan) || plan->counts[0] > query->value[QUERY_LIMIT])) {
-            plan->ops.length = before.ops.length;
-            memcpy(plan->counts, before.counts, sizeof plan->counts);
-            break;
-        } else if (!fits(plan)) {
+        full |= in_parts && before.counts[0] > 0 &&
+                (!fits(plan) || plan->counts[0] > query->value[QUERY_LIMIT]);
+        if (!full && !fits(plan))
             return problem_set(problem, ERROR_TOO_MANY_NODES,
                                "there is more to undo than fits into one transaction: add "
                                "limit=1000, and repeat the request until it changes nothing");
-        }
+        if (full)
+            plan->ops.length = before.ops.length;
+        if (full && !dry)
+            memcpy(plan->counts, before.counts, sizeof plan->counts);
     }
     return ERROR_OK;
 }
@@ -254,12 +273,28 @@ static void write_list(const struct plan *plan, struct json_writer *json, bool p
     json_close(json, ']');
 }
 
+// When the first change that is undone was made.
+static uint64_t first_time_ms(const struct plan *plan)
+{
+    uint64_t first = UINT64_MAX;
+
+    for (size_t i = 0; i < plan->trail.count; i++) {
+        if (plan->actions[i].kind != 0 && plan->trail.steps[i].time_ms < first)
+            first = plan->trail.steps[i].time_ms;
+    }
+    return first;
+}
+
 static void reply_plan(const struct plan *plan)
 {
     struct json_writer json = open_reply(plan->request, plan->counts);
 
     json_key(&json, "at");
     json_number(&json, plan->trail.at);
+    if (plan->counts[0] > 0) {
+        json_key(&json, "since");
+        json_number(&json, first_time_ms(plan));
+    }
     write_list(plan, &json, true);
     write_list(plan, &json, false);
     if (plan->trail.history == 0 && plan->counts[OP_CREATE] > 0) {

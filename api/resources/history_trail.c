@@ -66,6 +66,7 @@ static bool take_kept(void *context, const struct past_change *change)
 {
     struct scan *scan = context;
     struct trail_step step = {.zxid = change->zxid,
+                              .time_ms = change->time_ms,
                               .index = change->index,
                               .kind = change->kind,
                               .expires = change->before.kind != ZNODE_PERSISTENT};
@@ -74,17 +75,21 @@ static bool take_kept(void *context, const struct past_change *change)
            add_step(scan->trail, &step, change->path, change->path_length);
 }
 
-// An entry with a ttl has no owner, so only its name shows what it is.
-static bool is_ephemeral(const struct change *change)
+// An entry with a ttl has no owner. Once it is gone, only its name shows what it was.
+static bool is_ephemeral(struct view *view, const struct change *change)
 {
     const char *name = (const char *)memrchr(change->path, '/', change->path_length) + 1;
     size_t length = change->path_length - (size_t)(name - change->path);
     char ours[PLACE_NAME_MAX];
     struct place_name place;
+    struct znode now;
 
-    return change->stat.owner != 0 ||
-           (place_name_read(name, length, &place) && place_name_write(ours, &place) == length &&
-            memcmp(ours, name, length) == 0);
+    if (change->stat.owner != 0)
+        return true;
+    return place_name_read(name, length, &place) && place_name_write(ours, &place) == length &&
+           memcmp(ours, name, length) == 0 &&
+           (view_get(view, change->path, change->path_length, false, &now) != ERROR_OK ||
+            now.place);
 }
 
 static bool take_watched(void *context, const struct change *change)
@@ -94,10 +99,11 @@ static bool take_watched(void *context, const struct change *change)
     const struct stat_fields *stat = &change->stat;
 
     if (!look_at(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
-        is_ephemeral(change))
+        is_ephemeral(trail->view, change))
         return true;
     struct trail_step step = {
         .zxid = change->zxid,
+        .time_ms = change->time_ms,
         .index = (uint32_t)(trail->storage.length / sizeof step),
         .kind = change->kind,
         // This is how the end of an unused lock looks.
@@ -196,6 +202,15 @@ bool trail_same_value(const struct znode *now, const struct znode *then)
             memcmp(now->data, then->data, now->stat.data_length) == 0);
 }
 
+bool trail_expires(const struct trail *trail, const struct trail_step *step)
+{
+    struct znode now;
+
+    return step->expires || (view_get(trail->view, trail_path(trail, step), step->path_length,
+                                      false, &now) == ERROR_OK &&
+                             now.kind != ZNODE_PERSISTENT && now.stat.czxid <= step->zxid);
+}
+
 // ---- The moment ----------------------------------------------------------------------------------
 
 // Whether undoing the step would change something that a person has probably meant. Locks and
@@ -205,26 +220,26 @@ static bool matters(const struct trail *trail, const struct trail_step *step)
 {
     struct znode now, before;
 
+    if (step->path_length != trail->request->path_length && trail_expires(trail, step))
+        return false;
     enum error error =
         view_get(trail->view, trail_path(trail, step), step->path_length, true, &now);
-    bool expires = step->expires || (error == ERROR_OK && now.kind != ZNODE_PERSISTENT &&
-                                     now.stat.czxid <= step->zxid);
-    if (expires && step->path_length != trail->request->path_length)
-        return false;
     if (step->kind == CHANGE_CREATED)
         return error == ERROR_OK ? now.stat.num_children == 0 : error != ERROR_NO_NODE;
     return error != ERROR_OK || trail_before(trail, step, &before) != ERROR_OK ||
            !trail_same_value(&now, &before);
 }
 
-// The zxid of the last step that matters; `after` if there is none after that zxid.
-static uint64_t find_last(const struct trail *trail, uint64_t after)
+// The zxid of the last step that matters; 0: none does.
+static uint64_t find_last(const struct trail *trail)
 {
+    uint64_t last = 0;
+
     for (size_t i = trail->count; i > 0; i--) {
-        if (trail->steps[i - 1].zxid > after && matters(trail, &trail->steps[i - 1]))
-            after = trail->steps[i - 1].zxid;
+        if (trail->steps[i - 1].zxid > last && matters(trail, &trail->steps[i - 1]))
+            last = trail->steps[i - 1].zxid;
     }
-    return after;
+    return last;
 }
 
 // Returns whether the history goes back to the moment.
@@ -241,7 +256,7 @@ static bool find_moment(const struct scan *scan)
         trail->at = (uint64_t)query->value[QUERY_AT];
         return true;
     }
-    uint64_t last = find_last(trail, 0);
+    uint64_t last = find_last(trail);
     trail->at = last - 1;
     return last != 0;
 }
@@ -291,9 +306,11 @@ static void keep_first_steps(struct trail *trail)
     size_t kept = 0;
 
     for (size_t i = 0; i < trail->count; i++) {
-        if (steps[i].zxid > trail->at &&
-            (kept == 0 || compare_paths(trail, &steps[kept - 1], &steps[i]) != 0))
+        if (steps[i].zxid <= trail->at)
+            continue;
+        if (kept == 0 || compare_paths(trail, &steps[kept - 1], &steps[i]) != 0)
             steps[kept++] = steps[i];
+        steps[kept - 1].latest = steps[i].zxid;
     }
     trail->count = kept;
 }
@@ -311,7 +328,6 @@ static enum error explain_missing(const struct request *request, struct problem 
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem)
 {
-    uint64_t seen = (uint64_t)request->query.value[QUERY_SEEN];
     const char *path = request_path(request);
 
     *trail = (struct trail){.request = request, .view = view};
@@ -323,10 +339,6 @@ enum error trail_read(struct trail *trail, const struct request *request, struct
                            path);
     if (error == ERROR_OK)
         error = history_check_at(request, view, trail->at, problem);
-    if (error == ERROR_OK && query_has(&request->query, QUERY_SEEN) &&
-        find_last(trail, seen) > seen)
-        return problem_set(problem, ERROR_PRECONDITION_FAILED,
-                           "%.300s or a znode below it has changed in the meantime", path);
     keep_first_steps(trail);
     return error;
 }

@@ -11,6 +11,8 @@ struct trail_step {
     size_t path; // offset in the trail's bytes
     size_t path_length;
     uint64_t zxid;
+    uint64_t latest; // the zxid of the znode's last change
+    uint64_t time_ms;
     uint32_t index;
     uint8_t kind; // enum change_kind
     bool expires; // the znode has a ttl, or is a container
@@ -38,8 +40,8 @@ struct trail {
     struct buffer storage; // of the steps
 };
 
-// Finds the moment by `at`, `time` or `last`, and checks `seen`. Call trail_deinit in any case.
-// Errors: HISTORY_GONE, PRECONDITION_FAILED, TOO_MANY_NODES, CORRUPT.
+// Finds the moment by `at`, `time` or `last`. Call trail_deinit in any case.
+// Errors: HISTORY_GONE, TOO_MANY_NODES, CORRUPT.
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem);
 void trail_deinit(struct trail *trail);
@@ -49,5 +51,7 @@ const char *trail_path(const struct trail *trail, const struct trail_step *step)
 // Errors: HISTORY_GONE (the value is erased or not kept), NO_AUTH, CORRUPT.
 enum error trail_before(const struct trail *trail, const struct trail_step *step,
                         struct znode *before);
+// Whether the znode of a step has a ttl or is a container, as far as that is known.
+bool trail_expires(const struct trail *trail, const struct trail_step *step);
 // Whether two znodes, read with their data, have the same value.
 bool trail_same_value(const struct znode *now, const struct znode *then);

@@ -147,6 +147,39 @@ def test_seen_protects_a_newer_change(api):
 
 
 @both_formats
+def test_seen_spares_newer_znodes_that_expire(api):
+    api.put('/app/a', 'good', parents=True)
+    api.post('/app/beat', '1', ttl='1h')
+    api.put('/app/a', 'bad')
+    plan = expect(undo(api, '/app', 'last&dry'), 200).json
+    api.put('/app/beat', '2')
+    api.post('/app/lease', ttl='1h')
+    expect(undo(api, '/app', f'at={plan["at"]}&seen={plan["zxid"]}'), 200)
+    assert (api.children('/app'), api.data('/app/a'), api.data('/app/beat')) == (['a', 'beat', 'lease'], b'good', b'2')
+
+
+@both_formats
+@pytest.mark.parametrize('parts_before', [0, 1])
+def test_seen_covers_all_parts(api, parts_before):
+    for value in ('good', 'bad'):
+        zxids = [api.put(f'/app/{name}', value, parents=True).zxid for name in 'abc']
+    query = f'at={zxids[0] - 1}&seen={zxids[2]}&limit=1'
+    for _ in range(parts_before):
+        expect(undo(api, '/app', query), 200)
+    api.put('/app/c', 'newer')
+    expect(undo(api, '/app', query), 412, 'precondition-failed')
+    assert [api.data(f'/app/{name}') for name in 'abc'] == [b'good' if parts_before else b'bad', b'bad', b'newer']
+
+
+@both_formats
+def test_a_znode_with_the_name_of_a_member_is_undone(api):
+    for value in ('good', 'bad'):
+        api.put('/app/member-0000000007', value, parents=True)
+    expect(undo(api, '/app', 'last'), 200)
+    assert api.data('/app/member-0000000007') == b'good'
+
+
+@both_formats
 def test_a_large_undo_goes_in_parts(api):
     for i in range(60):
         zxid = api.put(f'/big/{i % 3}/{i}', str(i) * 30000, parents=True).zxid
