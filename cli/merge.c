@@ -101,6 +101,8 @@ static enum status send_plan(struct merge *merge)
     if (merge->done > 0 && (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_LATE))
         fprintf(stderr, "%zu changes made%s\n", merge->done,
                 status != STATUS_DONE ? "; the same command makes the rest" : "");
+    if (merge->last_zxid != merge->first_zxid)
+        problem_name_undo(merge->first_zxid, merge->top);
     return status;
 }
 

@@ -38,6 +38,7 @@ struct merge {
     struct buffer ops;                  // the same, encoded
     const struct item *tried;           // whose trial they are; NULL: they are real
     size_t done;                        // changes
+    int64_t first_zxid, last_zxid;      // of the transactions in a cluster; 0: there was none
     struct buffer path;
 };
 

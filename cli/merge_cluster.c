@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Steps as requests of the HTTP API. Each change names the mzxid that was compared.
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/copy_lines.h"
@@ -91,6 +92,10 @@ static enum status send_pending(struct merge *merge)
     request.body = merge->ops.data;
     request.length = merge->ops.length;
     bool done = client_send(&merge->call->client, &request, &reply);
+    if (done && first->kind != STEP_LIST) {
+        merge->last_zxid = strtoll(reply.zxid, NULL, 10);
+        merge->first_zxid = merge->first_zxid != 0 ? merge->first_zxid : merge->last_zxid;
+    }
     struct json_object *problem = done ? NULL : json_read(reply.body.data, reply.body.length);
     enum status status = done ? STATUS_DONE : judge(merge, &request, &reply, problem);
     json_object_put(problem);

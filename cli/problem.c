@@ -3,10 +3,12 @@
 #include "cli/problem.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/errors.h"
 #include "base/utf8.h"
@@ -106,6 +108,13 @@ struct brief brief(const char *path)
                  (int)(skip_continuation(path + BRIEF_HEAD) - path), path,
                  skip_continuation(path + length - BRIEF_TAIL));
     return shown;
+}
+
+void problem_name_undo(int64_t first_zxid, const char *path)
+{
+    if (isatty(STDERR_FILENO) == 1)
+        notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
+               first_zxid - 1, path[0] != '\0' ? brief(path).text : "/");
 }
 
 enum status complain_of_file(const char *name)

@@ -29,6 +29,9 @@ struct brief brief(const char *path);
 // Names the file and what errno says. Returns STATUS_OUTPUT.
 enum status complain_of_file(const char *name);
 
+// Tells a person at a terminal how to undo a change of several transactions, from this zxid on.
+void problem_name_undo(int64_t first_zxid, const char *path);
+
 // The slug of the problem, "" if the reply is none.
 struct problem_slug {
     char text[64];

@@ -75,9 +75,8 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
     }
     if (status != STATUS_DONE && count > 0)
         notify("%" PRId64 " znodes below %s were deleted before", count, brief(path).text);
-    if (count > PIECE && call->output.terminal)
-        notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
-               first - 1, brief(path).text);
+    if (count > PIECE)
+        problem_name_undo(first, path);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;

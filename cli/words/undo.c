@@ -12,11 +12,12 @@
 #include "cli/words/words.h"
 
 enum { STEP = 1000, SHOWN_MAX = 30, ZXID_DIGITS = 15, QUERY_MAX = 96 };
+enum { LARGE = 100, PART_GAP_MS = 10000 }; // a page of the history has that many changes
 
 // ---- The moment ----------------------------------------------------------------------------------
 
 // The last millisecond of the second that the text names, so a time from `curlew log` includes its
-// change. A time without a date is the latest one that has passed. Returns -1 for other texts.
+// change. A time without a date is today. Returns -1 for other texts.
 static int64_t parse_time(const char *text)
 {
     static const char *const formats[] = {"%FT%TZ", "%FT%RZ", "%FT%T", "%FT%R",
@@ -31,14 +32,10 @@ static int64_t parse_time(const char *text)
         const char *end = strptime(text, formats[i], &parts);
         if (end == NULL || *end != '\0')
             continue;
-        struct tm moment = parts;
-        time_t seconds = end[-1] == 'Z' ? timegm(&moment) : mktime(&moment);
-        if (moment.tm_mday != parts.tm_mday) // such as February 30
-            return -1;
-        parts.tm_mday--;
-        if (seconds > now && formats[i][1] != 'F')
-            seconds = mktime(&parts);
-        return seconds >= 0 && seconds <= now ? (int64_t)seconds * 1000 + 999 : -1;
+        int day = parts.tm_mday; // February 30 becomes another day
+        time_t seconds = end[-1] == 'Z' ? timegm(&parts) : mktime(&parts);
+        bool valid = parts.tm_mday == day && seconds >= 0 && seconds <= now;
+        return valid ? (int64_t)seconds * 1000 + 999 : -1;
     }
     return -1;
 }
@@ -60,20 +57,24 @@ static bool name_moment(const char *to, char query[QUERY_MAX])
 
 // ---- Requests ------------------------------------------------------------------------------------
 
-// The caller releases *answer.
-static enum status post(struct call *call, const char *query, struct json_object **answer)
+// The caller releases *answer. A `final` request follows the whole plan, so it may fail.
+static enum status post(struct call *call, const char *query, bool final,
+                        struct json_object **answer)
 {
     struct buffer target = {0};
     struct reply reply = {0};
+    enum status status = STATUS_DONE;
 
     target_path(&target, "/v1/history", call->operands.at[0]);
     buffer_printf(&target, "?%s&inexact&limit=%d", query, STEP);
     const struct request request = {.method = "POST", .target = target_text(&target)};
-    enum status status = call_send(call, &request, &reply);
-    *answer = status == STATUS_DONE ? json_read(reply.body.data, reply.body.length) : NULL;
+    bool done = client_send(&call->client, &request, &reply);
+    *answer = done ? json_read(reply.body.data, reply.body.length) : NULL;
     if (strcmp(problem_slug(&reply).text, "bad-query") == 0)
         status = complain(STATUS_NOBODY, "the node is too old for undo: upgrade the nodes first");
-    if (strcmp(problem_slug(&reply).text, "no-node") == 0)
+    else if (!done && !final)
+        status = call_fail(call, &request, &reply);
+    if (status == STATUS_NO && strcmp(problem_slug(&reply).text, "no-node") == 0)
         notify("undo the deletion of the parent first");
     reply_deinit(&reply);
     buffer_deinit(&target);
@@ -94,20 +95,19 @@ static enum status apply(struct call *call, struct json_object *plan)
     char query[QUERY_MAX];
     enum status status;
 
+    snprintf(query, sizeof query, "at=%" PRId64 "&seen=%" PRId64, at, seen);
     do {
         struct json_object *answer;
-        snprintf(query, sizeof query, "at=%" PRId64 "&seen=%" PRId64, at, seen);
-        status = post(call, query, &answer);
+        status = post(call, query, made >= count_changes(plan), &answer);
         made += more = count_changes(answer);
-        seen = json_number(answer, "zxid");
         json_object_put(answer);
-    } while (more > 0 && made < count_changes(plan));
+    } while (more > 0);
     if (status != STATUS_DONE && made > 0)
         notify("%" PRId64 " changes were made; `curlew undo --to %" PRId64 " %s` makes the rest",
                made, at, brief(path).text);
     if (status == STATUS_DONE && call->output.terminal && !call->common.json)
-        printf("Undone. To take this back: curlew undo --to %" PRId64 " %s\n",
-               json_number(plan, "zxid"), brief(path).text);
+        printf("Undone. To take this back: curlew undo --to %" PRId64 " %s\n", seen,
+               brief(path).text);
     return status;
 }
 
@@ -128,9 +128,36 @@ static void print_plan(const struct call *call, struct json_object *plan)
         printf("and %zu more; --dry-run lists all\n", count - most);
 }
 
-static enum status follow_plan(struct call *call, struct json_object *plan)
+// A large import or deletion is several transactions, and a plan without --to has only the last one.
+static void warn_of_parts(struct call *call, struct json_object *plan)
+{
+    struct buffer target = {0};
+    struct reply reply = {0};
+
+    target_path(&target, "/v1/history", call->operands.at[0]);
+    buffer_printf(&target, "?at=%" PRId64, json_number(plan, "at"));
+    client_send(&call->client, &(struct request){.method = "GET", .target = target_text(&target)},
+                &reply);
+    struct json_object *page = json_read(reply.body.data, reply.body.length);
+    struct json_object *changes = json_member(page, "changes");
+    struct json_object *newest = changes != NULL ? json_object_array_get_idx(changes, 0) : NULL;
+    if (newest != NULL && json_number(plan, "since") - json_number(newest, "time") < PART_GAP_MS &&
+        json_number(json_object_array_get_idx(changes, LARGE - 1), "zxid") ==
+            json_number(newest, "zxid"))
+        notify(
+            "a large transaction came just before this change. If both are one import or "
+            "deletion, find its start with `curlew log`, and use --to");
+    json_object_put(page);
+    reply_deinit(&reply);
+    buffer_deinit(&target);
+}
+
+static enum status follow_plan(struct call *call, struct json_object *plan, bool is_last)
 {
     const char *path = call->operands.at[0];
+    const time_t since = (time_t)(json_number(plan, "since") / 1000);
+    char when[CELL_MAX];
+    struct tm parts;
 
     if (json_number(plan, "at") > json_number(plan, "zxid"))
         return complain(STATUS_USAGE, "the newest zxid is %" PRId64 "; `curlew log` shows them",
@@ -144,10 +171,13 @@ static enum status follow_plan(struct call *call, struct json_object *plan)
     if (count_changes(plan) == 0)
         return complain(STATUS_DONE, "nothing to undo at or below %s", brief(path).text);
     if (json_flag(plan, "ttl_unknown"))
-        notify("deleted znodes come back as persistent ones, even if they had a ttl");
+        notify("deleted znodes come back as persistent ones, even if they had a ttl and expired");
+    if (is_last)
+        warn_of_parts(call, plan);
     if (call->common.dry_run)
         return STATUS_DONE;
-    if (!call_permits(call, true, "take %s back to zxid %" PRId64, path, json_number(plan, "at")))
+    strftime(when, sizeof when, "%F %T", localtime_r(&since, &parts));
+    if (!call_permits(call, true, "undo the changes of %s since %s", path, when))
         return call_declined(call);
     return apply(call, plan);
 }
@@ -172,9 +202,9 @@ enum status word_undo(struct call *call)
         return complain(STATUS_USAGE,
                         "--to takes a zxid from `curlew log`, or a time in the past such as 10m, "
                         "14:30 or 2026-12-24T14:30:00Z");
-    status = post(call, query, &plan);
+    status = post(call, query, false, &plan);
     if (status == STATUS_DONE)
-        status = follow_plan(call, plan);
+        status = follow_plan(call, plan, to == NULL);
     json_object_put(plan);
     return status;
 }

@@ -32,7 +32,9 @@ const struct word words[] = {
     {"undo", "PATH", "Undo the last change at or below a znode, or go back further",
      "Shows what it will change, and asks at a terminal. A second undo takes the first\n"
      "one back. To go back further, give --to a zxid from `curlew log`, or a time such\n"
-     "as 10m (ago), 14:30 or 2026-12-24T14:30:00Z. Locks and ephemeral znodes stay.\n",
+     "as 10m (ago), 14:30 or 2026-12-24T14:30:00Z. Locks and ephemeral znodes stay.\n"
+     "The zxid is that of the last good change, not of the mistake. A large import or\n"
+     "rm -r is several changes, and needs --to.\n",
      word_undo},
     {"import", "DIR PATH", "Import a directory into a subtree",
      "Instead of DIR, - reads JSON lines or an export of Consul or etcd from standard\n"

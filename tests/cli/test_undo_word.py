@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew undo, and the zxids of curlew log."""
+import contextlib
 import json
 import time
 
@@ -7,6 +8,7 @@ import pytest
 
 from client import wait_until
 from command import Curlew
+from relay import Relay
 from terminal import Shell, at_terminal
 
 
@@ -44,11 +46,12 @@ def test_to_takes_the_zxid_that_log_shows(curlew, api, top):
 
 
 def test_to_takes_the_time_that_log_shows(curlew, api, top):
-    curlew.environ['TZ'] = 'IST-5:30'
+    hours = 12 - time.gmtime().tm_hour  # about noon, so that the day does not end during the test
+    curlew.environ['TZ'] = f'AAA{-hours}'
     second = api.put(top, 'good').json['stat']['mtime'] // 1000
     shown = log(curlew, top)[0][0]
     wait_until(lambda: time.time() > second + 1.01, what='the next second')
-    local = time.gmtime(second + 5.5 * 3600)
+    local = time.gmtime(second + hours * 3600)
     for text in (shown, *(time.strftime(form, local) for form in ('%T', '%F %T', '%FT%T'))):
         api.put(top, 'bad')
         curlew('undo', top, '--to', text)
@@ -95,6 +98,30 @@ def test_a_deletion_in_several_transactions_names_its_undo(start, tmp_path):
     words = shown.split('to undo all: curlew ')[1].splitlines()[0].split()
     assert len(curlew(*words).splitlines()) == 2501
     assert curlew('export', '/big', '-').splitlines()[1:] == was
+
+
+def test_an_import_in_several_transactions_names_its_undo(curlew, top, tmp_path):
+    (tmp_path / 'in').mkdir()
+    for i in range(1500):
+        (tmp_path / f'in/{i}').write_text('x')
+    curlew('put', top, 'before')
+    shown = at_terminal(curlew.environ, 'import', tmp_path / 'in', top)[1]
+    assert 'one import or deletion' in curlew.run('undo', '--dry-run', top).stderr
+    curlew(*shown.split('to undo all: curlew ')[1].splitlines()[0].split())
+    assert (curlew('ls', top), curlew('get', top)) == ('', 'before')
+
+
+def test_a_write_between_two_parts_stays(daemon, curlew, api, top, tmp_path):
+    lines = [json.dumps({'path': path, 'data': 'bad'}) + '\n' for path in ['/a', *(f'/a/{i:04}' for i in range(1500))]]
+    curlew('import', '-', top, stdin=''.join(lines).replace('bad', 'good').encode())
+    good = log(curlew, top)[0][6]
+    curlew('import', '-', top, stdin=''.join(lines).encode())
+    with contextlib.closing(Relay(daemon.port)) as relay:
+        part = f'POST /v1/history{top}?at={good}&seen'.encode()
+        relay.before[part] = lambda: relay.before.update({part: lambda: api.put(f'{top}/1499', 'newer')})
+        ended = Curlew(relay.url, home=tmp_path).run('undo', top, '--to', good)
+    assert ended.returncode == 2 and '1000 changes were made' in ended.stderr
+    assert [api.data(f'{top}/{name}') for name in ('0000', '1499')] == [b'good', b'newer']
 
 
 def test_log_continues_before_a_kept_history(curlew, top):
