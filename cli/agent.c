@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "cli/json.h"
 #include "cli/kept_file.h"
 #include "cli/outage.h"
 #include "cli/process.h"
@@ -35,6 +36,9 @@ struct memo {
     struct buffer text;
 };
 
+// Why an agent that looks healthy may have nothing to pass on.
+enum lack { LACKS_NOTHING, LACKS_ZNODE, LACKS_LINES, LACKS_FIRST_MEMBER };
+
 struct agent {
     struct call *call;
     struct agent_options options;
@@ -42,6 +46,8 @@ struct agent {
     struct outage outage;
     char zxid[ZXID_MAX]; // of the last answer; "": the next request reads the value
     struct buffer value;
+    enum lack lack; // as reported last
+    bool had_value;
     bool usable;   // the value exists and has enough lines
     bool troubled; // a request has failed since the last answer
 
@@ -270,21 +276,45 @@ static int64_t count_lines(const struct buffer *text)
     return count;
 }
 
+static void report_lack(struct agent *agent, enum lack lack)
+{
+    const char *path = agent->options.path;
+
+    if (lack == agent->lack)
+        return;
+    if (lack == LACKS_ZNODE)
+        notify("%s does not exist; waiting for it", path);
+    else if (lack == LACKS_LINES)
+        notify("%s has fewer than %" PRId64 " lines (--least); waiting for more", path,
+               agent->options.least);
+    else if (lack == LACKS_FIRST_MEMBER)
+        notify("%s has no members yet", path);
+    else
+        notify("%s %s now", path,
+               agent->lack == LACKS_ZNODE   ? "exists"
+               : agent->lack == LACKS_LINES ? "has enough lines"
+                                            : "has members");
+    agent->lack = lack;
+}
+
 static void take_value(struct agent *agent, const struct reply *reply, bool first, int64_t now)
 {
     const struct agent_options *options = &agent->options;
     bool exists = reply->status == 200, few = exists && count_lines(&reply->body) < options->least;
+    bool empty_group = options->group && reply->body.length == 0;
 
-    if (few && (first || agent->usable))
-        notify("%s has fewer than %" PRId64 " lines (--least); waiting for more", options->path,
-               options->least);
-    if (!options->group || reply->body.length > 0 || few) {
+    if (!exists || few)
+        report_lack(agent, exists ? LACKS_LINES : LACKS_ZNODE);
+    else if (!empty_group || first)
+        report_lack(agent, empty_group ? LACKS_FIRST_MEMBER : LACKS_NOTHING);
+    if (!empty_group || few) {
         agent->believe_at = 0;
     } else if (now < agent->doubt_until && (first || agent->value.length > 0)) {
         notify("%s is empty after an outage; waiting %d s for its members", options->path,
                DOUBT_MS / 1000);
         agent->believe_at = now + DOUBT_MS;
     }
+    agent->had_value |= exists;
     agent->usable = exists && !few;
     buffer_clear(&agent->value);
     buffer_append(&agent->value, reply->body.data, reply->body.length);
@@ -363,27 +393,65 @@ static bool poll_value(struct agent *agent, struct reply *reply)
     return ask(agent, false, reply);
 }
 
+// Finds out whether the first value is the empty one of a parent. False: `reply` has the failure.
+static bool check_parent(struct agent *agent, struct reply *reply, bool *empty_parent)
+{
+    struct buffer target = {0};
+    struct reply other = {0};
+
+    if (agent->had_value || agent->options.group || reply->status != 200 || reply->body.length > 0)
+        return true;
+    target_path(&target, "/v1/znodes", agent->options.path);
+    buffer_text(&target, "?view=stat");
+    const struct request request = {.method = "GET", .target = target_text(&target)};
+    client_send(&agent->call->client, &request, &other);
+    buffer_deinit(&target);
+    if (!is_answer(&other)) {
+        note_trouble(agent);
+        reply_deinit(reply);
+        *reply = other;
+        return false;
+    }
+    struct json_object *znode = json_read(other.body.data, other.body.length);
+    *empty_parent = json_number(json_member(znode, "stat"), "numChildren") > 0;
+    json_object_put(znode);
+    reply_deinit(&other);
+    return true;
+}
+
 enum status agent_run(struct call *call, const struct agent_options *options)
 {
     static const struct request request = {.method = "GET"};
     // The first value is due immediately: change_at and latest_at are 0.
     struct agent agent = {.call = call, .options = *options, .retry_at = NEVER};
     struct reply reply = {0};
+    bool refused = false;
 
     catch_signals();
     for (int64_t pause_ms = 0; pause_ms >= 0;) {
+        bool empty_parent = false;
         sleep_ms(pause_ms);
         process_reap_orphans();
-        if (!poll_value(&agent, &reply)) {
+        if (!poll_value(&agent, &reply) || !check_parent(&agent, &reply, &empty_parent)) {
             pause_ms = outage_pause_ms(&agent.outage, call, &reply);
             continue;
         }
+        if (empty_parent)
+            notify(
+                "%s has children, but its own value is empty; use --group for the members of a "
+                "group, or `curlew export` for a subtree",
+                options->path);
+        refused = empty_parent && options->recursive;
+        if (refused)
+            break;
         take_answer(&agent, &reply);
         if (now_ms() >= due_at(&agent))
             update(&agent);
         pause_ms = agent.rests ? REST_MS : 0;
     }
-    enum status status = call_fail(call, &request, &reply);
+    if (refused)
+        notify("-r cannot follow the children; nothing was changed");
+    enum status status = refused ? STATUS_USAGE : call_fail(call, &request, &reply);
     reply_deinit(&reply);
     buffer_deinit(&agent.value);
     buffer_deinit(&agent.done.text);

@@ -7,6 +7,7 @@
 struct agent_options {
     const char *path;
     bool group;           // the value is the list of its members, one per line
+    bool recursive;       // -r was given: a parent with an empty first value is refused
     const char *filter;   // shell command that makes the text from the value; NULL: none
     const char *into;     // file that keeps the text; NULL: none
     char *const *command; // its first word is NULL: none
@@ -15,6 +16,7 @@ struct agent_options {
     int64_t least;        // a value with fewer lines is not used
 };
 
-// Returns only after a failure that waiting does not cure; see cli/outage.h. SIGTERM, SIGINT and
-// SIGHUP end the process, but the first of them lets a running command finish.
+// Returns only after a failure that waiting does not cure (see cli/outage.h), or if it refuses
+// `recursive`. SIGTERM, SIGINT and SIGHUP end the process, but the first of them lets a running
+// command finish.
 enum status agent_run(struct call *call, const struct agent_options *options);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew watch: prints a line for each change, or starts the agent that keeps a file and runs a
 // command.
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/memory.h"
 #include "cli/agent.h"
 #include "cli/stream.h"
 #include "cli/target.h"
@@ -16,17 +18,34 @@ enum { DELAY_MAX_MS = 86400000 };
 struct members {
     struct call *call;
     bool past_top; // a snapshot begins with the group's own znode, which is not a member
+    bool begun;    // a line, or the sentence that there are no members, was printed
 };
+
+// At a terminal, `PATH = VALUE` takes the place of the path.
+static void add_value_to_path(struct json_object *event)
+{
+    const char *value = json_text(event, "data");
+
+    if (value[0] == '\0' || strcmp(json_text(event, "encoding"), "utf8") != 0)
+        return;
+    char *label = memory_format("%s = %s", json_text(event, "path"), brief(value).text);
+    json_add_text(event, "path", label);
+    free(label);
+}
 
 // A member that is already there is printed like one that joins.
 static bool take_event(void *context, struct json_object *event)
 {
     struct members *members = context;
+    const struct call *call = members->call;
     const char *kind = json_text(event, "event");
 
     if (strcmp(kind, "reset") == 0) {
         notify("changes are missing here; the current members follow");
         members->past_top = false;
+    } else if (strcmp(kind, "bookmark") == 0 && !members->begun) {
+        notify("%s has no members yet", call->operands.at[0]);
+        members->begun = true;
     } else if (strcmp(kind, "snapshot") == 0) {
         if (members->past_top) {
             struct json_object *time = json_member(json_member(event, "stat"), "ctime");
@@ -35,7 +54,10 @@ static bool take_event(void *context, struct json_object *event)
         }
         members->past_top = true;
     }
-    changes_print(members->call, event, false);
+    if (call->output.terminal && !call->common.json)
+        add_value_to_path(event);
+    members->begun |= changes_mark(json_text(event, "event")) != NULL;
+    changes_print(call, event, false);
     return output_flush();
 }
 
@@ -46,6 +68,8 @@ static enum status follow_members(struct call *call, const char *path)
 
     target_path(&target, "/v1/watch", path);
     buffer_text(&target, "?recursive&initial");
+    if (call->output.terminal || call->common.json)
+        buffer_text(&target, "&data");
     const struct stream stream = {
         .target = target_text(&target), .event = take_event, .context = &members, .lasting = true};
     enum status status = stream_follow(call, &stream);
@@ -76,10 +100,9 @@ static const char *find_mistake(const struct agent_options *options, bool is_age
 
 enum status word_watch(struct call *call)
 {
-    bool recursive = false;
     struct agent_options options = {0};
     const struct argument rows[] = {
-        {'r', "recursive", ARGUMENT_FLAG, &recursive, NULL,
+        {'r', "recursive", ARGUMENT_FLAG, &options.recursive, NULL,
          "also print changes of all znodes below PATH"},
         {0, "group", ARGUMENT_FLAG, &options.group, NULL,
          "watch a group; its value has one line per member"},
@@ -107,8 +130,10 @@ enum status word_watch(struct call *call)
         return complain(STATUS_USAGE, "%s", mistake);
     if (!is_agent)
         return options.group ? follow_members(call, options.path)
-                             : changes_follow(call, options.path, recursive);
-    if (recursive)
+                             : changes_follow(call, options.path, options.recursive);
+    if (options.into == NULL && options.command[0] == NULL)
+        notify("the output of --filter is not used; add --into FILE, or `-- cat` to print it");
+    if (options.recursive)
         notify(
             "-r has no effect with a command, --into or --filter; "
             "`curlew export` writes a subtree to files");

@@ -58,6 +58,13 @@ def test_a_failed_command_is_run_again(curlew, top, service):
     assert service.times()[1] - service.times()[0] >= 5 - ROUNDING_S
 
 
+def test_a_new_file_stays_if_the_command_fails(curlew, top, service):
+    curlew('put', top, 'bad')
+    service.agent(top)
+    service.await_error('trying again in 5 s')
+    assert service.text() == 'bad' and service.mark.exists()
+
+
 def test_a_failed_filter_is_run_again(curlew, top, service):
     curlew('put', top, 'new')
     service.agent(top, '--filter', 'if [ -e tried ]; then cat; else touch tried; echo half; false; fi')
@@ -167,6 +174,7 @@ def test_least_counts_members_before_the_filter(curlew, top, service):
     join(curlew, top, 'c')
     service.await_running('head,b,c')
     assert service.begun() == ['head,a,b', 'head,b,c']
+    assert service.errors().count('fewer than') == service.errors().count('has enough lines now') == 2
 
 
 def test_least_counts_a_last_line_without_an_end(curlew, top, service):
@@ -188,6 +196,77 @@ def test_recursive_with_a_file_is_a_warning(curlew, top, service):
     service.agent('-r', top)
     service.await_running('text')
     assert '-r has no effect' in service.errors() and '`curlew export`' in service.errors()
+
+
+# ---- Mistakes and missing values
+
+def test_an_empty_parent_is_a_warning_once(curlew, top, service):
+    join(curlew, top, 'a')
+    service.agent(top)
+    service.await_running('')
+    for value in ('text', ''):
+        curlew('put', top, value)
+        service.await_running(value)
+    assert service.errors().count('--group') == service.errors().count('`curlew export`') == 1
+
+
+def test_an_empty_leaf_is_no_warning(curlew, top, service):
+    curlew('put', top, '')
+    service.agent(top)
+    service.await_running('')
+    assert service.errors() == ''
+
+
+@pytest.mark.parametrize('moment', ['before', 'later', 'after a failure'])
+def test_recursive_does_not_empty_the_file_for_a_parent(curlew, top, service, relay, moment):
+    service.file.write_text('precious', encoding='utf-8')
+    if moment != 'later':
+        curlew('put', f'{top}/a', 'text')
+    if moment == 'after a failure':
+        relay.refusal, relay.refuses = 500, f'GET /v1/znodes{top}?view=stat'.encode()
+    agent = service.agent('-r', top, by=Curlew(relay.url, home=service.home))
+    if moment == 'later':
+        service.await_error('does not exist')
+        curlew('put', f'{top}/a', 'text')
+    assert agent.wait(patience(20)) == 64 and relay.refuses is None
+    assert service.text() == 'precious' and service.begun() == [] and not service.mark.exists()
+
+
+@pytest.mark.parametrize('words, text', [([], 'own'), (['--group'], 'a')])
+def test_recursive_follows_a_parent_with_a_value_and_a_group(curlew, top, service, words, text):
+    if not words:
+        curlew('put', top, text)
+    join(curlew, top, 'a')
+    service.agent('-r', *words, top)
+    service.await_running(text)
+    assert 'has children' not in service.errors()
+
+
+def test_a_missing_znode_is_reported_and_its_return(curlew, top, service):
+    service.agent(top)
+    service.await_error('does not exist')
+    curlew('put', top, 'one')
+    service.await_running('one')
+    curlew('rm', top)
+    service.await_error('does not exist', count=2)
+    curlew('put', top, 'two')
+    service.await_running('two')
+    assert service.errors().splitlines() == [f'curlew: {top} does not exist; waiting for it', f'curlew: {top} exists now'] * 2
+
+
+def test_a_group_that_is_empty_at_the_start_is_reported(curlew, top, service):
+    service.agent('--group', top)
+    service.await_running('')
+    curlew('put', f'{top}/other', 'no member')
+    join(curlew, top, 'a')
+    service.await_running('a')
+    assert service.errors().splitlines() == [f'curlew: {top} has no members yet', f'curlew: {top} has members now']
+
+
+def test_a_filter_whose_output_is_not_used_is_a_warning(curlew, top):
+    warning = 'the output of --filter is not used'
+    assert warning in curlew.run('watch', '--dry-run', top, '--filter', 'cat').stderr
+    assert curlew.run('watch', '--dry-run', top, '--filter', 'cat', '--', 'cat').stderr == ''
 
 
 # ---- Outages

@@ -9,6 +9,7 @@ import pytest
 from client import wait_until
 from command import Curlew
 from relay import Relay
+from terminal import Shell
 
 
 @pytest.fixture
@@ -135,7 +136,7 @@ def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
 def test_a_file_that_cannot_be_written_is_tried_again(curlew, top, watch, tmp_path):
     curlew('put', top, 'text')
     process = watch(top, '--into', tmp_path / 'later/file')
-    assert b'cannot be written: No such file' in process.stderr.readline()
+    assert b'cannot be written or replaced: No such file' in process.stderr.readline()
     (tmp_path / 'later').mkdir()
     wait_until(lambda: lines_of(tmp_path / 'later/file') == ['text'])
 
@@ -169,9 +170,28 @@ def test_a_group_begins_with_the_members_that_are_there(curlew, top, watch):
     wait_until(lambda: has_input(process) and has_input(as_json), what='a line')
     first = process.stdout.readline().decode().split('\t')
     assert first[0] > '2020' and first[1:5] == ['+', f'{top}/member-0000000000', '0', '13']
-    assert json.loads(as_json.stdout.readline())['path'] == first[2]
+    member = json.loads(as_json.stdout.readline())
+    assert len(first) == 6 and (member['path'], member['data']) == (first[2], '10.0.0.7:8080')
     curlew('api', 'POST', f'/v1/groups{top}?ttl=1m', '10.0.0.8:8080')
     assert process.stdout.readline().decode().split('\t')[1:3] == ['+', f'{top}/member-0000000001']
+
+
+def test_a_terminal_shows_the_values_of_members(curlew, top):
+    shell = Shell(curlew.environ)
+    try:
+        shell.type(f'curlew watch --group {top}\n')
+        shell.expect(f'{top} has no members yet')
+        curlew('api', 'POST', f'/v1/groups{top}?ttl=1m', '10.0.0.7:8080')
+        label = f'{top}/member-0000000000 = 10.0.0.7:8080'
+        shell.expect(f'+  {label}')
+        shell.type('\x03')
+        shell.expect('> ')
+        shell.type(f'curlew watch --group {top}\n')
+        shown = shell.expect(f'+  {label}')
+        curlew('rm', f'{top}/member-0000000000')
+        assert 'no members' not in shown + shell.expect(f'-  {top}/member-0000000000\n')
+    finally:
+        shell.close()
 
 
 def test_a_reader_who_has_gone_ends_it(curlew, top, watch):
