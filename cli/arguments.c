@@ -180,6 +180,36 @@ static bool ends_with_operands(char **arguments, int least, int most)
     return least > 1 && most < 0;
 }
 
+void arguments_explain_address(char *const *arguments)
+{
+    static const char names[][10] = {"endpoints", "http-addr", "server", "host", "url"};
+
+    for (; *arguments != NULL && strcmp(*arguments, "--") != 0; arguments++) {
+        const char *name = *arguments + strspn(*arguments, "-");
+        size_t length = strcspn(name, "=");
+        for (size_t i = 0; i < sizeof names / sizeof names[0] && name != *arguments; i++) {
+            if (strlen(names[i]) == length && strncmp(names[i], name, length) == 0) {
+                notify("there is no option --%s; set CURLEW_URL=HOST:PORT to name the nodes",
+                       names[i]);
+                return;
+            }
+        }
+    }
+}
+
+// After `--into $UNSET`, getopt takes the next argument for the value. `apart`: the value is an
+// argument of its own, so `--label=--json` remains possible.
+static bool is_missing_value(const struct table *table, const char *value, bool apart)
+{
+    if (strncmp(value, "--", 2) != 0)
+        return false;
+    for (size_t i = 0; i < table->count && apart; i++) {
+        if (strcmp(table->rows[i].name, value + 2) == 0)
+            return true;
+    }
+    return value[2] == '\0';
+}
+
 static bool parse(const struct table *table, int count, char **arguments, bool ordered)
 {
     struct getopt_tables tables;
@@ -190,7 +220,16 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
     // A single dash is enough for long names, too: `find -name`.
     while ((found = getopt_long_only(count, arguments, tables.letters, tables.names, NULL)) != -1) {
         const struct argument *row = find_row(table, found);
-        if (row == NULL || !set_value(row, optarg))
+        if (row == NULL) {
+            arguments_explain_address(arguments);
+            return false;
+        }
+        if (row->type != ARGUMENT_FLAG &&
+            is_missing_value(table, optarg, optarg == arguments[optind - 1])) {
+            notify("--%s has no value before %s: is a variable not set?", row->name, optarg);
+            return false;
+        }
+        if (!set_value(row, optarg))
             return false;
     }
     return true;

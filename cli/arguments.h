@@ -53,5 +53,7 @@ enum argument_end {
 enum argument_end arguments_take(const struct word *word, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most);
+// If an argument is an option with which other clients name a server, says how to name nodes.
+void arguments_explain_address(char *const *arguments);
 // "5m" in milliseconds; -1 if it is no duration.
 int64_t duration_parse(const char *text);

@@ -37,9 +37,37 @@ static enum status run_word(const char *cluster, const struct word *word, char *
     return output_finish() ? status : STATUS_OUTPUT;
 }
 
+// For the habits from etcdctl, consul and zkCli. NULL: there is no advice.
+static const char *advice_for(const char *asked)
+{
+    static const char *const guesses[][2] = {
+        {"set", "`curlew put`"},
+        {"create", "`curlew put --new`"},
+        {"del", "`curlew rm`"},
+        {"delete", "`curlew rm`"},
+        {"deleteall", "`curlew rm -r`"},
+        {"kv", "`curlew get`, `put`, `ls` or `rm`"},
+        {"snapshot", "`curlew backup`"},
+        {"restore", "`curlewd restore` for a backup, or `curlew undo`"},
+        {"locks", "`curlew who`"},
+        {"history", "`curlew log`"},
+    };
+
+    for (size_t i = 0; i < sizeof guesses / sizeof guesses[0]; i++) {
+        if (strcmp(guesses[i][0], asked) == 0)
+            return guesses[i][1];
+    }
+    return NULL;
+}
+
 static enum status refuse(const char *asked)
 {
-    fprintf(stderr, "curlew: unknown subcommand \"%s\"; `curlew help` lists them\n", asked);
+    const char *advice = advice_for(asked);
+
+    if (advice != NULL)
+        notify("unknown subcommand \"%s\"; use %s", asked, advice);
+    else
+        notify("unknown subcommand \"%s\"; `curlew help` lists them", asked);
     return STATUS_USAGE;
 }
 
@@ -130,5 +158,6 @@ int main(int count, char **arguments)
         puts("curlew " PACKAGE_VERSION);
         return STATUS_DONE;
     }
+    arguments_explain_address(rest);
     return (int)refuse(asked);
 }
