@@ -77,6 +77,10 @@ static enum status revoke(struct call *call, const char *id, const char *user)
     add_user(&target, user);
     const struct request request = {.method = "DELETE", .target = target_text(&target)};
     enum status status = call_send(call, &request, &reply);
+    if (status == STATUS_NO && !call->common.json)
+        notify("%s`curlew token -l %s` lists the tokens of that user",
+               user == NULL ? "for a token of another user, add the name: --revoke ID USER; " : "",
+               user == NULL ? "USER" : user);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;

@@ -194,6 +194,20 @@ static enum status make(struct call *call, const char *target, struct json_objec
     return status;
 }
 
+static void report_removed(const struct call *call, struct json_object *old,
+                           struct json_object *grants)
+{
+    if (!json_object_is_type(old, json_type_object))
+        return;
+    json_object_object_foreach(old, path, level)
+    {
+        if (json_is_null(grants, path))
+            notify("%s the grant %s=%s of user %s",
+                   call->common.dry_run ? "would remove" : "removed", path,
+                   json_object_get_string(level), call->operands.at[0]);
+    }
+}
+
 // A user that is as wanted is not written, because each write ends what it may see of the past.
 static enum status change(struct call *call, const char *target, const char *token_file)
 {
@@ -214,10 +228,13 @@ static enum status change(struct call *call, const char *target, const char *tok
         status = make(call, target, body, &found, token_file);
     else if (status == STATUS_DONE && (call_asks(call, false) || !is_as_wanted(found.user, body)))
         status = set(call, target, body, &found);
+    if (status == STATUS_DONE)
+        report_removed(call, json_member(found.user, "grants"), grants);
     bool keeps_token = token_file != NULL && stat(token_file, &file) == 0 && file.st_size > 0;
     if (status == STATUS_DONE && found.user != NULL && has_tokens && !keeps_token)
-        notify("user %s exists, so there is no new token; `curlew token %s` makes another one",
-               name, name);
+        notify(
+            "user %s exists, so it gets these grants but no new token; `curlew token %s` makes one",
+            name, name);
     json_object_put(body);
     json_object_put(grants);
     json_object_put(found.user);

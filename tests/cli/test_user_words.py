@@ -85,6 +85,31 @@ def test_new_grants_take_nothing_else(known):
     assert (user['grants'], user['certificate'], user['requests_per_s']) == ({'/web': 'read'}, 'CN=web', 50)
 
 
+def test_removed_grants_are_named(known):
+    by, token = known
+    root = by(token)
+    root('user', 'app', '/=read', '/jobs=read', '/secrets=none')
+    for words, verb in ((['--dry-run'], 'would remove'), ([], 'removed')):
+        ended = root.run('user', 'app', '/jobs=write', *words)
+        assert ended.returncode == 0 and ended.stderr.splitlines()[:-1] == [
+            f'curlew: {verb} the grant {grant} of user app' for grant in ('/=read', '/secrets=none')]
+    assert 'remove' not in root.run('user', 'app', '/jobs=write', '/more=read').stderr
+    assert 'remove' not in root.run('user', 'app', '/other=fly').stderr
+
+
+def test_revoking_the_token_of_another_user_needs_the_name(known):
+    by, token = known
+    root = by(token)
+    ops = by(root('user', 'ops', '/=admin'))
+    root('user', 'web', '/web=read')
+    number = ops('token', '-l', 'web').split('\t')[0]
+    ended = ops.run('token', '--revoke', number)
+    assert ended.returncode == 1 and '--revoke ID USER' in ended.stderr and '`curlew token -l USER`' in ended.stderr
+    assert json.loads(ops.run('token', '-j', '--revoke', number).stderr)['status'] == 404
+    ops('token', '--revoke', number, 'web')
+    assert '`curlew token -l web`' in ops.run('token', '--revoke', number, 'web').stderr
+
+
 def test_everybody_else_needs_no_token(known):
     by, token = known
     assert by(token)('user', 'anonymous', '/shared=write') == ''
