@@ -22,7 +22,9 @@ const struct word words[] = {
     {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
      "CMD gets the value on standard input. It runs at the start, and again whenever\n"
      "the value changes. With CMD, --into or --filter, -r has no effect.\n"
-     "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n",
+     "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n"
+     "At its start, watch waits for the cluster without a limit, unless you give\n"
+     "--wait or standard error is a terminal.\n",
      word_watch},
     {"log", "[PATH]", "List recent changes in a subtree, newest first",
      "Each line is marked + (created), ~ (changed) or - (deleted), and ends with the\n"
@@ -110,7 +112,8 @@ const struct word words[] = {
      word_user},
     {"token", "[USER]", "Create, list or revoke tokens",
      "Creates a token for USER, or for yourself, and prints it. Only users with admin\n"
-     "on / can create a token without --ttl, which never expires.\n",
+     "on / can create a token without --ttl, which never expires. To list or revoke\n"
+     "the tokens of another user, give USER.\n",
      word_token},
     {0},
 };
