@@ -20,7 +20,7 @@ enum { LINKS_MAX = 40, BESIDE_MAX = PATH_MAX + 32, ATTRIBUTE_MAX = 64 << 10 };
 
 static void report(const struct kept_file *file)
 {
-    notify("%s cannot be written or replaced: %s", file->name, strerror(errno));
+    notify("%s cannot be replaced: %s", file->name, strerror(errno));
 }
 
 // Whether errno says that waiting will not help, as it may when the disk is full.

@@ -136,7 +136,7 @@ def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
 def test_a_file_that_cannot_be_written_is_tried_again(curlew, top, watch, tmp_path):
     curlew('put', top, 'text')
     process = watch(top, '--into', tmp_path / 'later/file')
-    assert b'cannot be written or replaced: No such file' in process.stderr.readline()
+    assert b'cannot be replaced: No such file' in process.stderr.readline()
     (tmp_path / 'later').mkdir()
     wait_until(lambda: lines_of(tmp_path / 'later/file') == ['text'])
 
