@@ -15,9 +15,13 @@ enum { WAIT_MS = 10000, LINE_BYTES = 4096, LOOK_US = 50000, RERUN_MS = 1000, RER
 
 int64_t call_start_left_ms(const struct call *call)
 {
-    if (call->common.wait_ms < 0)
-        return isatty(STDERR_FILENO) == 1 ? 0 : INT64_MAX;
-    return call->common.wait_ms - (int64_t)((clock_monotonic_ns() - call->began_ns) / MS_NS);
+    int64_t most_ms = call->common.wait_ms;
+
+    if (most_ms < 0)
+        most_ms = isatty(STDERR_FILENO) == 1 ? 0 : INT64_MAX;
+    if (most_ms > call->start_most_ms)
+        most_ms = call->start_most_ms;
+    return most_ms - (int64_t)((clock_monotonic_ns() - call->began_ns) / MS_NS);
 }
 
 static bool is_agent(const struct call *call)
@@ -64,29 +68,56 @@ static bool load_settings(struct call *call)
     return found;
 }
 
-bool call_begin(struct call *call, const struct argument *rows, int least, int most,
+static int count_after_dashes(char *const *arguments)
+{
+    int count = 0;
+
+    while (*arguments != NULL && strcmp(*arguments++, "--") != 0)
+        continue;
+    while (arguments[count] != NULL)
+        count++;
+    return count;
+}
+
+bool call_parse(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status)
 {
-    struct common *common = &call->common;
-
-    *common = (struct common){.wait_ms = -1};
-    enum argument_end end =
-        arguments_take(call->word, call->arguments, rows, common, &call->operands, least, most);
-    *status = end == ARGUMENTS_WRONG ? STATUS_USAGE : STATUS_DONE;
-    if (end != ARGUMENTS_OK)
-        return false;
     call->began_ns = clock_monotonic_ns();
-    if (!load_settings(call)) {
-        *status = STATUS_USAGE;
+    call->start_most_ms = INT64_MAX;
+    call->after_dashes = count_after_dashes(call->arguments); // before getopt sorts them
+    call->common = (struct common){.wait_ms = -1};
+    enum argument_end end = arguments_take(call->word, call->arguments, rows, &call->common,
+                                           &call->operands, least, most);
+    *status = end == ARGUMENTS_WRONG ? STATUS_USAGE : STATUS_DONE;
+    return end == ARGUMENTS_OK;
+}
+
+bool call_prepare(struct call *call)
+{
+    const struct common *common = &call->common;
+    int64_t wait_ms = common->wait_ms < 0 ? WAIT_MS : common->wait_ms;
+
+    if (!load_settings(call))
         return false;
-    }
     // A person is told at once that nobody is there; a script lives through a restart.
     const struct client_options options = {
-        .wait_ms = (unsigned)(common->wait_ms < 0 ? WAIT_MS : common->wait_ms),
+        .wait_ms = wait_ms < UINT_MAX ? (unsigned)wait_ms : UINT_MAX,
         .patient = common->wait_ms >= 0 || isatty(STDERR_FILENO) == 0,
+        .agent = is_agent(call),
         .show_requests = common->show_requests};
     client_init(&call->client, &call->settings, &options);
     return true;
+}
+
+bool call_begin(struct call *call, const struct argument *rows, int least, int most,
+                enum status *status)
+{
+    if (!call_parse(call, rows, least, most, status))
+        return false;
+    if (call_prepare(call))
+        return true;
+    *status = STATUS_USAGE;
+    return false;
 }
 
 void call_end(struct call *call)
@@ -155,5 +186,6 @@ bool call_permits(struct call *call, bool ask, const char *format, ...)
     fflush(to);
     bool yes = read(fileno(to), line, sizeof line) > 0 && (line[0] == 'y' || line[0] == 'Y');
     fclose(to);
+    call->began_ns = clock_monotonic_ns();
     return yes;
 }

@@ -17,12 +17,19 @@ struct call {
     struct common common;
     struct operands operands;
     struct client client;
-    uint64_t began_ns;
+    int after_dashes;      // how many of the operands follow `--`
+    uint64_t began_ns;     // the start of the program, or the last answer of a person
+    int64_t start_most_ms; // a subcommand's own limit for call_start_left_ms
 };
 
 // Takes the word's arguments; see arguments_take. False: return with *status.
 bool call_begin(struct call *call, const struct argument *rows, int least, int most,
                 enum status *status);
+// The two halves of call_begin, for a subcommand that checks its arguments before it waits for a
+// token. If call_prepare fails, return STATUS_USAGE.
+bool call_parse(struct call *call, const struct argument *rows, int least, int most,
+                enum status *status);
+bool call_prepare(struct call *call);
 void call_end(struct call *call);
 // How much longer an agent may wait for its token and its first answer. Without --wait there is no
 // limit, unless a person at a terminal wants to hear of the failure.

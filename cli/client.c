@@ -165,10 +165,12 @@ static bool names_entry(const struct request *request)
 
 // Each user has separate Idempotency-Keys, and a new token may belong to another user. A change in
 // doubt could then be applied twice, so it keeps its token. Requests for an entry are exempt,
-// because a second entry ends with its connection.
+// and so is its stream, whose reader notices a second entry.
 static bool keeps_token(const struct client *client, const struct request *request)
 {
-    return client->in_doubt && takes_key(request) && request->key == NULL && !names_entry(request);
+    bool is_stream = request->key != NULL && request->sink != NULL;
+
+    return client->in_doubt && takes_key(request) && !is_stream && !names_entry(request);
 }
 
 // Returns whether there is another token than the one that was refused.
@@ -279,7 +281,9 @@ static bool wait_for_round(struct client *client, enum round round, const struct
 
     if (round == ROUND_LIMITED || round == ROUND_NO_TOKEN)
         client_next_node(client); // each node has its own limits
-    if (!client->in_doubt && (client->in_outage || round == ROUND_NO_TOKEN))
+    bool hopeless =
+        client->options.agent && reply->misconfigured && client->settings->node_count == 1;
+    if (!client->in_doubt && (client->in_outage || hopeless || round == ROUND_NO_TOKEN))
         return false;
     if (round == ROUND_LIMITED)
         return wait_out_limit(client, reply, until_ns);

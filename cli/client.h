@@ -14,6 +14,7 @@ struct client_options {
     unsigned wait_ms;        // for the outcome of a request
     unsigned node_ms;        // for one node, while others can be asked; 0: what is usual
     bool patient;            // goes on for as long where no node can be connected, too
+    bool agent;              // its caller decides about a malformed URL or a bad certificate
     const atomic_bool *stop; // gives up when it becomes true; NULL: nothing does that
     bool show_requests;      // as lines for curl, on standard error
 };

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/errors.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "cli/json.h"
@@ -27,11 +28,14 @@ enum {
     REFUSED_MS = 30000,    // pause of a member after a refusal that does not pass by itself
     WAIT_MAX_MS = 3600000, // the longest wait that the service accepts
     POLL_MS = 30000,
-    LOOK_S = 1,    // the clock of a wait stands still while the machine sleeps
-    PROOFS = 3,    // in each timeout
-    NODE_PART = 6, // of it: one that hangs leaves time for the others
+    DURATION_MAX = 999999999, // the API takes nine digits
+    LOOK_S = 1,               // the clock of a wait stands still while the machine sleeps
+    PROOFS = 3,               // in each timeout
+    NODE_PART = 6,            // of it: one that hangs leaves time for the others
 };
 #define MS_NS 1000000ull
+
+enum finding { ENTRY_UNKNOWN, ENTRY_EXISTS, ENTRY_ENDED };
 
 struct place {
     struct call *call;
@@ -42,6 +46,9 @@ struct place {
     char key[KEY_MAX];                  // with which the same place is found again
     struct buffer target;
     struct buffer piece; // of the next line of the stream
+    struct reply reply;  // of the stream
+    uint64_t stray;      // the token of a second entry that a holder has made; 0: none
+    bool displaced;      // a holder cannot get its stream back
     bool proving;
     bool entered;      // the service has accepted the entry
     uint64_t heard_ns; // when the last stream ended; for `lock` also an attempt without an answer
@@ -53,6 +60,7 @@ struct place {
     bool replaced; // by a late request of its own
     sem_t left;    // wakes both threads
     atomic_bool leaving;
+    atomic_bool asked; // for a kept lock, and not refused
     atomic_uint state; // enum place_state
     _Atomic uint64_t token;
     _Atomic uint64_t *proven_ns; // in memory that processes share
@@ -91,6 +99,11 @@ enum status place_failure(const struct place *place)
     return place->failure;
 }
 
+bool place_may_be_kept(const struct place *place)
+{
+    return atomic_load(&place->asked);
+}
+
 static void change_state(struct place *place, enum place_state state)
 {
     atomic_store(&place->state, state);
@@ -119,28 +132,49 @@ static void name_entries(const struct place *place, struct buffer *target)
     target_path(target, place->wish->member ? "/v1/groups" : "/v1/locks", place->wish->path);
 }
 
-// Sends a request about the entry with this token. Returns the HTTP status, or 0 without a reply.
-static long ask(struct place *place, struct client *client, const char *method)
+// ERROR_COUNT if the reply is no problem of the service, such as an error page of a proxy.
+static enum error error_of(const struct reply *reply)
+{
+    return error_by_slug(problem_slug(reply).text);
+}
+
+// Only the service can say whether an entry exists: the status alone may come from a proxy.
+static enum finding read_finding(const struct reply *reply, uint64_t token)
+{
+    struct json_object *entry = json_read(reply->body.data, reply->body.length);
+    bool shown = reply->status == 200 && (uint64_t)json_number(entry, "token") == token;
+    enum error error = error_of(reply);
+
+    json_object_put(entry);
+    if (error == ERROR_LOCK_LOST || error == ERROR_SESSION_EXPIRED || error == ERROR_NO_NODE)
+        return ENTRY_ENDED;
+    return shown ? ENTRY_EXISTS : ENTRY_UNKNOWN;
+}
+
+// Sends a request about the entry with this token.
+static enum finding ask(struct place *place, struct client *client, const char *method,
+                        uint64_t token)
 {
     struct buffer target = {0};
     struct reply reply = {0};
 
     name_entries(place, &target);
-    buffer_printf(&target, "?token=%" PRIu64, place_token(place));
+    buffer_printf(&target, "?token=%" PRIu64, token);
     const struct request request = {.method = method,
                                     .target = target_text(&target),
                                     .body = strcmp(method, "PUT") == 0 ? "" : NULL};
     client_send(client, &request, &reply);
-    long status = reply.status;
+    bool deleted = reply.status == 204 && strcmp(method, "DELETE") == 0;
+    enum finding finding = deleted ? ENTRY_ENDED : read_finding(&reply, token);
     reply_deinit(&reply);
     buffer_deinit(&target);
-    return status;
+    return finding;
 }
 
-// A 401, 403 or 429 says nothing about the entry.
-static bool says_ended(long status)
+static void remove_stray(struct place *place, struct client *client)
 {
-    return status == 412 || status == 404 || status == 410;
+    if (place->stray != 0 && ask(place, client, "DELETE", place->stray) == ENTRY_ENDED)
+        place->stray = 0;
 }
 
 // ---- Proofs --------------------------------------------------------------------------------------
@@ -174,14 +208,14 @@ static enum place_state prove(struct place *place)
                   sent_ns - place->ttl_ns >= (uint64_t)(wish->keep_ms - wish->timeout_ms) * MS_NS;
 
     place->renewed |= renews;
-    long status = ask(place, &place->proofs, renews ? "PUT" : "GET");
-    if (status == 200) {
+    enum finding finding = ask(place, &place->proofs, renews ? "PUT" : "GET", place_token(place));
+    if (finding == ENTRY_EXISTS) {
         if (renews)
             place->ttl_ns = sent_ns;
         atomic_store(place->proven_ns, sent_ns);
         return PLACE_HELD;
     }
-    if (says_ended(status))
+    if (finding == ENTRY_ENDED)
         return PLACE_LOST;
     wait_to_leave(place, PAUSE_MS * MS_NS); // a refusal comes at once, and so would the next one
     return PLACE_WAITS;
@@ -258,6 +292,26 @@ static void take_event(struct place *place, struct json_object *event)
     }
 }
 
+static bool holds_lock(const struct place *place)
+{
+    return !place->wish->member && place_state(place) == PLACE_HELD;
+}
+
+// Each user has separate keys, so the token of another user makes a second entry. A holder must
+// stay with its first one. Other clients continue with the second, and the first one expires.
+static bool accept_entry(struct place *place)
+{
+    uint64_t token = strtoull(place->reply.zxid, NULL, 10);
+
+    if (token == 0 || token == place_token(place))
+        return true;
+    if (holds_lock(place))
+        place->stray = token;
+    else
+        atomic_store(&place->token, token);
+    return place->stray == 0;
+}
+
 static bool take_bytes(void *context, const void *data, size_t length)
 {
     struct place *place = context;
@@ -265,6 +319,8 @@ static bool take_bytes(void *context, const void *data, size_t length)
 
     if (place->wish->outage != NULL)
         outage_end(place->wish->outage);
+    if (!accept_entry(place))
+        return false;
     for (size_t i = 0; i < length; i++) {
         if (bytes[i] != '\n') {
             buffer_u8(&place->piece, (uint8_t)bytes[i]);
@@ -288,11 +344,12 @@ static bool is_denied(const struct reply *reply)
     return reply->status == 401 || reply->status == 403;
 }
 
-// Whether the cluster is away or busy.
-static bool is_trouble(const struct reply *reply)
+// Whether the cluster is away or busy. At the start, a refusal by a proxy is more likely a wrong URL.
+static bool is_trouble(const struct place *place, const struct reply *reply)
 {
     return reply->status < 400 || reply->status >= 500 || reply->status == 408 ||
-           reply->status == 429;
+           reply->status == 429 ||
+           (place->entered && !is_denied(reply) && error_of(reply) == ERROR_COUNT);
 }
 
 // Returns the pause before the next request in milliseconds, or -1 if there shall be none.
@@ -300,21 +357,21 @@ static int64_t pause_after(struct place *place, const struct reply *reply)
 {
     const struct place_wish *wish = place->wish;
     uint64_t silent_ms = (clock_monotonic_ns() - place->heard_ns) / MS_NS;
+    bool trouble = is_trouble(place, reply);
 
     if (wish->outage == NULL) {
         // For a holder, only the proofs decide. A waiting lock has --wait to get a new token.
         bool hopes = place_state(place) == PLACE_HELD || silent_ms < place->own.options.wait_ms;
-        return place->entered && (is_trouble(reply) || (is_denied(reply) && hopes)) ? PAUSE_MS : -1;
+        return place->entered && (trouble || (is_denied(reply) && hopes)) ? PAUSE_MS : -1;
     }
     // Once a 401 has been waited out, the end of --wait must not make it a refusal.
     bool awaits_token = reply->status == 401 && wish->outage->pause_ms != 0;
-    wish->outage->answered |= wish->tireless && (is_trouble(reply) || awaits_token);
+    wish->outage->answered |= wish->tireless && !reply->misconfigured && (trouble || awaits_token);
     int64_t pause_ms = outage_pause_ms(wish->outage, place->call, reply);
     // An entry that may still exist must be found again within its timeout. That begins anew when
     // the cluster is back.
     int64_t most_ms = (wish->timeout_ms < BEATS_MS ? wish->timeout_ms : BEATS_MS) / 4;
-    bool may_exist =
-        place->entered && (is_trouble(reply) || silent_ms < (uint64_t)wish->timeout_ms);
+    bool may_exist = place->entered && (trouble || silent_ms < (uint64_t)wish->timeout_ms);
     return may_exist && pause_ms > most_ms ? most_ms : pause_ms;
 }
 
@@ -325,6 +382,10 @@ static int64_t judge_failure(struct place *place, const struct request *request,
 
     if (pause_ms >= 0)
         return pause_ms;
+    if (holds_lock(place)) {
+        place->displaced = true;
+        return 0;
+    }
     enum status status = call_fail(place->call, request, reply);
     if (place->failure == STATUS_DONE)
         place->failure = status;
@@ -339,22 +400,26 @@ static int64_t judge_failure(struct place *place, const struct request *request,
 }
 
 // Returns the pause before the next request. A reply that ends normally says that the entry has
-// ended. Only this process knows the key, so a connection that has replaced this one is an earlier
-// request of its own, which a hanging node has read late.
+// ended, but a holder believes only an event or a proof. Only this process knows the key, so a
+// connection that has replaced this one is an earlier request of its own, which a node has read late.
 static int64_t judge_end(struct place *place, const struct request *request,
                          const struct reply *reply)
 {
-    bool comes_back = place->replaced || (reply->status == 200 && !reply->whole);
+    bool comes_back =
+        place->replaced || (reply->status == 200 && (!reply->whole || holds_lock(place)));
     bool ended = reply->status >= 200 && reply->status < 300;
 
     place->replaced = false;
-    if (is_over(place) || comes_back)
+    place->displaced = place->stray != 0;
+    if (is_over(place) || comes_back || place->displaced)
         return PAUSE_MS;
     if (ended && place->wish->member) {
         notify("the entry in %s has ended; joining again", place->wish->path);
         make_key(place);
-    } else if (ended || strcmp(problem_slug(reply).text, "lock-held") == 0) {
-        end_place(place, PLACE_TAKEN);
+    } else if (ended || error_of(reply) == ERROR_LOCK_HELD) {
+        place->displaced = holds_lock(place); // the reply may be about another entry
+        if (!place->displaced)
+            end_place(place, PLACE_TAKEN);
     } else {
         return judge_failure(place, request, reply);
     }
@@ -384,36 +449,24 @@ static struct request make_request(struct place *place)
     return request;
 }
 
-static void *stand_in_line(void *context)
-{
-    struct place *place = context;
-    const struct request request = make_request(place);
-    struct reply reply = {0};
-
-    while (!is_over(place)) {
-        client_send(place->stream, &request, &reply);
-        place->entered |= reply.delivered;
-        if (reply.delivered || (reply.status == 0 && place->wish->outage == NULL))
-            place->heard_ns = clock_monotonic_ns();
-        int64_t pause_ms = judge_end(place, &request, &reply);
-        buffer_clear(&place->piece);
-        client_next_node(place->stream);
-        pause_for(place, pause_ms);
-    }
-    reply_deinit(&reply);
-    return NULL;
-}
-
-// ---- A lock that is kept -------------------------------------------------------------------------
-
-// It has no stream that reports its removal. A poll notices that long before the next proof would.
-static void watch_kept(struct place *place)
+// Without a stream, the proofs keep the lock. A poll notices its removal long before they would.
+static void poll_entry(struct place *place)
 {
     uint64_t since = place_token(place);
     struct buffer target = {0};
     struct reply reply = {0};
+    bool unsure = place->displaced;
 
     while (!is_over(place)) {
+        remove_stray(place, place->stream);
+        enum finding finding =
+            unsure ? ask(place, place->stream, "GET", place_token(place)) : ENTRY_EXISTS;
+        if (finding == ENTRY_ENDED)
+            end_place(place, PLACE_LOST);
+        if (finding != ENTRY_EXISTS) {
+            pause_for(place, LOOK_S * 1000);
+            continue;
+        }
         buffer_clear(&target);
         name_entries(place, &target);
         buffer_printf(&target, "?raw&wait=%dms&since=%" PRIu64, POLL_MS, since);
@@ -422,33 +475,90 @@ static void watch_kept(struct place *place)
         bool answered = client_send(place->stream, &request, &reply);
         if (answered)
             since = strtoull(reply.zxid, NULL, 10);
-        if (reply.status == 200 && says_ended(ask(place, place->stream, "GET")))
-            end_place(place, PLACE_LOST);
+        unsure = reply.status == 200;
         pause_for(place, answered ? PAUSE_MS : LOOK_S * 1000);
     }
     reply_deinit(&reply);
     buffer_deinit(&target);
 }
 
+static void *stand_in_line(void *context)
+{
+    struct place *place = context;
+    const struct request request = make_request(place);
+    struct reply *reply = &place->reply;
+
+    while (!is_over(place) && !place->displaced) {
+        client_send(place->stream, &request, reply);
+        place->entered |= reply->delivered;
+        if (reply->delivered || (reply->status == 0 && place->wish->outage == NULL))
+            place->heard_ns = clock_monotonic_ns();
+        int64_t pause_ms = judge_end(place, &request, reply);
+        buffer_clear(&place->piece);
+        client_next_node(place->stream);
+        pause_for(place, place->displaced ? 0 : pause_ms);
+    }
+    poll_entry(place);
+    return NULL;
+}
+
+// ---- A lock that is kept -------------------------------------------------------------------------
+
+// The lock of a machine that started at the same time expires after keep_ms. So this one asks only
+// during the first half of that time, and trusts only a reply that comes within the whole of it.
+// Returns false if it is too late.
+static bool ask_for_kept(struct place *place, const struct request *request)
+{
+    const uint64_t began_ns = place->call->began_ns, keep_ms = (uint64_t)place->wish->keep_ms;
+    unsigned *wait_ms = &place->stream->options.wait_ms;
+
+    place->ttl_ns = clock_monotonic_ns();
+    uint64_t used_ms = (place->ttl_ns - began_ns) / MS_NS;
+    if (used_ms >= keep_ms / 2)
+        return false;
+    if (*wait_ms > keep_ms / 2 - used_ms)
+        *wait_ms = (unsigned)(keep_ms / 2 - used_ms);
+    atomic_store(&place->asked, true);
+    bool good = client_send(place->stream, request, &place->reply);
+    atomic_store(&place->asked,
+                 place->reply.status / 100 == 2 ||
+                     problem_status(place->stream, request, &place->reply) == STATUS_UNKNOWN);
+    *wait_ms = place->own.options.wait_ms;
+    place->taken_ns = clock_monotonic_ns();
+    return !good || place->taken_ns - began_ns < keep_ms * MS_NS;
+}
+
 static void *take_kept(void *context)
 {
     struct place *place = context;
     const struct request request = make_request(place);
-    struct reply reply = {0};
+    const struct reply *reply = &place->reply;
 
-    place->ttl_ns = clock_monotonic_ns();
-    client_send(place->stream, &request, &reply);
-    place->taken_ns = clock_monotonic_ns();
-    if (reply.status == 200)
-        take_hold(place, strtoull((const char *)reply.body.data, NULL, 10));
-    else
-        judge_end(place, &request, &reply);
-    reply_deinit(&reply);
-    watch_kept(place);
+    if (!ask_for_kept(place, &request)) {
+        notify("too much of --keep has passed: another machine may have run the job");
+        end_place(place, PLACE_FAILED);
+    } else if (reply->status == 200 && reply->whole) {
+        take_hold(place, strtoull((const char *)reply->body.data, NULL, 10));
+    } else if (reply->status / 100 == 2) {
+        end_place(place, PLACE_LOST);
+    } else if (error_of(reply) == ERROR_LOCK_HELD) {
+        end_place(place, PLACE_TAKEN);
+    } else {
+        judge_failure(place, &request, reply);
+    }
+    poll_entry(place);
     return NULL;
 }
 
 // ---- Taking and leaving --------------------------------------------------------------------------
+
+static void add_duration(struct place *place, const char *name, int64_t ms)
+{
+    bool fits = ms <= DURATION_MAX;
+
+    buffer_printf(&place->target, "%s=%" PRId64 "%s", name, fits ? ms : (ms + 999) / 1000,
+                  fits ? "ms" : "s");
+}
 
 // A proof is good for the whole timeout, even if a proxy has closed the connection: hence the grace
 // of a lock. A member has none, so that it is gone as soon as this process is.
@@ -457,14 +567,14 @@ static void make_target(struct place *place)
     const struct place_wish *wish = place->wish;
 
     name_entries(place, &place->target);
-    if (wish->keep_ms != 0)
-        buffer_printf(&place->target, "?ttl=%" PRId64 "ms", wish->keep_ms);
-    else
-        buffer_printf(&place->target, "?timeout=%" PRId64 "ms&grace=%" PRId64 "ms",
-                      wish->timeout_ms, wish->member ? 0 : wish->timeout_ms);
-    if (wish->wait_ms >= 0 && wish->keep_ms == 0)
-        buffer_printf(&place->target, "&wait=%" PRId64 "ms",
-                      wish->wait_ms < WAIT_MAX_MS ? wish->wait_ms : WAIT_MAX_MS);
+    if (wish->keep_ms != 0) {
+        add_duration(place, "?ttl", wish->keep_ms);
+    } else {
+        add_duration(place, "?timeout", wish->timeout_ms);
+        add_duration(place, "&grace", wish->member ? 0 : wish->timeout_ms);
+        if (wish->wait_ms >= 0)
+            add_duration(place, "&wait", wish->wait_ms < WAIT_MAX_MS ? wish->wait_ms : WAIT_MAX_MS);
+    }
     if (wish->slots != PLACE_ALONE)
         buffer_printf(&place->target, "&slots=%" PRId64, wish->slots);
     if (wish->shared)
@@ -515,7 +625,7 @@ static bool is_enough(void *context, const void *data, size_t length)
     return false;
 }
 
-// Who waits has no token yet: the request that has made the place is answered with the zxid of that, which is the same number.
+// For an entry whose first reply has not come yet. The zxid of a repeated request is its token.
 static uint64_t find_token(struct place *place)
 {
     struct request request = make_request(place);
@@ -532,8 +642,8 @@ static void give_back(struct place *place)
 {
     if (place_token(place) == 0)
         return;
-    long status = ask(place, &place->own, "DELETE");
-    if (status != 204 && status != 412 && !place->wish->member)
+    if (ask(place, &place->own, "DELETE", place_token(place)) != ENTRY_ENDED &&
+        !place->wish->member)
         notify("the lock could not be given back: it is free after %s",
                place->wish->keep_ms != 0 ? "the time of --keep" : "its timeout");
 }
@@ -568,6 +678,9 @@ void place_leave(struct place *place, bool reached)
         pthread_join(place->prover, NULL);
     if (kept && place->renewed && place_state(place) == PLACE_HELD)
         end_kept(place);
+    if (reached)
+        remove_stray(place, &place->own);
+    reply_deinit(&place->reply);
     client_deinit(place->stream);
     place->call->client = place->own;
     client_deinit(&place->proofs);

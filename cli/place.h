@@ -22,7 +22,7 @@ struct place_wish {
     int64_t slots;      // of a semaphore; PLACE_ALONE: it is a lock
     bool shared;
     // The lock stays taken this long, even after place_leave; 0: it does not. At least twice the
-    // timeout. Such a lock never waits.
+    // timeout. Such a lock never waits, and is not taken long after the start of the call.
     int64_t keep_ms;
     bool member;   // of a group: it joins again when the entry is lost, even after PLACE_FAILED
     bool tireless; // an outage at the start is waited out even at a terminal or beyond --wait
@@ -46,6 +46,8 @@ enum place_state place_state(const struct place *place);
 struct client *place_client(struct place *place);
 // The exit status for the failure, in the state PLACE_FAILED.
 enum status place_failure(const struct place *place);
+// With keep_ms: whether a request has taken the lock, or may have.
+bool place_may_be_kept(const struct place *place);
 // Larger for each holder. Once it is held, here and below.
 uint64_t place_token(const struct place *place);
 // How old the last proof is: the place exists until that is its timeout, whatever happens. Also right in a process that was forked.

@@ -147,8 +147,11 @@ static enum status run(struct call *call, struct join *join, char *const *comman
     sigprocmask(SIG_SETMASK, &blocked, NULL);
     join->place = place_take(call, &join->wish);
     wait_without_command(join, clock_monotonic_ns() + (uint64_t)start_ms * MS_NS);
-    int status = place_state(join->place) == PLACE_FAILED ? (int)place_failure(join->place)
-                                                          : run_command(join, command);
+    enum place_state state = place_state(join->place);
+    if (state == PLACE_WAITS)
+        notify("not a member of %s yet; starting the command anyway", join->wish.path);
+    int status =
+        state == PLACE_FAILED ? (int)place_failure(join->place) : run_command(join, command);
     leave(join);
     if (join->abandoned)
         _exit(status); // the thread uses the call
@@ -171,18 +174,6 @@ static const char *check(const struct place_wish *wish)
     return NULL;
 }
 
-// In `join /web -- ./server -v`, the command must not be taken for the value.
-static int count_after_dashes(char *const *arguments)
-{
-    int count = 0;
-
-    while (*arguments != NULL && strcmp(*arguments++, "--") != 0)
-        continue;
-    while (arguments[count] != NULL)
-        count++;
-    return count;
-}
-
 enum status word_join(struct call *call)
 {
     struct join join = {.wish = {.timeout_ms = TIMEOUT_MS,
@@ -195,19 +186,23 @@ enum status word_join(struct call *call)
          "how long the member stays if this machine or its network fails; default: 10s"},
         {0},
     };
-    int command_length = count_after_dashes(call->arguments);
     enum status status;
 
-    if (!call_begin(call, rows, 2, -1, &status))
+    if (!call_parse(call, rows, 2, -1, &status))
         return status;
-    if (call->operands.count - command_length != 2)
+    if (call->after_dashes == 0 && call->operands.count > 2)
+        return complain(STATUS_USAGE, "`--` is missing before the command");
+    // In `join /web -- ./server -v`, the command must not be taken for the value.
+    if (call->operands.count - call->after_dashes != 2)
         return complain(STATUS_USAGE, "usage: curlew join [OPTION]... %s", call->word->operands);
     join.wish.path = call->operands.at[0];
     join.wish.value = call->operands.at[1];
-    join.wish.tireless = command_length > 0;
+    join.wish.tireless = call->after_dashes > 0;
     const char *wrong = check(&join.wish);
     if (wrong != NULL)
         return complain(STATUS_USAGE, "%s", wrong);
+    if (!call_prepare(call))
+        return STATUS_USAGE;
     if (!call_permits(call, false, "join %s as %s", join.wish.path, join.wish.value))
         return call_declined(call);
     return run(call, &join, call->operands.at + 2);

@@ -13,11 +13,13 @@
 #include "cli/foreground.h"
 #include "cli/guarded.h"
 #include "cli/json.h"
+#include "cli/words/who.h"
 #include "cli/words/words.h"
 
 enum {
     TIMEOUT_MS = 10000,
     TIMEOUT_LEAST_MS = 500,
+    TIMEOUT_MOST_MS = 86400000,
     LOCK_MAX = 4096,
     HOST_MAX_BYTES = 256,
     SHOWN_MAX = 200,
@@ -125,8 +127,8 @@ static void step_back(void)
     fputs("curlew: who waits for a lock cannot stand still: it waits on\n", stderr);
 }
 
-// Takes what has come within the time. Who is asked to end twice does so at once.
-static void take_signal(struct lock *lock, uint64_t within_ns)
+// Returns whether a signal has come within the time. A second request to end takes effect immediately.
+static bool take_signal(struct lock *lock, uint64_t within_ns)
 {
     const struct timespec time = {.tv_sec = (time_t)(within_ns / (1000 * MS_NS)),
                                   .tv_nsec = (long)(within_ns % (1000 * MS_NS))};
@@ -135,28 +137,37 @@ static void take_signal(struct lock *lock, uint64_t within_ns)
     if (received == SIGTSTP)
         step_back();
     if (received <= 0 || received == PLACE_SIGNAL || received == SIGCHLD || received == SIGTSTP)
-        return;
+        return received > 0;
     if (lock->ending == 0) {
         lock->ending = received;
         lock->asked_ns = clock_monotonic_ns();
     } else if (clock_monotonic_ns() - lock->asked_ns >= AT_ONCE_NS) {
         guarded_die(received);
     }
+    return true;
 }
 
-// The service says when the time to wait is over, unless it hangs or cannot be reached.
+// The service says when the time to wait is over, unless it hangs or cannot be reached. The request
+// for a kept lock has its own deadline, and its reply must not be missed.
 static bool is_overdue(const struct lock *lock)
 {
-    uint64_t patience_ns = lock->call->client.options.wait_ms * MS_NS;
-
-    return lock->until_ns != UINT64_MAX && clock_monotonic_ns() >= lock->until_ns + patience_ns;
+    if (lock->until_ns == UINT64_MAX || lock->wish.keep_ms != 0)
+        return false;
+    return clock_monotonic_ns() >= lock->until_ns + lock->call->client.options.wait_ms * MS_NS;
 }
 
-// Until the lock is held, or never will be, or nobody wants it any more.
-static enum place_state wait_for_lock(struct lock *lock, const struct place *place)
+// Until the lock is held, or never will be, or a signal ends the wait. Nothing may block between
+// the return and the start of the command.
+static enum place_state wait_for_lock(struct lock *lock, struct place *place)
 {
     while (place_state(place) == PLACE_WAITS && lock->ending == 0 && !is_overdue(lock))
         take_signal(lock, LOOK_MS * MS_NS);
+    if (place_state(place) == PLACE_WAITS)
+        return PLACE_WAITS;
+    if (lock->again && lock->ending == 0 && place_state(place) == PLACE_HELD)
+        rename_lock(lock, place);
+    while (take_signal(lock, 0))
+        continue;
     return place_state(place);
 }
 
@@ -208,6 +219,25 @@ static bool waits_on(struct lock *lock)
     return now < lock->until_ns;
 }
 
+static void warn_if_kept(const struct lock *lock, const struct place *place)
+{
+    if (place_may_be_kept(place))
+        notify(
+            "the job did not run, but %s may be taken, so that other machines skip it; `curlew "
+            "unlock` frees the lock",
+            lock->wish.path);
+}
+
+// Only to a person: cron would mail it.
+static void explain_skip(struct lock *lock)
+{
+    if (lock->wish.keep_ms == 0 || isatty(STDERR_FILENO) != 1)
+        return;
+    sigdelset(&lock->waited, PLACE_SIGNAL);
+    sigprocmask(SIG_UNBLOCK, &lock->waited, NULL);
+    who_report_holder(lock->call, lock->wish.path);
+}
+
 static int run_once(struct lock *lock)
 {
     struct place *place = place_take(lock->call, &lock->wish);
@@ -215,13 +245,12 @@ static int run_once(struct lock *lock)
 
     enum place_state state = wait_for_lock(lock, place);
     if (lock->ending != 0) {
+        warn_if_kept(lock, place);
         leave_in_time(lock, place, true);
         guarded_die(lock->ending);
     }
     switch (state) {
     case PLACE_HELD:
-        if (lock->again)
-            rename_lock(lock, place);
         status =
             guarded_run(&lock->guarded, place, lock->wish.timeout_ms, &lock->waited, &lock->before);
         break;
@@ -238,17 +267,19 @@ static int run_once(struct lock *lock)
     case PLACE_FAILED:
         break;
     }
+    if (state != PLACE_HELD)
+        warn_if_kept(lock, place);
     leave_in_time(lock, place,
                   state != PLACE_WAITS && status != GUARDED_LOST && status != GUARDED_DISMISSED);
     return status;
 }
 
 // Who leads stands in line again when he has lost the lock, perhaps after days, and may wait as long as the first time.
-static void begin_wait(struct lock *lock, int64_t wait_ms)
+static void begin_wait(struct lock *lock, int64_t wait_ms, uint64_t from_ns)
 {
     lock->wish.wait_ms = wait_ms;
     if (wait_ms >= 0 && wait_ms < 100 * YEAR_MS) // more would overflow
-        lock->until_ns = clock_monotonic_ns() + (uint64_t)wait_ms * MS_NS;
+        lock->until_ns = from_ns + (uint64_t)wait_ms * MS_NS;
 }
 
 static enum status run(struct lock *lock)
@@ -259,13 +290,13 @@ static enum status run(struct lock *lock)
     if (!call_permits(lock->call, false, "run %s under the lock %s", lock->guarded.command[0],
                       lock->wish.path))
         return call_declined(lock->call);
-    begin_wait(lock, wait_ms);
+    begin_wait(lock, wait_ms, lock->call->began_ns);
     if (!reach_cluster(lock))
         return (enum status)GUARDED_FAILED;
-    if (lock->outage.pause_ms != 0)
-        waits_on(lock); // the outage has used up a part of -w
+    if (lock->again)
+        waits_on(lock); // the start has used up a part of -w
     else
-        begin_wait(lock, wait_ms);
+        begin_wait(lock, wait_ms, clock_monotonic_ns());
     struct json_object *value = describe(lock->guarded.command);
     lock->wish.value = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
     lock->guarded.lock = lock->name;
@@ -273,12 +304,14 @@ static enum status run(struct lock *lock)
     do {
         status = run_once(lock);
         if (status == GUARDED_LOST)
-            begin_wait(lock, wait_ms);
+            begin_wait(lock, wait_ms, clock_monotonic_ns());
     } while (lock->ending == 0 &&
              (status == NOT_HELD ? waits_on(lock) : lock->again && status == GUARDED_LOST));
     json_object_put(value);
     if (lock->ending != 0 && status == NOT_HELD)
         guarded_die(lock->ending);
+    if (status == NOT_HELD)
+        explain_skip(lock);
     if (status == GUARDED_INTERRUPTED) {
         foreground_interrupt();
         status = SIGNALLED + SIGINT;
@@ -299,8 +332,11 @@ static const char *check_keep(const struct lock *lock)
         return "--keep excludes -w and -s, because other machines would run the job too";
     if (wish->timeout_ms > wish->keep_ms / 2 || lock->call->common.wait_ms > wish->keep_ms / 2)
         return "-t and --wait must be at most half of --keep";
-    if (wish->timeout_ms >= 0 && wish->timeout_ms < TIMEOUT_LEAST_MS)
-        return "-t must be at least 500ms";
+    if ((wish->timeout_ms >= 0 && wish->timeout_ms < TIMEOUT_LEAST_MS) ||
+        wish->timeout_ms > TIMEOUT_MOST_MS)
+        return "-t must be from 500ms to 24h";
+    if (lock->call->after_dashes == lock->call->operands.count)
+        return "PATH is missing before `--`: is a variable not set?";
     return NULL;
 }
 
@@ -366,10 +402,12 @@ static enum status take_arguments(struct lock *lock)
     enum status status;
 
     // An election has no --keep.
-    if (!call_begin(lock->call, lock->again ? rows + 1 : rows, 2, -1, &status))
+    if (!call_parse(lock->call, lock->again ? rows + 1 : rows, 2, -1, &status))
         return status;
     wish->path = lock->call->operands.at[0];
-    if (!is_right(lock))
+    if (lock->at_once || wish->wait_ms >= 0)
+        lock->call->start_most_ms = lock->at_once ? 0 : wish->wait_ms;
+    if (!is_right(lock) || !call_prepare(lock->call))
         return STATUS_USAGE;
     lock->guarded.command = lock->call->operands.at + 1;
     set_defaults(lock);

@@ -62,7 +62,8 @@ static enum status remove_entry(struct call *call, const char *path, int64_t tok
     return status;
 }
 
-static enum status remove_entries(struct call *call, const char *path, struct json_object *entries)
+static enum status remove_entries(struct call *call, const char *path, struct json_object *entries,
+                                  bool waiting)
 {
     bool removed = false;
 
@@ -75,7 +76,9 @@ static enum status remove_entries(struct call *call, const char *path, struct js
     }
     if (!removed)
         return report_absence(call, path);
-    return complain(STATUS_DONE, "removed; a holder's command ends only when its client notices");
+    return complain(STATUS_DONE, "removed; %s",
+                    waiting ? "a waiting `curlew` queues again until you end its process"
+                            : "a holder's command ends only when its client notices");
 }
 
 // Such a znode may also be a member of a group that a ZooKeeper client has named like an entry.
@@ -108,7 +111,7 @@ static enum status unlock(struct call *call, const char *path, struct json_objec
     if (!call_permits(call, true, "remove %zu %s from the lock %s", count,
                       count == 1 ? "entry" : "entries", path))
         return call_declined(call);
-    return remove_entries(call, path, entries);
+    return remove_entries(call, path, entries, entries == json_member(list, "waiting"));
 }
 
 enum status word_unlock(struct call *call)

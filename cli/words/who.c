@@ -17,14 +17,16 @@ static const char *const line_headings[] = {"who", "", "since", "token", "comman
 static const char *const lock_headings[] = {"lock", "who", "since", "token", "waiting", NULL};
 
 // What `curlew lock` writes in words: "etl-7 (pid 4711, maria)"; what others write as it is.
-static void add_who(struct table *table, struct json_object *value)
+static const char *name_holder(struct json_object *place, struct json_object *value,
+                               char text[WHO_MAX])
 {
     const char *host = json_text(value, "host"), *user = json_text(value, "user");
-    char text[WHO_MAX];
 
-    snprintf(text, sizeof text, "%s (pid %" PRId64 "%s%s)", host, json_number(value, "pid"),
+    if (value == NULL)
+        return json_text(place, "value");
+    snprintf(text, WHO_MAX, "%s (pid %" PRId64 "%s%s)", host, json_number(value, "pid"),
              user[0] != '\0' ? ", " : "", user);
-    table_text(table, text);
+    return text;
 }
 
 static struct json_object *read_value(struct json_object *place)
@@ -41,10 +43,9 @@ static struct json_object *read_value(struct json_object *place)
 
 static void add_holder(struct table *table, struct json_object *place, struct json_object *value)
 {
-    if (value != NULL)
-        add_who(table, value);
-    else
-        table_text(table, json_text(place, "value"));
+    char text[WHO_MAX];
+
+    table_text(table, name_holder(place, value, text));
 }
 
 static void add_token(struct table *table, struct json_object *place)
@@ -108,6 +109,21 @@ enum status who_read(struct call *call, const char *resource, const char *path,
     return status;
 }
 
+void who_report_holder(struct call *call, const char *path)
+{
+    struct json_object *list;
+    char text[WHO_MAX];
+
+    who_read(call, "/v1/locks", path, &list);
+    struct json_object *held = json_member(list, "held");
+    struct json_object *first = who_count(held) > 0 ? json_object_array_get_idx(held, 0) : NULL;
+    struct json_object *value = first != NULL ? read_value(first) : NULL;
+    notify("the job is skipped: %s has taken %s",
+           first != NULL ? name_holder(first, value, text) : "another client", path);
+    json_object_put(value);
+    json_object_put(list);
+}
+
 // A client may have taken the lock between the two requests, and the API lists its entry, too.
 static bool has_members(struct json_object *group)
 {
@@ -126,7 +142,7 @@ static enum status tell_line(struct call *call, const char *path)
 
     enum status status = who_read(call, "/v1/locks", path, &lock);
     bool used = who_count(json_member(lock, "held")) + who_count(json_member(lock, "waiting")) > 0;
-    if (status == STATUS_DONE && !used)
+    if (status == STATUS_DONE && !used && path[strspn(path, "/")] != '\0') // the root is no group
         status = who_read(call, "/v1/groups", path, &group);
     bool is_group = has_members(group);
     if (status == STATUS_DONE && (used || is_group || call->common.json)) {

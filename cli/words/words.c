@@ -64,23 +64,28 @@ const struct word words[] = {
     {"elect", "PATH [--] CMD...", "Run a command while this process is the elected leader",
      "Like lock, but if the lock is lost, elect ends CMD, waits for the lock again and\n"
      "restarts CMD. It waits out outages of the cluster. When CMD exits by itself,\n"
-     "elect exits with its status. `curlew unlock` makes the leader step down.\n",
+     "elect exits with its status. `curlew unlock` makes the leader step down.\n"
+     "At the start, the default of --wait is no limit, except at a terminal.\n",
      word_elect},
     {"join", "GROUP VALUE [-- CMD...]", "Be a member of a group while a command runs",
      "VALUE is usually an address. Exits with the status of CMD. An outage never ends\n"
      "CMD: join comes back by itself. On SIGTERM, it leaves the group before CMD gets\n"
-     "the signal. Without CMD, it stays a member until it is ended.\n",
+     "the signal. Without CMD, it stays a member until it is ended.\n"
+     "At the start, the default of --wait is no limit, except at a terminal. CMD waits\n"
+     "for the membership for only 2s, or for --wait if that is given.\n",
      word_join},
     {"who", "[PATH]", "Show the holders and the queue of a lock, or the members of a group",
      "Exits with status 1 if there are none. In a pipe, the fields are the client or\n"
      "value, the state (holds, waits or member), the time, the token and the command.\n"
-     "Without PATH, lists all locks that are held. `curlew unlock` frees a stuck lock.\n",
+     "Without PATH, lists all locks that are held, and exits with 0 even if none is.\n"
+     "The fields are then path, client, time, token and the number of waiting clients.\n"
+     "`curlew unlock` frees a stuck lock.\n",
      word_who},
     {"unlock", "PATH", "Free a stuck lock",
      "Shows the holders, asks at a terminal, and removes exactly those entries. Exits\n"
      "with status 1 if the lock is free, and 2 if another client holds it by then.\n"
      "A holder's command ends only when its client notices, so it may still run when\n"
-     "the next one starts.\n",
+     "the next one starts. A waiting `curlew` whose entry is removed queues again.\n",
      word_unlock},
     {"status", "", "Show the health of the cluster and its nodes",
      "Exits with status 1 if a node is not healthy or there is no leader.\n", word_status},

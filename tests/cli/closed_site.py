@@ -47,6 +47,12 @@ class Site:
         self.root('token', '--revoke', old, 'web')
         return token
 
+    def replace_user(self):
+        """Writes the token of another user to the file, and deletes the user web."""
+        self.root.run('user', '--delete', 'other')
+        self.file.write_text(self.root('user', 'other', '/=write'))
+        self.root('user', '--delete', 'web')
+
     def use_command(self, line):
         """The cluster @site gets its token from this command."""
         config = self.home / '.config/curlew/config'

@@ -24,6 +24,7 @@ class Relay:
         self.refuses = None  # the next request that begins so is answered with this status:
         self.refusal = 429
         self.before = {}  # the next request that begins like a key waits until its function has run
+        self.before_answer = None  # the next answer waits until this function has run
         self.cuts_after = None  # the next connection ends after so many bytes of answers
         self.listener = socket.create_server(('127.0.0.1', 0))
         self.url = f'http://127.0.0.1:{self.listener.getsockname()[1]}'
@@ -53,6 +54,9 @@ class Relay:
             while piece := source.recv(65536):
                 if kept is None and self.loses_answers:
                     break
+                if kept is None and (delay := self.before_answer):
+                    self.before_answer = None
+                    delay()
                 if kept is not None:
                     refuses = self.refuses
                     if refuses and piece.startswith(refuses):

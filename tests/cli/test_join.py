@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew join: a member of a group for as long as a command runs."""
 import json
+import shutil
 import signal
 import subprocess
 
 import pytest
 
+from certificates import make_authority, make_certificate
 from client import wait_until
 from command import Curlew, command as program, root_token
-from daemon import Daemon, binary
-from examples import loopback_address
+from daemon import binary
 from pace import leisure, patience
 from terminal import at_terminal
 from test_lock_word import runs
+from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line; exit 7']
 PATIENT = ['--wait', '60s']  # the command starts only when the node has answered
@@ -21,15 +23,6 @@ PATIENT = ['--wait', '60s']  # the command starts only when the node has answere
 def members(curlew, group):
     """The values by their tokens."""
     return {member['token']: member['value'] for member in json.loads(curlew('api', f'/v1/groups{group}'))['members']}
-
-
-@pytest.fixture
-def node(tmp_path):
-    """It is not started yet, and always has the same address."""
-    address = loopback_address()
-    made = Daemon(tmp_path / 'data', listen=f'{address}:2191', host=address)
-    yield made
-    made.stop()
 
 
 def test_a_member_while_the_command_runs(curlew, top):
@@ -122,7 +115,7 @@ def test_the_command_runs_before_the_service_and_through_its_restart_and_restore
     timeout_s = leisure(3)
     process = curlew.start('join', '--wait', '200ms', '-t', f'{timeout_s * 1000:.0f}ms', '/web', 'a', '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
-    assert b'does not answer' in process.stderr.readline()
+    assert any(b'does not answer' in line for line in process.stderr)
     node.start()
     before = wait_until(lambda: members(curlew, '/web'))
     node.kill()
@@ -191,3 +184,31 @@ def test_a_refusal_at_the_start_runs_no_command(start, tmp_path):
 def test_bad_arguments_run_no_command(curlew, words):
     ended = curlew.run('join', *PATIENT, *words, '--', 'echo', 'ran')
     assert (ended.returncode, ended.stdout) == (64, b'') and ended.stderr != ''
+
+
+def test_a_command_without_dashes_is_explained(curlew):
+    ended = curlew.run('join', '/web', 'a', 'sleep', 1)
+    assert ended.returncode == 64 and '`--` is missing' in ended.stderr
+
+
+@pytest.mark.parametrize('cause', ['token', 'outage'])
+def test_a_start_without_membership_is_reported(site, top, cause):
+    site.file.write_text('wrong\n')
+    site.relay.down = cause == 'outage'
+    ended = site.curlew.run('join', top, 'a', '--', 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (0, b'ran\n') and f'not a member of {top} yet' in ended.stderr
+
+
+def test_a_malformed_url_runs_no_command(tmp_path):
+    ended = Curlew('http://127.0.0.1:port', home=tmp_path).run('join', '/web', 'a', '--', 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (69, b'')
+
+
+@pytest.mark.skipif(shutil.which('certtool') is None, reason='makes certificates with certtool')
+def test_an_unknown_certificate_runs_no_command(start, tmp_path):
+    files = tmp_path / 'tls'
+    make_authority(files)
+    make_certificate(files, '127.0.0.1')
+    node = start('--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key')
+    ended = Curlew(f'https://127.0.0.1:{node.port}', home=tmp_path).run('join', *PATIENT, '/web', 'a', '--', 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (69, b'')

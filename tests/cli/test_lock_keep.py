@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew lock --keep: a job that several machines start runs once."""
 import signal
+import threading
 import time
 
 import pytest
@@ -9,9 +10,12 @@ from client import wait_until
 from command import Curlew, command as program
 from pace import leisure, patience
 from relay import Relay
+from terminal import at_terminal
 from test_lock_word import holder, is_free, runs
+from trouble import closed_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']
+WARNING = 'the job did not run, but'
 
 
 @pytest.fixture
@@ -113,8 +117,62 @@ def test_a_signal_ends_the_job_and_keeps_the_lock(curlew, top, number):
 
 @pytest.mark.parametrize('words', [
     'lock --keep 0', 'lock --keep 999ms', 'lock --keep 366d', 'lock --keep 50m -w 1s', 'lock --keep 50m -s',
-    'lock --keep 50m -t 26m', 'lock --keep 50m -t 0', 'lock --keep 50m --wait 26m', 'elect --keep 50m'])
+    'lock --keep 50m -t 26m', 'lock --keep 50m -t 0', 'lock --keep 50m --wait 26m', 'elect --keep 50m',
+    'lock --keep 365d -t 25h', 'lock --keep 50m --'])
 def test_what_cannot_be_meant_is_refused(curlew, top, words):
     ended = curlew.run(*words.split(), top, '--', 'echo', 'ran')
     assert (ended.returncode, ended.stdout) == (64, b'') and ended.stderr != ''
     assert holder(curlew, top) == []
+
+
+@pytest.mark.parametrize('keep', ['14d', '365d', '1000000001ms'])
+def test_a_long_time(curlew, top, keep):
+    assert curlew('lock', '--keep', keep, top, '--', 'echo', 'ran') == 'ran\n'
+    assert not is_free(curlew, top)
+
+
+def test_a_skipped_job_names_the_holder_at_a_terminal(curlew, top):
+    curlew('lock', '--keep', '50m', top, 'true')
+    (who, _), = holder(curlew, top)
+    assert at_terminal(curlew.environ, 'lock', '--keep', '50m', top, 'true') == (1, f'curlew: the job is skipped: {who} has taken {top}\n')
+
+
+def test_a_reply_after_the_end_of_wait_still_runs_the_job(relay, top, tmp_path):
+    relay.before[b'POST /v1/locks'] = lambda: setattr(relay, 'before_answer', lambda: time.sleep(0.8))
+    ended = Curlew(relay.url, home=tmp_path).run('lock', '--keep', '50m', '--wait', '200ms', top, 'echo', 'ran')
+    assert ended.stdout == b'ran\n' or (leisure(1) > 1 and WARNING in ended.stderr)  # a slow machine can miss the reply
+
+
+@pytest.mark.parametrize('late, taken', [(b'GET /v1/cluster', False), (b'POST /v1/locks', True)], ids=['start', 'request'])
+def test_a_slow_machine_does_not_run_the_job_again(relay, top, tmp_path, late, taken):
+    relay.before[late] = lambda: time.sleep(1.3)
+    ended = Curlew(relay.url, home=tmp_path).run('lock', '--keep', '1s', top, 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (125, b'') and ended.stderr != ''
+    assert (WARNING in ended.stderr) == (count(relay, 'POST') > 0) <= taken
+
+
+def test_a_signal_during_the_request_warns_of_the_lock(relay, top, tmp_path):
+    asked, ended = threading.Event(), threading.Event()
+    relay.before[b'POST /v1/locks'] = lambda: (asked.set(), ended.wait(patience(20)))
+    process = Curlew(relay.url, home=tmp_path).start('lock', '--keep', '50m', top, 'echo', 'ran')
+    assert asked.wait(patience(20))
+    process.terminate()
+    out, err = process.communicate()
+    ended.set()
+    assert out == b'' and WARNING in err.decode()
+
+
+def test_a_request_in_doubt_is_not_repeated_as_another_user(site, top):
+    def lose_answer():
+        site.relay.cuts_after = 0
+        site.relay.before_answer = site.replace_user
+
+    site.relay.before[b'POST /v1/locks'] = lose_answer
+    ended = site.curlew.run('lock', '--keep', '50m', '--wait', ms(leisure(2)), top, 'echo', 'ran')
+    assert (ended.returncode, ended.stdout) == (125, b'') and WARNING in ended.stderr
+
+
+def test_a_refusal_does_not_warn_of_the_lock(site, top):
+    site.root('user', 'web', '/=read')
+    ended = site.curlew.run('lock', '--keep', '50m', top, 'true')
+    assert ended.returncode == 125 and WARNING not in ended.stderr

@@ -1,30 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew lock, elect and join while the service is away, refuses requests, or a token is replaced."""
 import json
+import os
 import signal
 import subprocess
+import threading
 
 import pytest
 
 from client import wait_until
 from command import Curlew, root_token
-from daemon import Daemon, binary
-from examples import loopback_address
+from daemon import binary
 from pace import leisure, patience
 from relay import Relay
 from terminal import at_terminal
 from test_lock_word import holder
+from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line']
-
-
-@pytest.fixture
-def node(tmp_path):
-    """It is not started yet, and always has the same address."""
-    address = loopback_address()
-    made = Daemon(tmp_path / 'data', listen=f'{address}:2192', host=address)
-    yield made
-    made.stop()
 
 
 def test_a_wait_of_more_than_an_hour(curlew, top):
@@ -37,7 +30,7 @@ def test_a_wait_of_more_than_an_hour(curlew, top):
 
 
 @pytest.mark.parametrize('word', ['lock', 'elect'])
-@pytest.mark.parametrize('status', [401, 403])
+@pytest.mark.parametrize('status', [200, 401, 403, 404])
 def test_a_refused_connection_costs_no_lock(daemon, top, tmp_path, word, status):
     relay = Relay(daemon.port)
     process = Curlew(relay.url, home=tmp_path).start(word, top, '--', *WAITS)
@@ -183,3 +176,89 @@ def test_a_revoked_token_ends_a_lock_in_time_but_no_agent(tokens):
         process.send_signal(signal.SIGTERM)
         assert process.wait(patience(20)) == 128 + signal.SIGTERM
         process.communicate()
+
+
+def test_a_timeout_of_weeks_is_told_the_limit(curlew, top):
+    assert 'at most 86400s' in curlew.run('lock', '-t', '14d', top, 'true').stderr
+
+
+@pytest.mark.parametrize('event', ['unlock', 'signal'])
+def test_an_election_that_ends_just_before_its_command_does_not_start_it(site, top, event):
+    held, go_on = threading.Event(), threading.Event()
+
+    def delay_the_next_question():
+        site.relay.before[b'GET /v1/cluster'] = lambda: (held.set(), go_on.wait(patience(20)))
+
+    site.relay.before[b'POST /v1/locks'] = delay_the_next_question
+    # An attempt to start this command shows on standard error, however soon it is ended.
+    process = site.curlew.start('elect', '-n', '--wait', '60s', top, '--', '/no/such/program')
+    assert held.wait(patience(20))
+    if event == 'unlock':
+        site.root('unlock', top)
+        site.root('lock', '--keep', '50m', top, 'true')
+        wait_until(lambda: len(os.listdir(f'/proc/{process.pid}/task')) < 3, what='the end of the stream')
+    else:
+        process.terminate()
+    go_on.set()
+    expected = (1, b'curlew: the lock was lost before the command could start\n') if event == 'unlock' else (-signal.SIGTERM, b'')
+    err = process.communicate()[1]
+    assert (process.returncode, err) == expected
+
+
+@pytest.mark.parametrize('status', [404, 410, 412])
+def test_the_refusal_of_a_proof_by_a_proxy_costs_no_lock(site, top, status):
+    process = site.curlew.start('lock', '-t', f'{leisure(2000):.0f}ms', top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    site.relay.refusal, site.relay.refuses = status, b'PUT /v1/locks'
+    wait_until(lambda: site.relay.refuses is None, what='the refusal')
+    before = len(site.sent(b'PUT /v1/locks'))
+    wait_until(lambda: len(site.sent(b'PUT /v1/locks')) > before, what='another proof')
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
+
+
+def test_the_200_of_a_proxy_is_no_proof(site, top):
+    process = site.curlew.start('lock', '-t', f'{leisure(1500):.0f}ms', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
+    assert process.stdout.readline() == b'in\n'
+    site.relay.refusal, site.relay.refuses_all = 200, True
+    site.relay.cut()
+    assert b'cannot be proven' in process.communicate(timeout=patience(20))[1] and process.returncode == 123
+
+
+def test_a_waiting_lock_outlasts_the_404_of_a_proxy(site, top):
+    site.root('lock', '--keep', '50m', top, 'true')
+    process = site.curlew.start('lock', top, 'echo', 'ran')
+    wait_until(lambda: len(holder(site.root, top)) == 2)
+    site.relay.refusal, site.relay.refuses = 404, b'POST /v1/locks'
+    site.relay.cut()
+    wait_until(lambda: site.relay.refuses is None, what='the refusal')
+    site.root('unlock', top)
+    assert process.communicate() == (b'ran\n', b'')
+
+
+@pytest.mark.parametrize('words', ['lock', 'lock -n', 'lock -s', 'elect'])
+def test_a_holder_keeps_its_one_entry_with_the_token_of_another_user(site, top, words):
+    timeout_s = leisure(3)
+    process = site.curlew.start(*words.split(), '-t', f'{timeout_s * 1000:.0f}ms', top, '--', *WAITS)
+    assert process.stdout.readline() == b'in\n'
+    before = site.root('who', top)
+    site.replace_user()
+    with pytest.raises(subprocess.TimeoutExpired):
+        process.wait(timeout_s * 1.5)
+    assert site.root('who', top) == before
+    assert process.communicate(b'\n') == (b'', b'') and process.returncode == 0
+    assert holder(site.root, top) == []
+
+
+def test_a_holder_without_a_stream_notices_unlock(site, top):
+    process = site.curlew.start('lock', '-t', '1h', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
+    assert process.stdout.readline() == b'in\n'
+    site.replace_user()
+    wait_until(lambda: site.sent(rb'GET /v1/locks\S*wait='), what='a poll')
+    site.root('unlock', top)
+    assert b'the lock is lost' in process.communicate(timeout=patience(20))[1] and process.returncode == 123
+
+
+@pytest.mark.parametrize('line', ['elect -n /a true', 'elect -w 300ms /a true', 'elect -N 0 /a true', 'join / a', 'join /a'])
+def test_limits_and_usage_errors_end_the_wait_for_a_token(site, line):
+    site.file.unlink()
+    assert site.curlew.run(*line.split()).returncode == 64

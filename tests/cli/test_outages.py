@@ -8,26 +8,11 @@ import subprocess
 import pytest
 
 from client import wait_until
-from closed_site import Site
-from daemon import Daemon
 from pace import patience
 from terminal import at_terminal
+from trouble import closed_fixture, site_fixture  # noqa: F401
 
 AGAIN, OVER = 'trying again until the cluster answers', 'the cluster answers again'
-
-
-@pytest.fixture(scope='module')
-def closed(module_path):
-    node = Daemon(module_path / 'closed', '--access', 'closed').start()
-    yield node
-    node.stop()
-
-
-@pytest.fixture
-def site(closed, tmp_path):
-    made = Site(closed, tmp_path)
-    yield made
-    made.relay.close()
 
 
 class Watch:
@@ -115,7 +100,6 @@ def test_wait_limits_the_start(site, top):
     assert ended.returncode == 69 and AGAIN not in ended.stderr
 
 
-@pytest.mark.long
 def test_malformed_url_ends_a_watch(site, top):
     site.curlew.environ['CURLEW_URL'] = 'http://127.0.0.1:port'
     assert site.curlew.run('watch', top).returncode == 69

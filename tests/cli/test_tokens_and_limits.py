@@ -9,24 +9,9 @@ import time
 import pytest
 
 from client import wait_until
-from closed_site import Site
-from daemon import Daemon
 from pace import leisure, patience
 from terminal import at_terminal
-
-
-@pytest.fixture(scope='module')
-def closed(module_path):
-    node = Daemon(module_path / 'closed', '--access', 'closed').start()
-    yield node
-    node.stop()
-
-
-@pytest.fixture
-def site(closed, tmp_path):
-    made = Site(closed, tmp_path)
-    yield made
-    made.relay.close()
+from trouble import closed_fixture, site_fixture  # noqa: F401
 
 
 def test_request_is_repeated_with_the_new_token_and_the_same_key(site, top):
@@ -109,18 +94,18 @@ def test_lock_is_confirmed_with_the_new_token(site, top, cluster):
     assert site.root.run('who', top).returncode == 1
 
 
-def test_change_in_doubt_is_not_repeated_as_another_user(site, top):
+@pytest.mark.parametrize('line', ['put --new {}', 'api PUT /v1/znodes{}'], ids=['put', 'api'])
+def test_change_in_doubt_is_not_repeated_as_another_user(site, top, line):
     def change_user():
         site.relay.loses_answers = False
-        site.file.write_text(site.root('user', 'other', '/=write'))
-        site.root('user', '--delete', 'web')
+        site.replace_user()
 
     def lose_answer():
         site.relay.loses_answers = True
         site.relay.before[b'PUT /'] = change_user
 
     site.relay.before[b'PUT '] = lose_answer
-    ended = site.curlew.run('put', '--new', '--wait', f'{leisure(2):.0f}s', top, 'value')
+    ended = site.curlew.run('--wait', f'{leisure(2):.0f}s', *line.format(top).split(), 'value')
     assert ended.returncode == 75 and 'it may have happened' in ended.stderr
     assert site.root('get', top) == 'value'
 

@@ -85,7 +85,8 @@ def test_unlock_with_several_holders_and_a_queue(curlew, top):
     assert curlew.run('unlock', '--token', readers[1], top).returncode == 2
     assert curlew.run('unlock', '--token', 0, top).returncode == 64
     assert tokens(curlew, top) == [readers[0], readers[2], queued]
-    assert curlew('unlock', '--token', queued, top).split('\t')[1] == 'waits'
+    ended = curlew.run('unlock', '--token', queued, top)
+    assert (ended.returncode, ended.stdout.split(b'\t')[1]) == (0, b'waits') and 'queues again' in ended.stderr
     wait_until(lambda: len(tokens(curlew, top)) == 3, what='a client that waits again')
     assert queued not in tokens(curlew, top)
     assert len(curlew('unlock', top).splitlines()) == 2
@@ -124,3 +125,7 @@ def test_who_does_not_take_a_new_holder_for_a_member(curlew, relay, top, tmp_pat
 def test_paths_are_completed(curlew, top, word):
     curlew('put', f'{top}/report', '')
     assert curlew('__complete', word, f'{top}/r') == f'{top}/report\n'
+
+
+def test_nobody_holds_the_root(curlew):
+    assert at_terminal(curlew.environ, 'who', '/') == (1, 'curlew: nobody holds /\n')

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fixtures for tests of tokens and outages. A test file imports those that it needs."""
+import pytest
+
+from closed_site import Site
+from daemon import Daemon
+from examples import loopback_address
+
+
+@pytest.fixture(name='closed', scope='module')
+def closed_fixture(module_path):
+    node = Daemon(module_path / 'closed', '--access', 'closed').start()
+    yield node
+    node.stop()
+
+
+@pytest.fixture(name='site')
+def site_fixture(closed, tmp_path):
+    made = Site(closed, tmp_path)
+    yield made
+    made.relay.close()
+
+
+@pytest.fixture(name='node')
+def node_fixture(tmp_path):
+    """It is not started yet, and always has the same address."""
+    address = loopback_address()
+    made = Daemon(tmp_path / 'data', listen=f'{address}:2191', host=address)
+    yield made
+    made.stop()
