@@ -120,7 +120,7 @@ enum status word_watch(struct call *call)
     };
     enum status status;
 
-    if (!call_begin(call, rows, 1, -1, &status))
+    if (!call_parse(call, rows, 1, -1, &status))
         return status;
     options.path = call->operands.at[0];
     options.command = call->operands.at + 1;
@@ -128,6 +128,8 @@ enum status word_watch(struct call *call)
     const char *mistake = find_mistake(&options, is_agent);
     if (mistake != NULL)
         return complain(STATUS_USAGE, "%s", mistake);
+    if (!call_prepare(call))
+        return STATUS_USAGE;
     if (!is_agent)
         return options.group ? follow_members(call, options.path)
                              : changes_follow(call, options.path, options.recursive);

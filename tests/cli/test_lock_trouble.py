@@ -258,7 +258,8 @@ def test_a_holder_without_a_stream_notices_unlock(site, top):
     assert b'the lock is lost' in process.communicate(timeout=patience(20))[1] and process.returncode == 123
 
 
-@pytest.mark.parametrize('line', ['elect -n /a true', 'elect -w 300ms /a true', 'elect -N 0 /a true', 'join / a', 'join /a'])
+@pytest.mark.parametrize('line', ['elect -n /a true', 'elect -w 300ms /a true', 'elect -N 0 /a true', 'join / a', 'join /a',
+                                  'watch /a --least 1'])
 def test_limits_and_usage_errors_end_the_wait_for_a_token(site, line):
     site.file.unlink()
     assert site.curlew.run(*line.split()).returncode == 64
