@@ -368,7 +368,7 @@ static int64_t pause_after(struct place *place, const struct reply *reply)
     bool awaits_token = reply->status == 401 && wish->outage->pause_ms != 0;
     wish->outage->answered |= wish->tireless && !reply->misconfigured && (trouble || awaits_token);
     int64_t pause_ms = outage_pause_ms(wish->outage, place->call, reply);
-    // An entry that may still exist must be found again within its timeout. That begins anew when
+    // An entry that may still exist must be found again within its timeout. That starts again when
     // the cluster is back.
     int64_t most_ms = (wish->timeout_ms < BEATS_MS ? wish->timeout_ms : BEATS_MS) / 4;
     bool may_exist = place->entered && (trouble || silent_ms < (uint64_t)wish->timeout_ms);
