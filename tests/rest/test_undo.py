@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Undo in a subtree whose history nobody has chosen to keep, with both formats."""
+import json
 import random
 
 import pytest
 
 from client import Client, expect, wait_until
+from closed import Closed
 from places import Place
 from sessions import Session
 
@@ -275,3 +277,37 @@ def test_an_erased_value_cannot_come_back(api, url):
         expect(undo(api, '/oops', query), 410, 'history-gone')
     expect(api.get('/oops', at=zxid), 410, 'history-gone')
     assert b'hunter2' not in expect(api.request('GET', '/v1/snapshot', check=False), 200).body
+
+
+@pytest.mark.parametrize('number', [18, 19])
+def test_a_user_gets_back_nothing_that_was_closed_to_it(start, number):
+    closed = Closed(start('--access', 'closed'))
+    root = closed.root
+    expect(root.request('PUT', '/v1/cluster/format', b'{"format":%d}' % number), 200)
+    root.put('/web/early', 'secret', parents=True)
+    root.put('/web/early', 'public')
+    web = closed.user('web', {'/web': 'write'})
+    for query in ('last', 'time=1', 'at=1'):
+        expect(web.request('POST', f'/v1/history/web?{query}&inexact&dry'), 410, 'history-gone')
+    root.put('/web/listed', 'secret')
+    expect(root.request('PUT', '/v1/acl/web/listed', b'{"acl":["sasl:other:cdrwa"]}'), 200)
+    root.delete('/web/listed')
+    expect(web.request('POST', '/v1/history/web?last&inexact'), 403, 'no-auth')
+    assert (web.children('/web'), web.data('/web/early')) == (['early'], b'public')
+    expect(root.request('POST', '/v1/history/web?last&inexact'), 200)
+    expect(web.get('/web/listed'), 403, 'no-auth')
+    web.put('/web/early', 'mistake')
+    expect(web.request('POST', '/v1/history/web?last&inexact'), 200)
+    assert web.data('/web/early') == b'public'
+
+
+@format_18
+def test_long_paths_cannot_fill_the_memory(api):
+    """The history of watches stores what paths share only once."""
+    top = ('/' + 'x' * 490) * 8
+    api.put(top, parents=True)
+    for first in range(0, 9000, 200):
+        ops = [{'op': 'create', 'path': f'{top}/{i}'} for i in range(first, first + 200)]
+        expect(api.request('POST', '/v1/multi', json.dumps({'ops': ops}).encode()), 200)
+    api.delete(top, recursive=True)
+    assert 'too large' in expect(undo(api, '', 'last'), 422, 'too-many-nodes').json['detail']

@@ -44,5 +44,9 @@ def test_a_node_of_the_first_release_is_read_but_nothing_is_replaced_there(tmp_p
         new('export', '/from', tmp_path / 'out')
         ended = new.run('import', write_files(tmp_path / 'out', {'a/.value': b'new'}), '/from')  # with json-c 0.18 that node reads only ASCII
         assert ended.returncode == 69 and 'upgrade the nodes first' in ended.stderr and read(api, '/from') == TREE
+        ended = new.run('undo', '/from')
+        assert ended.returncode == 69 and 'upgrade the nodes first' in ended.stderr and read(api, '/from') == TREE
+        new('api', 'PUT', '/v1/history/from')
+        assert new.run('log', '/from').stderr == 'curlew: older changes are not known any more\n'
     finally:
         node.stop()
