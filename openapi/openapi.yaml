@@ -1919,7 +1919,8 @@ paths:
         has 100 changes unless you give `limit`.
 
         If the history of the subtree is kept (see PUT), each change includes the value that it replaced. Otherwise the
-        list goes back as far as watches do: 100,000 zxids or 32 MiB of values.
+        list goes back as far as watches do: 100,000 zxids or 32 MiB of values. With `at` before that, format 19
+        lists the default history, which has the replaced values too.
 
         No change after the zxid `from` is missing. If you do not have `admin` on `/`, `from` is never earlier than the
         last change to your user.
@@ -1936,6 +1937,9 @@ paths:
 
         Each history holds the last 10,000 changes or 32 MiB. There can be 8 histories, and they cannot be nested.
         Ephemeral znodes are not recorded.
+
+        Format 19 also has a default history of the whole tree, with 100,000 changes or 32 MiB. Keep the history of a
+        subtree so that changes elsewhere cannot push out its old values.
       parameters:
         - $ref: '#/components/parameters/CurlewSession'
         - $ref: '#/components/parameters/IdempotencyKey'
@@ -2040,7 +2044,7 @@ paths:
       tags: [znodes]
       summary: Erase the old values of a subtree
       description: |
-        Erases the values at and below the path from the history of watches and from kept histories. Use it for a secret
+        Erases the values at and below the path from all histories, including that of watches. Use it for a secret
         that was stored by mistake, after you have overwritten or deleted the znode. Current values stay. It needs
         format 19; with format 18 the reply is `409 upgrade-unfinished`.
 
@@ -2088,7 +2092,7 @@ paths:
       tags: [znodes]
       summary: Erase all changes from all histories
       description: |
-        Empties the history of watches and all kept histories, which continue to record. Use it for a secret in the name
+        Empties all histories, including that of watches. They continue to record. Use it for a secret in the name
         of a znode, after you have deleted the znode. A stream that has not read all changes gets a `reset`. Znodes,
         sessions and locks stay.
 
@@ -3106,9 +3110,9 @@ paths:
         - name: at
           in: query
           description: |
-            Reads the znode as it was at this zxid, including the change with this zxid. The history must be kept
-            (`PUT /v1/history/{path}`), otherwise the reply is `410 history-gone`. Works only for a single znode, and
-            not with `wait`.
+            Reads the znode as it was at this zxid, including the change with this zxid. A kept history
+            (`PUT /v1/history/{path}`) or the default history of format 19 must go back that far, otherwise the reply
+            is `410 history-gone`. Works only for a single znode, and not with `wait`.
           schema: {type: integer, minimum: 0}
         - $ref: '#/components/parameters/Wait'
         - $ref: '#/components/parameters/Since'
@@ -4902,7 +4906,7 @@ components:
       type: object
       required: [erased]
       properties:
-        erased: {type: integer, minimum: 0, description: 'How many records this attempt has erased in all histories together. A record is a transaction, or one change in a kept history. 0 may mean a mistyped path.'}
+        erased: {type: integer, minimum: 0, description: 'How many records this attempt has erased in all histories together. A record is a transaction, or one change in a kept or the default history. 0 may mean a mistyped path.'}
     FormatWish:
       type: object
       required: [format]
