@@ -325,8 +325,9 @@ static bool send_until_known(struct client *client, const struct request *reques
 static bool is_fenced(const struct request *request)
 {
     const char *tokens = getenv("CURLEW_FENCE");
+    bool own = names_entry(request) && strncmp(request->target, "/v1/locks/", 10) == 0;
 
-    return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !names_entry(request);
+    return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !own;
 }
 
 // CURLEW_LOCK begins with the cluster's id. False: nobody says which cluster this is.

@@ -212,3 +212,17 @@ def test_an_unknown_certificate_runs_no_command(start, tmp_path):
     node = start('--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key')
     ended = Curlew(f'https://127.0.0.1:{node.port}', home=tmp_path).run('join', *PATIENT, '/web', 'a', '--', 'echo', 'ran')
     assert (ended.returncode, ended.stdout) == (69, b'')
+
+
+@pytest.mark.parametrize('words', [('PUT', 'late'), ('DELETE',)])
+def test_a_former_holder_cannot_change_a_member(curlew, top, words):
+    member = curlew('api', 'POST', f'/v1/groups{top}/web?ttl=1h', 'current').strip()
+    variables = curlew('lock', f'{top}/lock', '--', 'printenv', 'CURLEW_LOCK', 'CURLEW_FENCE').split()
+    curlew.environ.update(zip(('CURLEW_LOCK', 'CURLEW_FENCE'), variables))
+    assert curlew.run('api', words[0], f'/v1/groups{top}/web?token={member}', *words[1:]).returncode == 2
+    assert curlew('api', f'/v1/groups{top}/web?raw') == 'current\n'
+
+
+def test_a_member_leaves_under_a_lock(curlew, top):
+    curlew('lock', f'{top}/lock', '--', curlew.program, 'join', '--wait', '30s', f'{top}/web', 'a:1', '--', curlew.program, 'who', f'{top}/web')
+    wait_until(lambda: curlew.run('who', f'{top}/web').returncode == 1, what='an empty group')
