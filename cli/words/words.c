@@ -21,7 +21,8 @@ const struct word words[] = {
     {"find", "[PATH]", "Find znodes by name or by time of change", NULL, word_find},
     {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
      "CMD gets the value on standard input. It runs at the start, and again whenever\n"
-     "the value changes. With CMD, --into or --filter, -r has no effect.\n"
+     "the value changes. With CMD, --into or --filter, -r has no effect, and is\n"
+     "refused for a znode that has children and an empty value.\n"
      "With --into, CMD runs when FILE has changed, and again until it has succeeded.\n"
      "At its start, watch waits for the cluster without a limit, unless you give\n"
      "--wait or standard error is a terminal.\n",
