@@ -20,7 +20,9 @@ server_libserver_a_SOURCES = \
 	server/backup/choice.c server/backup/choice.h \
 	server/backup/check.c server/backup/check.h \
 	server/backup/export.c server/backup/export.h \
+	server/backup/new_cluster.c server/backup/new_cluster.h \
 	server/backup/restore.c server/backup/restore.h \
+	server/backup/scratch.c server/backup/scratch.h \
 	server/backup/source.c server/backup/source.h \
 	server/backup/survivor.c server/backup/survivor.h \
 	server/backup/survivors.c server/backup/survivors.h \

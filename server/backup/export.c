@@ -2,14 +2,13 @@
 // The state is loaded into a temporary directory, as a node would load it.
 #include "server/backup/export.h"
 
-#include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "api/reply.h"
 #include "server/backup/check.h"
+#include "server/backup/scratch.h"
 #include "server/backup/source.h"
 #include "storage/state/path.h"
 
@@ -46,52 +45,22 @@ static enum error print_tree(struct state *state, const char *path, struct failu
     return ERROR_OK;
 }
 
-// What is open stays readable without a name, and nothing of the data is left behind however this ends: who reads
-// the lines may want the first few only.
-static void remove_names(const char *directory)
-{
-    DIR *files = opendir(directory);
-    struct dirent *entry;
-
-    while (files != NULL && (entry = readdir(files)) != NULL)
-        unlinkat(dirfd(files), entry->d_name, 0);
-    if (files != NULL)
-        closedir(files);
-    rmdir(directory);
-}
-
-static enum error export_in(const char *directory, const struct options *options,
-                            const struct backup_source *source, const char *path,
-                            struct failure *failure)
-{
-    struct checkpoint_info info;
-    struct state *state = NULL;
-    enum error error = state_open(directory, options->map_bytes, &state, failure);
-
-    remove_names(directory);
-    if (error == ERROR_OK)
-        error = checkpoint_read_backup(source->disk, source->path, source->called, state, &info,
-                                       failure);
-    if (error == ERROR_OK)
-        error = print_tree(state, path, failure);
-    state_close(state);
-    return error;
-}
-
 int export_run(const struct options *options, const char *name, const char *path)
 {
-    const char *temporary = getenv("TMPDIR");
     struct backup_source source;
+    struct checkpoint_info info;
     struct failure failure = {0};
-    char directory[4096];
+    struct state *state = NULL;
 
-    snprintf(directory, sizeof directory, "%s/curlew-export-XXXXXX",
-             temporary != NULL ? temporary : "/tmp");
     enum error error = backup_source_open(name, &source, &failure);
-    if (error == ERROR_OK && mkdtemp(directory) == NULL)
-        error = failure_set(&failure, ERROR_IO, "%s cannot be made", directory);
-    else if (error == ERROR_OK)
-        error = export_in(directory, options, &source, path != NULL ? path : "/", &failure);
+    if (error == ERROR_OK)
+        error = scratch_state_open(options->map_bytes, &state, &failure);
+    if (error == ERROR_OK)
+        error =
+            checkpoint_read_backup(source.disk, source.path, source.called, state, &info, &failure);
+    if (error == ERROR_OK)
+        error = print_tree(state, path != NULL ? path : "/", &failure);
+    state_close(state);
     backup_source_close(&source);
     if (error == ERROR_OK)
         return EXIT_SUCCESS;

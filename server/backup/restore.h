@@ -1,16 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // `curlewd restore SOURCE...`: makes the data directory of a new cluster of one from a backup, or from
-// those that have outlived their cluster. What goes on in it and what does not is said in storage/state/restart.h. A
-// file "restoring" stands in the directory as long as that is not complete: no node starts from it, and the next
-// restore begins anew.
+// those that have outlived their cluster. What goes on in it and what does not is said in storage/state/restart.h.
 #pragma once
 
 #include "paxos/types.h"
 #include "server/options.h"
-#include "storage/durable/disk.h"
-
-// Refuses a directory in which a restore was broken off. Errors: CORRUPT, IO with a sentence.
-enum error restore_require_none(struct disk *disk, struct failure *failure);
 
 struct restore_source {
     const char

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "server/backup/restore.h"
+#include "server/backup/new_cluster.h"
 #include "storage/durable/disk_posix.h"
 
 // The number of a node whose directory has none: given, or found by the host's name.
@@ -76,7 +76,7 @@ enum error directory_open(const struct directory_owner *owner, struct disk **dis
     enum error error = disk_posix_open(owner->path, disk, failure);
 
     if (error == ERROR_OK)
-        error = restore_require_none(*disk, failure);
+        error = new_cluster_require_complete(*disk, failure);
     if (error == ERROR_OK)
         error = identity_boot(*disk, owner->id, identity, failure);
     if (error == ERROR_MISSING)

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+// The journal begins with the record by which a running node continues from a received checkpoint,
+// so the first start is an ordinary one.
+#include "server/backup/new_cluster.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "server/members/peer_list.h"
+#include "storage/durable/checkpoint.h"
+#include "storage/durable/disk_posix.h"
+#include "storage/durable/identity.h"
+#include "storage/durable/journal.h"
+
+enum { EPOCH = 1 };
+
+static const char marker[] = "restoring";
+
+struct paxos_members new_cluster_members(const struct options *options)
+{
+    uint16_t number = (uint16_t)options->id;
+    char host[PEER_HOST_MAX] = "";
+    struct peer_list peers;
+    struct failure failure;
+
+    gethostname(host, sizeof host - 1);
+    if (number == 0 && peer_list_parse(options->peers, &peers, &failure) == ERROR_OK)
+        number = peer_list_by_host(&peers, host);
+    return (struct paxos_members){.epoch = EPOCH, .count = 1, .node = {number != 0 ? number : 1}};
+}
+
+// ---- The marker --------------------------------------------------------------------------------
+
+static enum error find_marker(struct disk *disk, bool *there)
+{
+    struct disk_file *file;
+    enum error error = disk->operations->open(disk, marker, DISK_READ, &file);
+
+    *there = error == ERROR_OK;
+    if (*there)
+        disk->operations->close(file);
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+enum error new_cluster_require_complete(struct disk *disk, struct failure *failure)
+{
+    bool there;
+    enum error error = find_marker(disk, &there);
+
+    if (error != ERROR_OK)
+        return failure_set(failure, error, "the file \"%s\" could not be looked for", marker);
+    if (there)
+        return failure_set(failure, ERROR_CORRUPT,
+                           "curlewd restore or curlewd adopt in this data directory was only "
+                           "prepared or was broken off: run it again, or give a blank directory");
+    return ERROR_OK;
+}
+
+// ---- The directory -----------------------------------------------------------------------------
+
+struct emptying {
+    struct disk *disk;
+    const char *directory;
+    enum error error;
+};
+
+// But what a file system of its own begins with: the journal may have one.
+static void remove_file(void *context, const char *name)
+{
+    struct emptying *emptying = context;
+    struct buffer path = {0};
+
+    if (strcmp(name, "lost+found") == 0)
+        return;
+    buffer_printf(&path, "%s/%s", emptying->directory, name);
+    buffer_u8(&path, 0);
+    if (emptying->error == ERROR_OK)
+        emptying->error =
+            emptying->disk->operations->remove(emptying->disk, (const char *)path.data);
+    buffer_deinit(&path);
+}
+
+// Removes what an earlier attempt has written.
+static enum error empty(struct disk *disk)
+{
+    static const char *const directories[] = {"journal", "checkpoint"};
+    enum error error = disk->operations->remove(disk, "identity");
+
+    for (size_t i = 0; i < 2 && (error == ERROR_OK || error == ERROR_MISSING); i++) {
+        struct emptying emptying = {.disk = disk, .directory = directories[i]};
+        error = disk->operations->list(disk, directories[i], remove_file, &emptying);
+        if (error == ERROR_OK)
+            error = emptying.error;
+    }
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+// From now on the directory is this process's.
+static enum error prepare_directory(struct new_cluster *cluster)
+{
+    struct disk *disk = cluster->disk;
+    bool broken_off;
+    enum error error = find_marker(disk, &broken_off);
+
+    if (error == ERROR_OK && !broken_off) {
+        error = identity_require_none(disk, cluster->failure);
+        if (error != ERROR_OK)
+            return error;
+        error = disk_replace(disk, "", marker, "", 0);
+        cluster->marked = true;
+    }
+    if (error == ERROR_OK && broken_off)
+        error = empty(disk);
+    if (error != ERROR_OK)
+        return failure_set(cluster->failure, error, "the data directory cannot be prepared: %s",
+                           error_entry(error)->title);
+    return ERROR_OK;
+}
+
+// Takes the path, and keeps it only if no such file exists yet.
+static char *if_new(char *path)
+{
+    if (access(path, F_OK) != 0)
+        return path;
+    free(path);
+    return NULL;
+}
+
+enum error new_cluster_open(struct new_cluster *cluster, const struct options *options,
+                            struct failure *failure)
+{
+    char *live = options_live_dir(options);
+
+    *cluster = (struct new_cluster){.options = options,
+                                    .failure = failure,
+                                    .traces = {if_new(memory_string(live)),
+                                               if_new(memory_format("%s/lock", options->data_dir)),
+                                               if_new(memory_string(options->data_dir))}};
+    enum error error = disk_posix_open(options->data_dir, &cluster->disk, failure);
+    if (error == ERROR_OK)
+        error = prepare_directory(cluster);
+    if (error == ERROR_OK)
+        error = state_open(live, options->map_bytes, &cluster->state, failure);
+    free(live);
+    return error;
+}
+
+// ---- What is durable ---------------------------------------------------------------------------
+
+static enum error found(struct new_cluster *cluster, uint16_t node)
+{
+    struct identity *identity = &cluster->identity;
+    struct cluster_member self = {.node = node};
+    uint8_t id[16];
+
+    enum error error = identity_format(cluster->disk, node, identity, cluster->failure);
+    if (error == ERROR_OK)
+        error = identity_boot(cluster->disk, node, identity, cluster->failure);
+    if (error != ERROR_OK)
+        return error;
+    memcpy(self.incarnation, identity->incarnation, sizeof self.incarnation);
+    random_bytes(id, sizeof id);
+    return identity_found(cluster->disk, identity, id, &self, 1, cluster->failure);
+}
+
+static enum error start_nothing(void *context, const struct paxos_scalars *scalars,
+                                struct failure *failure)
+{
+    (void)context;
+    (void)scalars;
+    (void)failure;
+    return ERROR_OK;
+}
+
+static enum error write_journal(struct new_cluster *cluster, const struct state_position *position)
+{
+    const struct journal_handler handler = {.start = start_nothing};
+    struct paxos_record record = {.type = RECORD_INSTALL,
+                                  .epoch = EPOCH,
+                                  .ballot = position->ballot,
+                                  .slot = position->applied,
+                                  .hash = position->hash};
+    struct paxos_scalars scalars = {.epoch = EPOCH};
+    struct journal *journal;
+    enum error error =
+        journal_open(cluster->disk, &cluster->identity, &handler, &journal, cluster->failure);
+
+    if (error != ERROR_OK)
+        return error;
+    error = journal_append(journal, &record, 1, &scalars);
+    journal_close(journal);
+    if (error != ERROR_OK)
+        return failure_set(cluster->failure, error, "the journal could not be written: %s",
+                           error_entry(error)->title);
+    return identity_note_journal(cluster->disk, &cluster->identity, cluster->failure);
+}
+
+static enum error write_checkpoint(struct new_cluster *cluster, struct checkpoint_info *info)
+{
+    struct view *view;
+    enum error error = view_open(cluster->state, &view);
+
+    if (error == ERROR_OK) {
+        error = checkpoint_write(cluster->disk, &cluster->identity, view, NULL, NULL, info);
+        view_close(view);
+    }
+    if (error != ERROR_OK)
+        return failure_set(cluster->failure, error, "the checkpoint could not be written: %s",
+                           error_entry(error)->title);
+    return ERROR_OK;
+}
+
+// A restore does not use what an earlier adopt has prepared.
+static void remove_prepared(const struct options *options)
+{
+    char *live = options_live_dir(options), *file = memory_format("%s/" PREPARED_STATE, live);
+
+    unlink(file);
+    free(file);
+    free(live);
+}
+
+static enum error remove_marker(struct disk *disk)
+{
+    enum error error = disk->operations->remove(disk, marker);
+
+    return error == ERROR_OK ? disk->operations->sync_directory(disk, "") : error;
+}
+
+enum error new_cluster_write(struct new_cluster *cluster)
+{
+    struct checkpoint_info info;
+
+    remove_prepared(cluster->options);
+    enum error error = found(cluster, new_cluster_members(cluster->options).node[0]);
+    if (error == ERROR_OK)
+        error = write_checkpoint(cluster, &info);
+    if (error == ERROR_OK)
+        error = write_journal(cluster, &info.position);
+    if (error != ERROR_OK)
+        return error;
+    error = remove_marker(cluster->disk);
+    return error == ERROR_OK ? error
+                             : failure_set(cluster->failure, error,
+                                           "the file \"%s\" could not be removed", marker);
+}
+
+void new_cluster_close(struct new_cluster *cluster, bool undo)
+{
+    state_close(cluster->state);
+    if (undo && cluster->marked)
+        remove_marker(cluster->disk);
+    for (size_t i = 0; i < NEW_CLUSTER_TRACES; i++) {
+        if (undo && cluster->disk != NULL && cluster->traces[i] != NULL)
+            remove(cluster->traces[i]);
+        free(cluster->traces[i]);
+    }
+    disk_posix_close(cluster->disk);
+}

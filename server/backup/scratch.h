@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+// A state for a subcommand that must leave nothing behind.
+#pragma once
+
+#include "storage/state/state.h"
+
+// Like state_open, in $TMPDIR. The files have no names, so they vanish however the process ends.
+enum error scratch_state_open(uint64_t map_bytes, struct state **state, struct failure *failure);
