@@ -8,7 +8,7 @@ FROM ${BASE} AS packages
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
         gcc make autoconf automake pkg-config libc6-dev libmicrohttpd-dev libjson-c-dev liblmdb-dev \
-        libuv1-dev libnghttp2-dev libxxhash-dev libgnutls28-dev libcurl4-gnutls-dev \
+        libuv1-dev libnghttp2-dev libxxhash-dev zlib1g-dev libgnutls28-dev libcurl4-gnutls-dev \
         libcmocka-dev >/dev/null && \
     rm -rf /var/lib/apt/lists/*
 
@@ -25,7 +25,7 @@ FROM ${BASE}
 # The directory is made here, so that a new volume belongs to the user; nothing is chowned at a start.
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
-        libmicrohttpd12 libjson-c5 liblmdb0 libuv1 libnghttp2-14 libxxhash0 libgnutls30 \
+        libmicrohttpd12 libjson-c5 liblmdb0 libuv1 libnghttp2-14 libxxhash0 zlib1g libgnutls30 \
         libcurl3-gnutls >/dev/null && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* && \
     useradd --uid 2180 --no-create-home --home-dir /data --shell /usr/sbin/nologin curlew && \

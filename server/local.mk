@@ -17,6 +17,16 @@ server_libserver_a_SOURCES = \
 	server/node_upgrade.c \
 	server/options.c server/options.h \
 	server/task.c server/task.h \
+	server/adopt/adopt.c server/adopt/adopt.h \
+	server/adopt/draft.c server/adopt/draft.h \
+	server/adopt/files.c server/adopt/files.h \
+	server/adopt/input.c server/adopt/input.h \
+	server/adopt/reading.c server/adopt/reading.h \
+	server/adopt/replay.c server/adopt/replay.h \
+	server/adopt/running.c server/adopt/running.h \
+	server/adopt/snapshot.c server/adopt/snapshot.h \
+	server/adopt/survey.c server/adopt/survey.h \
+	server/adopt/txn_log.c server/adopt/txn_log.h \
 	server/backup/choice.c server/backup/choice.h \
 	server/backup/check.c server/backup/check.h \
 	server/backup/export.c server/backup/export.h \
@@ -77,7 +87,7 @@ server_libserver_a_SOURCES = \
 bin_PROGRAMS += curlewd
 curlewd_SOURCES = server/main.c
 curlewd_LDADD = server/libserver.a api/libapi.a zookeeper/libzookeeper.a edge/libedge.a storage/libstorage.a paxos/net/libpeers.a \
-	paxos/libpaxos.a base/libbase.a $(UV_LIBS) $(NGHTTP2_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS) $(LMDB_LIBS)
+	paxos/libpaxos.a base/libbase.a $(UV_LIBS) $(NGHTTP2_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS) $(LMDB_LIBS) $(ZLIB_LIBS)
 
 # cron and ordinary users have no sbin in their PATH. Units and scripts may still name the program there.
 install-exec-hook:

@@ -15,16 +15,14 @@
 #include "base/log.h"
 #include "base/log_queue.h"
 #include "config.h"
+#include "server/backup/check.h"
 #include "server/fatal.h"
 #include "server/limits.h"
 #include "server/node.h"
 #include "server/options.h"
 #include "server/task.h"
 
-enum {
-    EXIT_USAGE = 64,
-    EXIT_CANNOT_START = 78,
-};
+enum { EXIT_CANNOT_START = 78 };
 
 // ---- Signals -----------------------------------------------------------------------------------
 

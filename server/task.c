@@ -90,9 +90,14 @@ static int run_restore(const struct task *task, const struct options *options)
     return restore_run(options, &task->source);
 }
 
+static int run_adopt(const struct task *task, const struct options *options)
+{
+    return adopt_run(options, &task->adopt);
+}
+
 static const struct task_kind kinds[] = {
     {"health", false, run_health}, {"token", false, run_token},    {"check", true, run_check},
-    {"export", true, run_export},  {"restore", true, run_restore},
+    {"export", true, run_export},  {"restore", true, run_restore}, {"adopt", false, run_adopt},
 };
 
 static const struct task_kind *find_kind(const char *name)
@@ -126,28 +131,33 @@ static bool names_nodes(const char *list)
     return false;
 }
 
-// Takes --lost from wherever it stands among the options.
-static enum error take_lost(int *argc, char **argv, struct task *task, struct failure *failure)
+// Takes the first option of this name from wherever it stands. Returns its value, which is empty if
+// it has none, or NULL if there is no such option.
+static const char *take_value(int *argc, char **argv, const char *name)
 {
-    static const char name[] = "--lost";
-    size_t length = sizeof name - 1;
+    size_t length = strlen(name);
     int at = 1;
 
     while (at < *argc && (strncmp(argv[at], name, length) != 0 ||
                           (argv[at][length] != '=' && argv[at][length] != '\0')))
         at++;
     if (at == *argc)
-        return ERROR_OK;
-    int taken = argv[at][length] == '=' ? 1 : 2;
-    const char *list =
-        at + taken > *argc ? "" : argv[at + taken - 1] + (taken == 1 ? length + 1 : 0);
-    if (!names_nodes(list))
-        return failure_set(failure, ERROR_USAGE,
-                           "--lost takes the numbers of the lost nodes, as in --lost 2,3, or none");
-    task->source.lost = list;
+        return NULL;
+    bool joined = argv[at][length] == '=';
+    int taken = joined || at + 1 == *argc ? 1 : 2;
+    const char *value = joined ? argv[at] + length + 1 : taken == 2 ? argv[at + 1] : "";
     *argc -= taken;
     memmove(argv + at, argv + at + taken, (size_t)(*argc - at) * sizeof *argv);
-    return ERROR_OK;
+    return value;
+}
+
+static enum error take_lost(int *argc, char **argv, struct task *task, struct failure *failure)
+{
+    task->source.lost = take_value(argc, argv, "--lost");
+    if (task->source.lost == NULL || names_nodes(task->source.lost))
+        return ERROR_OK;
+    return failure_set(failure, ERROR_USAGE,
+                       "--lost takes the numbers of the lost nodes, as in --lost 2,3, or none");
 }
 
 static bool take_flag(int *argc, char **argv, const char *name)
@@ -180,13 +190,45 @@ static enum error take_more(int *argc, char ***argv, struct restore_source *sour
     return ERROR_OK;
 }
 
+static enum error take_adoption(int *argc, char ***argv, struct adopt_request *request,
+                                struct failure *failure)
+{
+    const char *directory;
+
+    request->prepare = take_flag(argc, *argv, "--prepare");
+    request->dry_run = take_flag(argc, *argv, "--dry-run");
+    request->leave_out = take_flag(argc, *argv, "--leave-out");
+    request->stopped_last = take_flag(argc, *argv, "--stopped-last");
+    while (request->log_count < ADOPT_SERVERS_MAX &&
+           (directory = take_value(argc, *argv, "--log-dir")) != NULL) {
+        if (directory[0] == '\0' || is_option(directory))
+            return failure_set(failure, ERROR_USAGE, "--log-dir takes the dataLogDir of zoo.cfg");
+        request->log_directories[request->log_count++] = directory;
+    }
+    while (request->count<ADOPT_SERVERS_MAX && * argc> 1 && !is_option((*argv)[1]))
+        request->directories[request->count++] = take(argc, argv);
+    if (request->count == 0 || request->directories[0][0] == '\0')
+        return failure_set(failure, ERROR_USAGE,
+                           "adopt which ZooKeeper? Name the dataDir of zoo.cfg before the options");
+    if (request->log_count != 0 && request->log_count != request->count)
+        return failure_set(failure, ERROR_USAGE,
+                           "give one --log-dir for each directory, in the same order");
+    if (request->prepare && request->dry_run)
+        return failure_set(failure, ERROR_USAGE, "give --prepare or --dry-run, not both");
+    return ERROR_OK;
+}
+
 enum error task_take(int *argc, char ***argv, struct task *task, struct failure *failure)
 {
     *task = (struct task){.kind = *argc > 1 ? find_kind((*argv)[1]) : NULL};
     if (task->kind == NULL)
         return ERROR_OK;
     take(argc, argv);
-    if (!task->kind->reads_backup || (*argc > 1 && strcmp((*argv)[1], "--help") == 0))
+    if (*argc > 1 && strcmp((*argv)[1], "--help") == 0)
+        return ERROR_OK;
+    if (task->kind->run == run_adopt)
+        return take_adoption(argc, argv, &task->adopt, failure);
+    if (!task->kind->reads_backup)
         return ERROR_OK;
     task->source = (struct restore_source){.names = {take(argc, argv)}, .count = 1};
     if (task->source.names[0] == NULL || is_option(task->source.names[0]))

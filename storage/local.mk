@@ -26,6 +26,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/access_rows.c storage/state/access_rows.h \
 	storage/state/acl.c storage/state/acl.h \
 	storage/state/acl_rows.c storage/state/acl_rows.h \
+	storage/state/adopt.c storage/state/adopt.h \
 	storage/state/batch.c \
 	storage/state/changes.h \
 	storage/state/command.c storage/state/command.h \

@@ -6,7 +6,7 @@ STORAGE_LIBS = storage/libstorage.a $(PAXOS_LIBS) $(LMDB_LIBS)
 EDGE_LIBS = edge/libedge.a $(STORAGE_LIBS)
 API_LIBS = api/libapi.a $(EDGE_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 ZOOKEEPER_LIBS = zookeeper/libzookeeper.a $(EDGE_LIBS) $(GNUTLS_LIBS)
-SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(API_LIBS) $(NGHTTP2_LIBS) $(UV_LIBS)
+SERVER_LIBS = server/libserver.a paxos/net/libpeers.a zookeeper/libzookeeper.a $(API_LIBS) $(NGHTTP2_LIBS) $(UV_LIBS) $(ZLIB_LIBS)
 TESTS += $(check_PROGRAMS)
 
 include $(srcdir)/tests/unit/base/local.mk

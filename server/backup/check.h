@@ -3,6 +3,7 @@
 #pragma once
 
 enum {
+    EXIT_USAGE = 64,
     EXIT_DAMAGED = 65, // it is no backup, or one that was cut off or damaged
     EXIT_NO_SOURCE = 66,
 };

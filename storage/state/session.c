@@ -208,24 +208,31 @@ enum error session_disown(struct transaction *transaction, const struct node *no
     return error != ERROR_OK ? error : session_count(transaction, node->owner, UINT32_MAX, -work);
 }
 
-enum error owned_first(struct transaction *transaction, uint64_t owner, struct owned_row *row)
+enum error owned_after(struct transaction *transaction, uint64_t owner, uint64_t node,
+                       struct owned_row *row)
 {
     uint8_t key[EPHEMERAL_KEY_BYTES];
     struct row found;
 
     enum error error =
-        table_seek(transaction, TABLE_EPHEMERAL, ephemeral_key(key, owner, 0), &found);
+        table_seek(transaction, TABLE_EPHEMERAL, ephemeral_key(key, owner, node + 1), &found);
     if (error != ERROR_OK)
         return error;
-    if (memcmp(found.key.data, key, 8) != 0)
-        return ERROR_MISSING;
     const uint8_t *value = found.value.data;
-    *row = (struct owned_row){.grandparent = bytes_get_u64(value),
+    *row = (struct owned_row){.owner = bytes_get_u64_be(found.key.data),
+                              .grandparent = bytes_get_u64(value),
                               .parent = bytes_get_u64(value + 8),
                               .node = bytes_get_u64_be((const uint8_t *)found.key.data + 8),
                               .path = (const char *)value + ANCESTORS_BYTES,
                               .length = found.value.length - ANCESTORS_BYTES};
     return ERROR_OK;
+}
+
+enum error owned_first(struct transaction *transaction, uint64_t owner, struct owned_row *row)
+{
+    enum error error = owned_after(transaction, owner, 0, row);
+
+    return error == ERROR_OK && row->owner != owner ? ERROR_MISSING : error;
 }
 
 // The first node of the session: its path goes to *path, its row is removed. MISSING when there is

@@ -38,6 +38,7 @@ enum error session_disown(struct transaction *transaction, const struct node *no
                           const char *path, size_t length);
 // The first node that this one owns: its path in *row. MISSING when there is none.
 struct owned_row {
+    uint64_t owner;
     uint64_t grandparent; // ids
     uint64_t parent;
     uint64_t node;
@@ -45,6 +46,9 @@ struct owned_row {
     size_t length;
 };
 enum error owned_first(struct transaction *transaction, uint64_t owner, struct owned_row *row);
+// The row after that of this node, whichever owner it has.
+enum error owned_after(struct transaction *transaction, uint64_t owner, uint64_t node,
+                       struct owned_row *row);
 // Opens a session as OP_SESSION_OPEN does, with what `op` says of its binding. Errors: BAD_ARGUMENTS, SESSIONS_FULL;
 // then nothing has changed.
 enum error session_open(struct tree *tree, const struct session_op *op, const struct stamp *stamp);

@@ -195,6 +195,33 @@ void tables_close(struct tables *tables)
     free(tables);
 }
 
+// A file has the saved name only while it is whole and flushed.
+enum error tables_save(struct tables *tables, const char *name)
+{
+    int code = mdb_env_sync(tables->environment, 1);
+
+    if (code == 0 && renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0)
+        code = errno;
+    return code == 0 ? ERROR_OK : failed(code);
+}
+
+enum error tables_resume(struct tables *tables, const char *name)
+{
+    MDB_envinfo map;
+
+    if (renameat(tables->directory, name, AT_FDCWD, tables->data_name) != 0)
+        return errno == ENOENT ? ERROR_MISSING : failed(errno);
+    if (fsync(tables->directory) != 0)
+        return failed(errno);
+    mdb_env_info(tables->environment, &map);
+    mdb_env_close(tables->environment);
+    tables->environment = NULL;
+    int code = open_environment(tables, map.me_mapsize);
+    if (code == 0)
+        code = open_tables(tables);
+    return code == 0 ? ERROR_OK : failed(code);
+}
+
 // ---- Room --------------------------------------------------------------------------------------
 
 // LMDB describes each reader in a line of text: its process, its thread, and the transaction whose state it

@@ -372,12 +372,12 @@ static enum error put_row(struct tree *tree, const struct spot *spot, const uint
                      (struct bytes){.data = tree->row.data, .length = tree->row.length});
 }
 
-// Writes the node with new content.
-static enum error put_content(struct tree *tree, struct spot *spot, const struct content *content)
+enum error tree_put_content(struct tree *tree, struct spot *spot, const struct content *content)
 {
     bool is_inline = fits_inline(spot->key_length, spot->node.kind, content->length);
 
     ASSERT(content->length <= DATA_MAX);
+    doom_blob(tree, &spot->node);
     spot->node.data_length = (uint32_t)content->length;
     spot->node.flags =
         (uint8_t)((spot->node.flags & NODE_PLACE) | (content->null ? NODE_NULL_DATA : 0));
@@ -389,8 +389,7 @@ static enum error put_content(struct tree *tree, struct spot *spot, const struct
     return error != ERROR_OK ? error : put_row(tree, spot, NULL, 0);
 }
 
-// Writes the fields of the node and leaves its data.
-static enum error put_fields(struct tree *tree, struct spot *spot)
+enum error tree_put_fields(struct tree *tree, struct spot *spot)
 {
     struct bytes key = {.data = spot->key, .length = spot->key_length};
     size_t length = spot->node.blob == 0 ? spot->node.data_length : 0;
@@ -443,8 +442,8 @@ static void begin_life(struct node *node, const struct stamp *stamp)
         node->due_us = stamp->log_time_us + node->ttl_ms * 1000;
 }
 
-enum error tree_insert(struct tree *tree, struct spot *parent, const char *path, size_t length,
-                       const struct content *content, const struct stamp *stamp, struct spot *child)
+enum error tree_place(struct tree *tree, const struct spot *parent, const char *path, size_t length,
+                      struct spot *child)
 {
     const char *name = (const char *)memrchr(path, '/', length) + 1;
     size_t name_length = length - (size_t)(name - path);
@@ -452,9 +451,17 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
 
     enum error error = stems_make(tree->transaction, parent->node.id, name, name_length,
                                   &tree->position->next_id, &stem);
+    set_key(child, parent->node.id, stem, name, name_length);
+    return error;
+}
+
+enum error tree_insert(struct tree *tree, struct spot *parent, const char *path, size_t length,
+                       const struct content *content, const struct stamp *stamp, struct spot *child)
+{
+    enum error error = tree_place(tree, parent, path, length, child);
+
     if (error != ERROR_OK)
         return error;
-    set_key(child, parent->node.id, stem, name, name_length);
     child->node = (struct node){
         .id = tree->position->next_id++,
         .czxid = stamp->zxid,
@@ -475,7 +482,7 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
     if (error == ERROR_OK)
         error = past_note(tree, CHANGE_CREATED, path, length, child, stamp);
     if (error == ERROR_OK)
-        error = put_content(tree, child, content);
+        error = tree_put_content(tree, child, content);
     if (error == ERROR_OK)
         error = due_add(tree->transaction, &child->node, path, length);
     if (error == ERROR_OK)
@@ -483,13 +490,13 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
     if (error != ERROR_OK)
         return error;
     tree->position->node_count++;
-    tree->work += node_work(content->length) + name_stems(name_length);
+    tree->work += node_work(content->length) + path_stems(path, length);
     if (parent->node.creates < INT32_MAX) // it sticks there, as ZooKeeper's does
         parent->node.creates++;
     parent->node.num_children++;
     parent->node.pzxid = stamp->zxid;
     error = note(tree, CHANGE_CREATED, path, length, &child->node, &parent->node, content);
-    return error != ERROR_OK ? error : put_fields(tree, parent);
+    return error != ERROR_OK ? error : tree_put_fields(tree, parent);
 }
 
 enum error tree_make_ancestors(struct tree *tree, struct spot *parent, const char *path,
@@ -530,7 +537,6 @@ enum error tree_set(struct tree *tree, struct spot *spot, const char *path, size
         error = due_remove(tree->transaction, &spot->node);
     if (error != ERROR_OK)
         return error;
-    doom_blob(tree, &spot->node);
     tree->work += node_work(spot->node.data_length);
     spot->node.mzxid = stamp->zxid;
     spot->node.mtime = stamp->time_ms;
@@ -539,7 +545,7 @@ enum error tree_set(struct tree *tree, struct spot *spot, const char *path, size
         spot->node.creates = content->creates;
     if (spot->node.kind == ZNODE_TTL)
         begin_life(&spot->node, stamp);
-    error = put_content(tree, spot, content);
+    error = tree_put_content(tree, spot, content);
     if (error == ERROR_OK)
         error = due_add(tree->transaction, &spot->node, path, length);
     if (error == ERROR_OK)
@@ -556,7 +562,7 @@ enum error tree_set_acl(struct tree *tree, struct spot *spot, struct acl acl)
         error = acl_release(tree, before);
     tree->work += node_work(0);
     spot->node.aversion = next_version(spot->node.aversion);
-    return error != ERROR_OK ? error : put_fields(tree, spot);
+    return error != ERROR_OK ? error : tree_put_fields(tree, spot);
 }
 
 enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot *spot,
@@ -593,7 +599,7 @@ enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot
     if (parent->node.kind == ZNODE_CONTAINER)
         begin_life(&parent->node, stamp);
     error = due_add(tree->transaction, &parent->node, path, path_parent_length(path, length));
-    return error != ERROR_OK ? error : put_fields(tree, parent);
+    return error != ERROR_OK ? error : tree_put_fields(tree, parent);
 }
 
 // ---- The first start ---------------------------------------------------------------------------
@@ -612,19 +618,23 @@ static enum error make_node(struct tree *tree, uint64_t parent, const char *name
     return put_row(tree, &spot, NULL, 0);
 }
 
+enum error tree_make_reserved(struct tree *tree)
+{
+    uint64_t id = tree->position->next_id;
+    enum error error = make_node(tree, NODE_ROOT_ID, "zookeeper", 2);
+
+    if (error == ERROR_OK)
+        error = make_node(tree, id, "quota", 0);
+    return error != ERROR_OK ? error : make_node(tree, id, "config", 0);
+}
+
 enum error tree_make_initial(struct tree *tree)
 {
     tree->position->next_id = NODE_ROOT_ID;
     enum error error = acl_make_initial(tree);
     if (error == ERROR_OK)
         error = make_node(tree, 0, "", 1);
-    if (error == ERROR_OK)
-        error = make_node(tree, NODE_ROOT_ID, "zookeeper", 2);
-    if (error == ERROR_OK)
-        error = make_node(tree, NODE_ROOT_ID + 1, "quota", 0);
-    if (error == ERROR_OK)
-        error = make_node(tree, NODE_ROOT_ID + 1, "config", 0);
-    return error;
+    return error != ERROR_OK ? error : tree_make_reserved(tree);
 }
 
 void tree_deinit(struct tree *tree)

@@ -150,6 +150,15 @@ enum error tree_parent(struct transaction *transaction, uint64_t grandparent, co
 enum error tree_data(struct transaction *transaction, const struct spot *spot,
                      struct buffer *scratch, const uint8_t **data);
 
+// The rows alone, without history, quotas or the parent.
+// Gives a new child its key.
+enum error tree_place(struct tree *tree, const struct spot *parent, const char *path, size_t length,
+                      struct spot *child);
+// Writes the node with new content. The blob that it had goes with tree_settle.
+enum error tree_put_content(struct tree *tree, struct spot *spot, const struct content *content);
+// Writes the fields of the node and leaves its data.
+enum error tree_put_fields(struct tree *tree, struct spot *spot);
+
 // All three take the node's path, which goes into the history with what they change. They keep the
 // rows of what is due; those of sessions are the caller's.
 // Adds a child and counts it in the parent. Requires that it does not exist and that the
@@ -174,4 +183,6 @@ enum error tree_settle(struct tree *tree);
 void tree_forget(struct tree *tree);
 // Makes the nodes and lists that exist from the first start in empty tables.
 enum error tree_make_initial(struct tree *tree);
+// Makes /zookeeper and its children. The caller counts it in the root.
+enum error tree_make_reserved(struct tree *tree);
 void tree_deinit(struct tree *tree);

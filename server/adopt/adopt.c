@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+// The order of the steps, the refusals and the report. Every refusal comes before the first change
+// that is not ZooKeeper's, so a prepared draft survives it.
+#include "server/adopt/adopt.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "server/adopt/reading.h"
+#include "server/adopt/running.h"
+#include "server/adopt/survey.h"
+#include "server/backup/check.h"
+#include "server/backup/new_cluster.h"
+#include "server/backup/scratch.h"
+#include "storage/state/restart.h"
+#include "storage/state/session.h"
+
+// A million writes a second need nine years for this many zxids.
+#define ZXIDS_IN_REACH (1ull << 48)
+
+struct adopt {
+    const struct options *options;
+    const struct adopt_request *request;
+    bool final; // neither prepares nor tries
+    struct server_files servers[ADOPT_SERVERS_MAX];
+    const struct server_files *chosen;
+    struct new_cluster cluster;
+    bool prepared; // the state is that of an earlier run
+    struct progress progress;
+    struct survey survey;
+    struct adopted_start start;
+    struct state_position position;
+    struct failure failure;
+};
+
+// ---- Refusals ----------------------------------------------------------------------------------
+
+static enum error find_servers(struct adopt *adopt)
+{
+    const struct adopt_request *request = adopt->request;
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < request->count && error == ERROR_OK; i++) {
+        error = server_files_list(request->directories[i], request->log_directories[i],
+                                  &adopt->servers[i], &adopt->failure);
+        if (error == ERROR_OK && adopt->final)
+            error = server_require_stopped(&adopt->servers[i], &adopt->failure);
+    }
+    if (error != ERROR_OK)
+        return error;
+    return server_files_choose(adopt->servers, request->count, &adopt->chosen, &adopt->failure);
+}
+
+static enum error require_same_files(struct adopt *adopt)
+{
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < adopt->request->count && error == ERROR_OK; i++)
+        error = server_files_require_same(&adopt->servers[i], &adopt->failure);
+    return error;
+}
+
+static enum error require_digest(struct adopt *adopt)
+{
+    const struct progress *progress = &adopt->progress;
+
+    if (progress->digest.known && survey_agrees(&adopt->survey, progress->digest.value))
+        return ERROR_OK;
+    if (progress->doubtful)
+        return failure_set(&adopt->failure, ERROR_CORRUPT,
+                           "the log in %s may lack what a snapshot had that was passed over: name "
+                           "the directory of another server",
+                           adopt->chosen->log_directory);
+    if (!progress->digest.known)
+        return ERROR_OK;
+    return failure_set(
+        &adopt->failure, ERROR_CORRUPT,
+        "the tree at 0x%" PRIx64
+        " has another digest than ZooKeeper's: please report this; nothing was written",
+        progress->zxid);
+}
+
+static size_t count_named_voters(const struct adopt *adopt)
+{
+    size_t named = 0;
+
+    for (size_t i = 0; i < adopt->request->count; i++) {
+        for (size_t k = 0; k < adopt->survey.voter_count; k++)
+            named += adopt->survey.voters[k] == adopt->servers[i].number;
+    }
+    return named;
+}
+
+// An acknowledged write is on a majority, so one server of any majority has them all.
+static enum error require_majority(struct adopt *adopt)
+{
+    static const char way_out[] =
+        "or give --stopped-last if it led and was stopped after the others";
+    size_t voters = adopt->survey.voter_count, named = count_named_voters(adopt);
+    size_t needed = adopt->survey.has_groups || voters == 0 ? voters : voters / 2 + 1;
+
+    if (adopt->request->stopped_last || adopt->chosen->epoch < 0)
+        return ERROR_OK;
+    if (voters == 0 && adopt->request->count == 1)
+        return failure_set(&adopt->failure, ERROR_MISSING,
+                           "this is the directory of one server of an ensemble: name those of a "
+                           "majority, %s",
+                           way_out);
+    if (named >= needed)
+        return ERROR_OK;
+    return failure_set(
+        &adopt->failure, ERROR_MISSING,
+        "the ensemble has %zu servers that vote, and you have named the directory of "
+        "%zu: name %zu or more, %s",
+        voters, named, needed, way_out);
+}
+
+static enum error require_keepable(struct adopt *adopt)
+{
+    const struct survey *survey = &adopt->survey;
+
+    if (survey->odd == 0 || adopt->request->leave_out)
+        return ERROR_OK;
+    fprintf(stderr, "curlewd: %" PRIu64 " %s cannot be kept:%s\n", survey->odd,
+            survey->odd == 1 ? "znode" : "znodes", (const char *)survey->faults.data);
+    return failure_set(&adopt->failure, ERROR_TOO_MANY_NODES,
+                       "change them in ZooKeeper, or give --leave-out. It drops a znode with such "
+                       "a name or value, and what is below it; it replaces such an access list "
+                       "with one that allows nothing");
+}
+
+static enum error judge(struct adopt *adopt)
+{
+    enum error error = survey_run(adopt->cluster.state, &adopt->survey);
+
+    if (error == ERROR_OK)
+        error = require_digest(adopt);
+    if (error == ERROR_OK && adopt->final)
+        error = require_majority(adopt);
+    return error == ERROR_OK ? require_keepable(adopt) : error;
+}
+
+// ---- The new cluster ---------------------------------------------------------------------------
+
+// New sessions are named by their zxid, and old ones by their server's number and the time. They can
+// meet only for a server with the number 0, and then the new zxids begin above the old session.
+static bool pass_session(void *context, const struct session_info *info)
+{
+    uint64_t *zxid = context;
+    bool near = info->id - *zxid < ZXIDS_IN_REACH;
+
+    if (near)
+        *zxid = info->id + 1;
+    return near;
+}
+
+struct leaving {
+    struct draft draft;
+    uint64_t zxid;
+    enum error error;
+};
+
+static bool leave_out(void *context, const struct znode *node)
+{
+    struct leaving *leaving = context;
+    struct jute_bytes path;
+    struct note note;
+
+    if (draft_note(node, &note, &path))
+        leaving->error = draft_leave_out(&leaving->draft, &note, path, leaving->zxid);
+    return leaving->error == ERROR_OK;
+}
+
+static enum error complete_in(struct adopt *adopt, struct view *view, struct adoption *adoption)
+{
+    struct leaving leaving = {.draft.adoption = adoption, .zxid = adopt->start.zxid};
+    size_t length = strlen(DRAFT_NOTES);
+    bool more;
+
+    enum error error =
+        view_tree(view, DRAFT_NOTES, length, NULL, 0, 1, true, leave_out, &leaving, &more);
+    if (error == ERROR_OK)
+        error = leaving.error;
+    if (error == ERROR_OK)
+        error = adoption_remove(adoption, DRAFT_NOTES, length, true, 0);
+    return error == ERROR_OK ? adoption_complete(adoption, &adopt->start) : error;
+}
+
+static enum error complete(struct adopt *adopt)
+{
+    struct adopted_start *start = &adopt->start;
+    struct adoption *adoption;
+    struct view *view;
+
+    start->wall_ms = clock_wall_ms();
+    start->zxid = restart_zxid(adopt->progress.zxid, start->wall_ms);
+    start->members = new_cluster_members(adopt->options);
+    start->format = format_frozen();
+    if (adopt->survey.long_names > 0 && start->format < FORMAT_19)
+        start->format = FORMAT_19;
+    enum error error = view_open(adopt->cluster.state, &view);
+    if (error != ERROR_OK)
+        return error;
+    view_read_all(view);
+    error = view_sessions(view, start->zxid - 1, pass_session, &start->zxid);
+    if (error == ERROR_OK)
+        error = adoption_begin(adopt->cluster.state, &adoption);
+    if (error == ERROR_OK)
+        error = adoption_end(adoption, complete_in(adopt, view, adoption));
+    view_close(view);
+    return error;
+}
+
+// ---- The run -----------------------------------------------------------------------------------
+
+static enum error open_state(struct adopt *adopt)
+{
+    const struct options *options = adopt->options;
+
+    if (adopt->request->dry_run)
+        return scratch_state_open(options->map_bytes, &adopt->cluster.state, &adopt->failure);
+    enum error error = new_cluster_open(&adopt->cluster, options, &adopt->failure);
+    if (error == ERROR_OK)
+        error = state_resume(adopt->cluster.state, PREPARED_STATE);
+    adopt->prepared = error == ERROR_OK;
+    return error == ERROR_MISSING ? ERROR_OK : error;
+}
+
+static enum error read_and_judge(struct adopt *adopt)
+{
+    struct state *state = adopt->cluster.state;
+    enum error error =
+        reading_run(adopt->chosen, state, adopt->prepared, adopt->options->container_retention_ms,
+                    &adopt->progress, &adopt->failure);
+
+    if (error == ERROR_OK)
+        error = judge(adopt);
+    if (adopt->final && require_same_files(adopt) != ERROR_OK)
+        error = ERROR_LOCKED;
+    adopt->position = *state_writing_position(state);
+    // A draft with a wrong digest may be the cause of it, and is not kept.
+    bool is_sound = error == ERROR_MISSING || error == ERROR_TOO_MANY_NODES;
+    if (error == ERROR_OK && adopt->request->prepare)
+        return state_save(state, PREPARED_STATE);
+    if (adopt->prepared && is_sound)
+        state_save(state, PREPARED_STATE);
+    return error;
+}
+
+static enum error run(struct adopt *adopt)
+{
+    enum error error = find_servers(adopt);
+
+    if (error == ERROR_OK)
+        error = open_state(adopt);
+    if (error == ERROR_OK)
+        error = read_and_judge(adopt);
+    if (error == ERROR_OK && adopt->final)
+        error = complete(adopt);
+    bool refused = error != ERROR_OK;
+    if (error == ERROR_OK && adopt->final) {
+        adopt->position = *state_writing_position(adopt->cluster.state);
+        error = new_cluster_write(&adopt->cluster);
+    }
+    new_cluster_close(&adopt->cluster, refused);
+    return error;
+}
+
+// ---- The report --------------------------------------------------------------------------------
+
+static void report_result(const struct adopt *adopt)
+{
+    enum { RESERVED_ZNODES = 4 }; // the root, and /zookeeper with its children
+    const struct server_files *files = adopt->chosen;
+    const char *verb = adopt->final              ? "adopted"
+                       : adopt->request->prepare ? "prepared"
+                                                 : "would adopt";
+
+    printf("%s from %s", verb, files->directory);
+    if (files->epoch >= 0 && files->number >= 0)
+        printf(", server %" PRId64, files->number);
+    if (files->epoch >= 0 && !adopt->final)
+        printf(", epoch %" PRId64, files->epoch);
+    printf(", at zxid 0x%" PRIx64 ": %" PRIu64 " znodes and %" PRIu64 " sessions",
+           adopt->progress.zxid,
+           adopt->final ? adopt->position.node_count - RESERVED_ZNODES : adopt->survey.znodes,
+           adopt->position.session_count);
+    if (adopt->final)
+        printf("; a new cluster of one, node %u, in %s", (unsigned)adopt->start.members.node[0],
+               adopt->options->data_dir);
+    else if (adopt->request->prepare)
+        printf("; stop ZooKeeper, and run the command again without --prepare");
+    puts(adopt->progress.digest.known
+             ? "\nthe tree has ZooKeeper's own digest"
+             : "\nZooKeeper has logged no digest to compare the tree with");
+}
+
+static void report(const struct adopt *adopt)
+{
+    const struct survey *survey = &adopt->survey;
+
+    report_result(adopt);
+    if (adopt->final)
+        puts("the user anonymous has write on /, so clients need no token, over HTTP either");
+    if (survey->odd > 0)
+        printf("%" PRIu64 " znodes are left out or changed:%s\n", survey->odd,
+               (const char *)survey->faults.data);
+    if (adopt->start.orphans > 0)
+        printf("%" PRIu64 " ephemeral znodes had no session, and are deleted\n",
+               adopt->start.orphans);
+    if (survey->long_names > 0 && format_frozen() < FORMAT_19)
+        printf("%" PRIu64 " names have more than 500 bytes, so the cluster begins with format 19\n",
+               survey->long_names);
+    if (survey->sasl_lists > 0)
+        printf("%" PRIu64
+               " znodes have sasl or x509 in their access lists; their clients need "
+               "tokens, because Curlew has no SASL\n",
+               survey->sasl_lists);
+    if (survey->largest_value > adopt->options->max_body_bytes)
+        printf("the largest value has %" PRIu32
+               " bytes; to write such values, start the nodes "
+               "with a higher --max-body-bytes\n",
+               survey->largest_value);
+    if (survey->quotas.length > 1)
+        printf("quotas are not set, because Curlew would enforce them; to set them, run:\n%s",
+               (const char *)survey->quotas.data);
+}
+
+static int refuse(const struct adopt *adopt, enum error error)
+{
+    if (adopt->failure.text[0] != '\0')
+        fprintf(stderr, "curlewd: %s\n", adopt->failure.text);
+    else if (error == ERROR_DISK_FULL)
+        fputs("curlewd: the tree does not fit: free some disk space, or raise --map-size\n",
+              stderr);
+    else
+        fprintf(stderr, "curlewd: the tree cannot be stored: %s\n", error_entry(error)->title);
+    if (error == ERROR_USAGE)
+        return EXIT_USAGE;
+    return error == ERROR_CORRUPT ? EXIT_DAMAGED : EXIT_FAILURE;
+}
+
+int adopt_run(const struct options *options, const struct adopt_request *request)
+{
+    struct adopt adopt = {
+        .options = options, .request = request, .final = !request->prepare && !request->dry_run};
+    int status = EXIT_SUCCESS;
+
+    log_set_level(LOG_WARNING);
+    enum error error = run(&adopt);
+    if (error == ERROR_OK)
+        report(&adopt);
+    else
+        status = refuse(&adopt, error);
+    survey_deinit(&adopt.survey);
+    for (size_t i = 0; i < request->count; i++)
+        server_files_deinit(&adopt.servers[i]);
+    return status;
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+// Only reads. Files with other names, such as copies that an operator has made, are ignored.
+#include "server/adopt/files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/hash.h"
+#include "base/memory.h"
+#include "server/adopt/txn_log.h"
+
+int64_t file_number(const char *directory, const char *name)
+{
+    char *path = memory_format("%s/%s", directory, name), text[32] = "", *end;
+    FILE *file = fopen(path, "re");
+    bool absent = file == NULL && errno == ENOENT;
+
+    free(path);
+    if (file == NULL)
+        return absent ? -1 : -2;
+    bool read = fgets(text, sizeof text, file) != NULL;
+    fclose(file);
+    int64_t number = strtoll(text, &end, 10);
+    return read && end > text && number >= 0 ? number : -2;
+}
+
+// ---- Listing -----------------------------------------------------------------------------------
+
+static bool parse_name(const char *name, const char *prefix, uint64_t *zxid)
+{
+    if (strncmp(name, prefix, strlen(prefix)) != 0)
+        return false;
+    name += strlen(prefix);
+    size_t digits = strspn(name, "0123456789abcdef");
+    const char *ending = name + digits;
+    bool packed = strcmp(ending, ".gz") == 0 || strcmp(ending, ".snappy") == 0;
+    *zxid = strtoull(name, NULL, 16);
+    return digits >= 1 && digits <= 16 && (*ending == '\0' || (packed && prefix[0] == 's'));
+}
+
+static int by_zxid(const void *a, const void *b)
+{
+    const struct numbered_file *left = a, *right = b;
+
+    return (left->zxid > right->zxid) - (left->zxid < right->zxid);
+}
+
+static void add(struct file_list *list, struct numbered_file file, uint64_t *fingerprint)
+{
+    struct stat status;
+
+    if (stat(file.path, &status) != 0 || !S_ISREG(status.st_mode)) {
+        free(file.path);
+        return;
+    }
+    int64_t facts[] = {status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec};
+    *fingerprint += hash64(facts, sizeof facts, file.zxid);
+    list->files = memory_realloc(list->files, (list->count + 1) * sizeof file);
+    list->files[list->count++] = file;
+}
+
+static enum error list_files(const char *directory, const char *setting, const char *prefix,
+                             struct file_list *list, uint64_t *fingerprint, struct failure *failure)
+{
+    char *inner = memory_format("%s/version-2", directory);
+    DIR *entries = opendir(inner);
+    int code = errno;
+    struct dirent *entry;
+    uint64_t zxid;
+
+    while (entries != NULL && (entry = readdir(entries)) != NULL) {
+        if (parse_name(entry->d_name, prefix, &zxid))
+            add(list, (struct numbered_file){zxid, memory_format("%s/%s", inner, entry->d_name)},
+                fingerprint);
+    }
+    free(inner);
+    if (entries == NULL && (code == ENOENT || code == ENOTDIR))
+        return failure_set(failure, ERROR_MISSING, "%s has no version-2: name the %s of zoo.cfg",
+                           directory, setting);
+    if (entries == NULL)
+        return failure_set(failure, ERROR_IO, "%s/version-2 cannot be read: %s", directory,
+                           strerror(code));
+    closedir(entries);
+    if (list->count > 1)
+        qsort(list->files, list->count, sizeof *list->files, by_zxid);
+    return ERROR_OK;
+}
+
+enum error server_files_list(const char *directory, const char *log_directory,
+                             struct server_files *files, struct failure *failure)
+{
+    *files =
+        (struct server_files){.directory = directory,
+                              .log_directory = log_directory != NULL ? log_directory : directory,
+                              .number = file_number(directory, "myid"),
+                              .epoch = file_number(directory, "version-2/currentEpoch")};
+    enum error error = list_files(directory, "dataDir", "snapshot.", &files->snapshots,
+                                  &files->fingerprint, failure);
+    if (error == ERROR_OK)
+        error = list_files(files->log_directory, "dataLogDir", "log.", &files->logs,
+                           &files->fingerprint, failure);
+    if (error != ERROR_OK)
+        return error;
+    if (files->logs.count == 0)
+        return failure_set(failure, ERROR_MISSING,
+                           "%s/version-2 has no log: name the dataLogDir of zoo.cfg with --log-dir",
+                           files->log_directory);
+    if (files->epoch < -1)
+        return failure_set(failure, ERROR_CORRUPT,
+                           "%s/version-2/currentEpoch cannot be read or has no number: name the "
+                           "directory of another server",
+                           directory);
+    return ERROR_OK;
+}
+
+static void free_list(struct file_list *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        free(list->files[i].path);
+    free(list->files);
+}
+
+void server_files_deinit(struct server_files *files)
+{
+    free_list(&files->snapshots);
+    free_list(&files->logs);
+}
+
+enum error server_files_require_same(const struct server_files *files, struct failure *failure)
+{
+    struct server_files now;
+    struct failure ignored;
+
+    bool same =
+        server_files_list(files->directory, files->log_directory, &now, &ignored) == ERROR_OK &&
+        now.fingerprint == files->fingerprint && now.epoch == files->epoch;
+    server_files_deinit(&now);
+    return same ? ERROR_OK
+                : failure_set(failure, ERROR_LOCKED, "%s changes: stop ZooKeeper first",
+                              files->directory);
+}
+
+// ---- Choosing ----------------------------------------------------------------------------------
+
+// Compared in this order. A server that got its data as a snapshot may have no log of it.
+struct rank {
+    uint64_t epoch;
+    uint64_t zxid;
+    uint64_t logged;
+};
+
+static enum error note_zxid(void *context, const struct txn *txn)
+{
+    *(uint64_t *)context = txn->zxid;
+    return ERROR_OK;
+}
+
+static enum error rank_of(const struct server_files *files, struct rank *rank,
+                          struct failure *failure)
+{
+    const struct file_list *snapshots = &files->snapshots;
+    enum error error = ERROR_OK;
+
+    *rank = (struct rank){.epoch = (uint64_t)(files->epoch + 1)};
+    for (size_t i = files->logs.count; i > 0 && rank->logged == 0 && error == ERROR_OK; i--)
+        error = txn_log_read(files->logs.files[i - 1].path, note_zxid, &rank->logged, failure);
+    rank->zxid = snapshots->count > 0 ? snapshots->files[snapshots->count - 1].zxid : 0;
+    if (rank->zxid < rank->logged)
+        rank->zxid = rank->logged;
+    return error;
+}
+
+static bool is_higher(struct rank a, struct rank b)
+{
+    if (a.epoch != b.epoch)
+        return a.epoch > b.epoch;
+    return a.zxid != b.zxid ? a.zxid > b.zxid : a.logged > b.logged;
+}
+
+static enum error require_different(const struct server_files *servers, size_t index,
+                                    struct failure *failure)
+{
+    const struct server_files *files = &servers[index];
+
+    if (files->number < 0)
+        return failure_set(failure, ERROR_MISSING,
+                           "%s has no myid: each of several directories needs that file",
+                           files->directory);
+    for (size_t i = 0; i < index; i++) {
+        if (servers[i].number == files->number)
+            return failure_set(failure, ERROR_USAGE,
+                               "%s and %s both belong to server %" PRId64 ": name each server once",
+                               servers[i].directory, files->directory, files->number);
+    }
+    return ERROR_OK;
+}
+
+enum error server_files_choose(const struct server_files *servers, size_t count,
+                               const struct server_files **chosen, struct failure *failure)
+{
+    enum error error = ERROR_OK;
+    struct rank best = {0}, rank;
+
+    *chosen = &servers[0];
+    for (size_t i = 0; i < count && count > 1 && error == ERROR_OK; i++) {
+        error = require_different(servers, i, failure);
+        if (error == ERROR_OK)
+            error = rank_of(&servers[i], &rank, failure);
+        if (error == ERROR_OK && is_higher(rank, best)) {
+            best = rank;
+            *chosen = &servers[i];
+        }
+    }
+    return error;
+}
