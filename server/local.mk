@@ -18,6 +18,7 @@ server_libserver_a_SOURCES = \
 	server/options.c server/options.h \
 	server/task.c server/task.h \
 	server/adopt/adopt.c server/adopt/adopt.h \
+	server/adopt/digest.c server/adopt/digest.h \
 	server/adopt/draft.c server/adopt/draft.h \
 	server/adopt/files.c server/adopt/files.h \
 	server/adopt/input.c server/adopt/input.h \

@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "edge/listen_address.h"
+#include "server/backup/new_cluster.h"
 #include "server/members/directory.h"
 #include "server/fatal.h"
 #include "server/members/founding.h"
@@ -22,6 +23,7 @@
 #include "server/node_internal.h"
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
+#include "storage/state/adopt.h"
 
 enum {
     SILENCE_HEARTBEATS = 10,
@@ -85,7 +87,16 @@ static enum error open_state(struct node *node, struct state **state, struct fai
         .disk = node->disk, .identity = &node->identity, .map_bytes = options->map_bytes};
     enum error error = installer_start(&node->installer, directory, state, failure);
     free(directory);
-    return error;
+    if (error != ERROR_OK)
+        return error;
+    error = state_resume(*state, FIRST_STATE);
+    if (error == ERROR_OK || error == ERROR_MISSING)
+        return ERROR_OK;
+    state_close(*state);
+    return failure_set(failure, ERROR_IO,
+                       "\"" FIRST_STATE
+                       "\" in the live directory cannot be used, and is not needed: "
+                       "start the node again");
 }
 
 static struct paxos_config core_config(const struct node *node)

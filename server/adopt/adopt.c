@@ -35,6 +35,11 @@ struct adopt {
     struct failure failure;
 };
 
+static const char *plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
 // ---- Refusals ----------------------------------------------------------------------------------
 
 static enum error find_servers(struct adopt *adopt)
@@ -66,7 +71,7 @@ static enum error require_digest(struct adopt *adopt)
 {
     const struct progress *progress = &adopt->progress;
 
-    if (progress->digest.known && survey_agrees(&adopt->survey, progress->digest.value))
+    if (progress->digest.known && digest_is(&progress->sums.digest, progress->digest.value))
         return ERROR_OK;
     if (progress->doubtful)
         return failure_set(&adopt->failure, ERROR_CORRUPT,
@@ -123,8 +128,8 @@ static enum error require_keepable(struct adopt *adopt)
 
     if (survey->odd == 0 || adopt->request->leave_out)
         return ERROR_OK;
-    fprintf(stderr, "curlewd: %" PRIu64 " %s cannot be kept:%s\n", survey->odd,
-            survey->odd == 1 ? "znode" : "znodes", (const char *)survey->faults.data);
+    fprintf(stderr, "curlewd: %" PRIu64 " znode%s cannot be kept:%s\n", survey->odd,
+            plural(survey->odd), (const char *)survey->faults.data);
     return failure_set(&adopt->failure, ERROR_TOO_MANY_NODES,
                        "change them in ZooKeeper, or give --leave-out. It drops a znode with such "
                        "a name or value, and what is below it; it replaces such an access list "
@@ -133,10 +138,10 @@ static enum error require_keepable(struct adopt *adopt)
 
 static enum error judge(struct adopt *adopt)
 {
-    enum error error = survey_run(adopt->cluster.state, &adopt->survey);
+    enum error error = require_digest(adopt);
 
-    if (error == ERROR_OK)
-        error = require_digest(adopt);
+    if (error == ERROR_OK) // clients wait during the final run
+        error = survey_run(adopt->cluster.state, !adopt->final, &adopt->survey);
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt);
     return error == ERROR_OK ? require_keepable(adopt) : error;
@@ -198,7 +203,7 @@ static enum error complete(struct adopt *adopt)
     start->zxid = restart_zxid(adopt->progress.zxid, start->wall_ms);
     start->members = new_cluster_members(adopt->options);
     start->format = format_frozen();
-    if (adopt->survey.long_names > 0 && start->format < FORMAT_19)
+    if (adopt->progress.sums.long_names > 0 && start->format < FORMAT_19)
         start->format = FORMAT_19;
     enum error error = view_open(adopt->cluster.state, &view);
     if (error != ERROR_OK)
@@ -263,6 +268,8 @@ static enum error run(struct adopt *adopt)
     if (error == ERROR_OK && adopt->final) {
         adopt->position = *state_writing_position(adopt->cluster.state);
         error = new_cluster_write(&adopt->cluster);
+        if (error == ERROR_OK) // without it, the first start only takes longer
+            state_save(adopt->cluster.state, FIRST_STATE);
     }
     new_cluster_close(&adopt->cluster, refused);
     return error;
@@ -277,16 +284,17 @@ static void report_result(const struct adopt *adopt)
     const char *verb = adopt->final              ? "adopted"
                        : adopt->request->prepare ? "prepared"
                                                  : "would adopt";
+    uint64_t znodes =
+        adopt->final ? adopt->position.node_count - RESERVED_ZNODES : adopt->survey.znodes;
+    uint64_t sessions = adopt->position.session_count;
 
     printf("%s from %s", verb, files->directory);
     if (files->epoch >= 0 && files->number >= 0)
         printf(", server %" PRId64, files->number);
     if (files->epoch >= 0 && !adopt->final)
         printf(", epoch %" PRId64, files->epoch);
-    printf(", at zxid 0x%" PRIx64 ": %" PRIu64 " znodes and %" PRIu64 " sessions",
-           adopt->progress.zxid,
-           adopt->final ? adopt->position.node_count - RESERVED_ZNODES : adopt->survey.znodes,
-           adopt->position.session_count);
+    printf(", at zxid 0x%" PRIx64 ": %" PRIu64 " znode%s and %" PRIu64 " session%s",
+           adopt->progress.zxid, znodes, plural(znodes), sessions, plural(sessions));
     if (adopt->final)
         printf("; a new cluster of one, node %u, in %s", (unsigned)adopt->start.members.node[0],
                adopt->options->data_dir);
@@ -305,19 +313,17 @@ static void report(const struct adopt *adopt)
     if (adopt->final)
         puts("the user anonymous has write on /, so clients need no token, over HTTP either");
     if (survey->odd > 0)
-        printf("%" PRIu64 " znodes are left out or changed:%s\n", survey->odd,
+        printf("left out or changed: %" PRIu64 " znode%s:%s\n", survey->odd, plural(survey->odd),
                (const char *)survey->faults.data);
     if (adopt->start.orphans > 0)
-        printf("%" PRIu64 " ephemeral znodes had no session, and are deleted\n",
-               adopt->start.orphans);
-    if (survey->long_names > 0 && format_frozen() < FORMAT_19)
-        printf("%" PRIu64 " names have more than 500 bytes, so the cluster begins with format 19\n",
-               survey->long_names);
+        printf("deleted: %" PRIu64 " ephemeral znode%s without a session\n", adopt->start.orphans,
+               plural(adopt->start.orphans));
+    if (adopt->progress.sums.long_names > 0 && format_frozen() < FORMAT_19)
+        puts("the cluster begins with format 19, because a name has more than 500 bytes");
     if (survey->sasl_lists > 0)
-        printf("%" PRIu64
-               " znodes have sasl or x509 in their access lists; their clients need "
-               "tokens, because Curlew has no SASL\n",
-               survey->sasl_lists);
+        printf("sasl or x509 is in the access list of %" PRIu64
+               " znode%s; such clients need a token\n",
+               survey->sasl_lists, plural(survey->sasl_lists));
     if (survey->largest_value > adopt->options->max_body_bytes)
         printf("the largest value has %" PRIu32
                " bytes; to write such values, start the nodes "

@@ -6,68 +6,30 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <zlib.h>
 
 #include "base/hash.h"
-#include "base/utf8.h"
 #include "edge/credential.h"
 #include "storage/state/access.h"
 #include "storage/state/acl.h"
-#include "storage/state/path.h"
 #include "storage/state/session.h"
-
-#define OWNER_CONTAINER 0x8000000000000000u
-#define OWNER_TTL       0xff00000000000000u // and the time to live in the lowest 40 bits
 
 enum { NOTE_PATH_BYTES = sizeof DRAFT_NOTES + 32, LIST_ENTRY_LEAST = 12 };
 
 // A znode of ZooKeeper, and where its rows are.
-struct whereabouts {
+struct drafted {
+    struct jute_bytes path;
     char note_path[NOTE_PATH_BYTES + 1];
     const char *row; // the path with its fields: its own or that of its note
     size_t row_length;
     bool noted; // the note exists
     struct note note;
+    struct adopted_fields fields;
 };
 
 void draft_deinit(struct draft *draft)
 {
-    buffer_deinit(&draft->note);
+    buffer_deinit(&draft->value);
     buffer_deinit(&draft->list);
-}
-
-// ---- Checksums ---------------------------------------------------------------------------------
-
-static uint32_t crc_of(uint32_t crc, struct jute_bytes bytes)
-{
-    return bytes.length > 0 ? (uint32_t)crc32_z(crc, bytes.data, bytes.length) : crc;
-}
-
-// Java writes '?' for a character that the charset does not have.
-static uint32_t crc_of_narrow(struct jute_bytes path, uint32_t highest)
-{
-    const uint8_t *at = path.data, *end = at + path.length;
-    uint32_t crc = 0, character;
-
-    while (at < end && utf8_next(&at, end, &character)) {
-        uint8_t byte = character <= highest ? (uint8_t)character : '?';
-        crc = (uint32_t)crc32(crc, &byte, 1);
-    }
-    return crc;
-}
-
-struct checksums draft_checksums(struct jute_bytes path, struct jute_bytes value)
-{
-    uint8_t bits = 0;
-
-    path.length = path.length == 1 ? 0 : path.length; // the root is the empty path
-    for (size_t i = 0; i < path.length; i++)
-        bits |= path.data[i];
-    uint32_t crc = crc_of(crc_of(0, path), value);
-    if (bits < 0x80)
-        return (struct checksums){{crc, crc, crc}};
-    return (struct checksums){
-        {crc, crc_of(crc_of_narrow(path, 0xff), value), crc_of(crc_of_narrow(path, 0x7f), value)}};
 }
 
 // ---- Notes -------------------------------------------------------------------------------------
@@ -80,27 +42,14 @@ static void name_note(struct jute_bytes path, char into[NOTE_PATH_BYTES + 1])
              hash.low);
 }
 
-static enum error locate(struct draft *draft, struct jute_bytes path, struct whereabouts *where)
+static enum error read_note(struct draft *draft, struct drafted *znode)
 {
-    struct adopted_fields fields;
-
-    *where = (struct whereabouts){.row = (const char *)path.data, .row_length = path.length};
-    if (path.length == 0 || path.data[0] != '/')
-        return ERROR_BAD_PATH;
-    bool legal = path_validate(where->row, path.length, FORMAT_NEWEST, NULL) == ERROR_OK;
-    if (legal && !draft->has_notes)
-        return ERROR_OK;
-    name_note(path, where->note_path);
-    if (!legal) {
-        where->row = where->note_path;
-        where->row_length = NOTE_PATH_BYTES;
-        where->note.oddities = ODD_NAME;
-    }
-    enum error error =
-        adoption_get(draft->adoption, where->note_path, NOTE_PATH_BYTES, &fields, &draft->note);
-    where->noted = error == ERROR_OK;
-    if (where->noted)
-        memcpy(&where->note, draft->note.data, sizeof where->note);
+    name_note(znode->path, znode->note_path);
+    enum error error = adoption_get(draft->adoption, znode->note_path, NOTE_PATH_BYTES,
+                                    &znode->fields, &draft->value);
+    znode->noted = error == ERROR_OK;
+    if (znode->noted)
+        memcpy(&znode->note, draft->value.data, sizeof znode->note);
     return error == ERROR_NO_NODE ? ERROR_OK : error;
 }
 
@@ -109,21 +58,24 @@ static void mark(struct note *note, enum oddity oddity, bool applies)
     note->oddities = applies ? note->oddities | oddity : note->oddities & ~(uint32_t)oddity;
 }
 
-static enum error write_note(struct draft *draft, struct whereabouts *where, struct jute_bytes path,
+// Writes the note, or removes it if nothing is odd.
+static enum error write_note(struct draft *draft, struct drafted *znode,
                              const struct adopted_fields *fields)
 {
-    if (where->note.oddities == 0)
-        return where->noted
-                   ? adoption_remove(draft->adoption, where->note_path, NOTE_PATH_BYTES, false, 0)
-                   : ERROR_OK;
-    name_note(path, where->note_path);
-    buffer_clear(&draft->note);
-    buffer_append(&draft->note, &where->note, sizeof where->note);
-    buffer_append(&draft->note, path.data,
-                  path.length < ZNODE_PATH_MAX ? path.length : ZNODE_PATH_MAX);
-    draft->has_notes = true;
-    return adoption_put(draft->adoption, where->note_path, NOTE_PATH_BYTES, fields,
-                        &(struct adopted_value){draft->note.data, draft->note.length, false}, NULL);
+    bool odd = znode->note.oddities != 0;
+
+    if (!odd && !znode->noted)
+        return ERROR_OK;
+    draft->sums.notes += (uint64_t)(odd - znode->noted);
+    name_note(znode->path, znode->note_path);
+    if (!odd)
+        return adoption_remove(draft->adoption, znode->note_path, NOTE_PATH_BYTES, false, 0);
+    buffer_clear(&draft->value);
+    buffer_append(&draft->value, &znode->note, sizeof znode->note);
+    buffer_append(&draft->value, znode->path.data, znode->path.length);
+    return adoption_put(draft->adoption, znode->note_path, NOTE_PATH_BYTES, fields,
+                        &(struct adopted_value){draft->value.data, draft->value.length, false},
+                        NULL);
 }
 
 bool draft_note(const struct znode *node, struct note *note, struct jute_bytes *path)
@@ -138,67 +90,144 @@ bool draft_note(const struct znode *node, struct note *note, struct jute_bytes *
 
 // ---- Znodes ------------------------------------------------------------------------------------
 
+// `summed`: also sets the checksums in znode->note. Errors: NO_NODE, after which the znode can be put.
+static enum error find(struct draft *draft, struct jute_bytes path, bool summed,
+                       struct drafted *znode)
+{
+    struct note *note = &znode->note;
+
+    *znode =
+        (struct drafted){.path = path, .row = (const char *)path.data, .row_length = path.length};
+    if (path.length == 0 || path.data[0] != '/' || path.length > DATA_MAX - sizeof *note)
+        return ERROR_BAD_PATH;
+    if (path_validate(znode->row, path.length, FORMAT_NEWEST, NULL) != ERROR_OK) {
+        znode->row = znode->note_path;
+        znode->row_length = NOTE_PATH_BYTES;
+        note->oddities = ODD_NAME;
+    }
+    enum error error =
+        draft->sums.notes > 0 || note->oddities != 0 ? read_note(draft, znode) : ERROR_OK;
+    summed = summed && (note->oddities & (ODD_NAME | ODD_VALUE)) == 0;
+    if (error == ERROR_OK)
+        error = adoption_get(draft->adoption, znode->row, znode->row_length, &znode->fields,
+                             summed ? &draft->value : NULL);
+    if (error == ERROR_OK && summed)
+        note->checksums = digest_checksums(
+            path, (struct jute_bytes){draft->value.data, draft->value.length, false});
+    if ((note->oddities & ODD_COUNTER) != 0)
+        znode->fields.creates += INT32_MIN;
+    return error;
+}
+
+static void count(struct draft *draft, const struct drafted *znode, int times)
+{
+    const char *name = memrchr(znode->row, '/', znode->row_length);
+
+    if (digest_omits(znode->path))
+        return;
+    digest_add(&draft->sums.digest, znode->note.checksums, &znode->fields, times);
+    if (znode->row + znode->row_length - name - 1 > ZNODE_NAME_MAX)
+        draft->sums.long_names += (uint64_t)times;
+}
+
+enum error draft_begin(struct draft *draft)
+{
+    static const char *const paths[] = {"/", "/zookeeper"};
+    enum error error = adoption_put(draft->adoption, DRAFT_NOTES, strlen(DRAFT_NOTES),
+                                    &(struct adopted_fields){0}, NULL, NULL);
+    struct drafted znode;
+
+    draft->sums = (struct draft_sums){0};
+    for (size_t i = 0; i < 2 && error == ERROR_OK; i++) {
+        error = find(draft, (struct jute_bytes){(const uint8_t *)paths[i], strlen(paths[i]), false},
+                     true, &znode);
+        count(draft, &znode, 1);
+    }
+    return error;
+}
+
 enum error draft_get(struct draft *draft, struct jute_bytes path, struct adopted_fields *fields)
 {
-    struct whereabouts where;
-    enum error error = locate(draft, path, &where);
+    struct drafted znode;
+    enum error error = find(draft, path, false, &znode);
 
-    if (error == ERROR_OK)
-        error = adoption_get(draft->adoption, where.row, where.row_length, fields, NULL);
-    if (error == ERROR_OK && (where.note.oddities & ODD_COUNTER) != 0)
-        fields->creates += INT32_MIN;
+    *fields = znode.fields;
     return error;
 }
 
 // Notes what is odd about a new value, and returns what the row gets.
-static struct adopted_value take_value(struct note *note, struct jute_bytes path,
-                                       struct jute_bytes value)
+static struct adopted_value take_value(struct drafted *znode, struct jute_bytes value)
 {
-    mark(note, ODD_VALUE, value.length > DATA_MAX);
-    if ((note->oddities & (ODD_NAME | ODD_VALUE)) == 0)
-        return (struct adopted_value){value.data, value.length, value.null};
-    note->checksums = draft_checksums(path, value);
-    note->value_length = (uint32_t)value.length;
-    return (struct adopted_value){0};
+    mark(&znode->note, ODD_VALUE, value.length > DATA_MAX);
+    znode->note.checksums = digest_checksums(znode->path, value);
+    znode->note.value_length = (uint32_t)value.length;
+    return value.length > DATA_MAX ? (struct adopted_value){0}
+                                   : (struct adopted_value){value.data, value.length, value.null};
+}
+
+static void take_list(struct note *note, const struct draft_list *list)
+{
+    mark(note, ODD_LIST, list->fault != NULL);
+    if (list->fault != NULL)
+        snprintf(note->list_fault, sizeof note->list_fault, "%s", list->fault);
 }
 
 enum error draft_put(struct draft *draft, struct jute_bytes path,
                      const struct adopted_fields *fields, const struct jute_bytes *value,
                      const struct draft_list *list)
 {
-    struct adopted_fields kept = *fields;
     struct adopted_value kept_value;
-    struct whereabouts where;
-    struct note *note = &where.note;
+    struct drafted znode;
 
-    enum error error = locate(draft, path, &where);
-    if (error != ERROR_OK)
+    enum error error = find(draft, path, true, &znode);
+    if (error == ERROR_OK &&
+        (fields->kind != znode.fields.kind || fields->owner != znode.fields.owner))
+        return ERROR_NODE_EXISTS;
+    if (error == ERROR_OK)
+        count(draft, &znode, -1);
+    else if (error != ERROR_NO_NODE)
         return error;
-    mark(note, ODD_COUNTER, fields->creates < 0);
-    kept.creates &= INT32_MAX;
     if (value != NULL)
-        kept_value = take_value(note, path, *value);
+        kept_value = take_value(&znode, *value);
     if (list != NULL)
-        mark(note, ODD_LIST, list->fault != NULL);
-    if (list != NULL && list->fault != NULL)
-        snprintf(note->list_fault, sizeof note->list_fault, "%s", list->fault);
-    if ((note->oddities & ODD_NAME) != 0)
-        return write_note(draft, &where, path, &kept);
-    error = adoption_put(draft->adoption, where.row, where.row_length, &kept,
+        take_list(&znode.note, list);
+    znode.fields = *fields;
+    count(draft, &znode, 1);
+    mark(&znode.note, ODD_COUNTER, fields->creates < 0);
+    znode.fields.creates &= INT32_MAX;
+    if ((znode.note.oddities & ODD_NAME) != 0)
+        return write_note(draft, &znode, &znode.fields);
+    error = adoption_put(draft->adoption, znode.row, znode.row_length, &znode.fields,
                          value != NULL ? &kept_value : NULL, list != NULL ? &list->acl : NULL);
-    return error != ERROR_OK ? error : write_note(draft, &where, path, &(struct adopted_fields){0});
+    return error != ERROR_OK ? error : write_note(draft, &znode, &(struct adopted_fields){0});
+}
+
+static enum error raise_pzxid(struct draft *draft, struct jute_bytes path, uint64_t zxid)
+{
+    struct adopted_fields fields;
+    enum error error = draft_get(draft, path, &fields);
+
+    if (error != ERROR_OK || fields.pzxid >= zxid)
+        return error;
+    fields.pzxid = zxid;
+    return draft_put(draft, path, &fields, NULL, NULL);
 }
 
 enum error draft_remove(struct draft *draft, struct jute_bytes path, uint64_t zxid)
 {
-    struct whereabouts where;
-    enum error error = path.length > 1 ? locate(draft, path, &where) : ERROR_BAD_PATH;
+    struct drafted znode;
+    enum error error =
+        path.length > 1 ? raise_pzxid(draft, draft_parent(path), zxid) : ERROR_BAD_PATH;
 
     if (error == ERROR_OK)
-        error = adoption_remove(draft->adoption, where.row, where.row_length, false, zxid);
-    if (error == ERROR_OK && where.noted && where.row != where.note_path)
-        error = adoption_remove(draft->adoption, where.note_path, NOTE_PATH_BYTES, false, 0);
-    return error;
+        error = find(draft, path, true, &znode);
+    if (error == ERROR_OK && (znode.note.oddities & ODD_NAME) == 0)
+        error = adoption_remove(draft->adoption, znode.row, znode.row_length, false, 0);
+    if (error != ERROR_OK)
+        return error;
+    count(draft, &znode, -1);
+    znode.note.oddities = 0;
+    return write_note(draft, &znode, NULL);
 }
 
 // The changes have the new cluster's zxid, so that the watches of clients fire.
@@ -222,7 +251,7 @@ enum error draft_leave_out(struct draft *draft, const struct note *note, struct 
     return adoption_put(draft->adoption, text, length, &fields, NULL, NULL);
 }
 
-// ---- Lists and owners --------------------------------------------------------------------------
+// ---- Access lists ------------------------------------------------------------------------------
 
 struct draft_list draft_read_list(struct draft *draft, struct reader *reader)
 {
@@ -247,28 +276,6 @@ struct draft_list draft_read_list(struct draft *draft, struct reader *reader)
     acl_add(&draft->list, &nothing, &guest, &reason);
     acl_take(&draft->list, &list.acl, &reason);
     return list;
-}
-
-// The sessions of server 255 also begin with 0xff, but the next 16 bits are part of their time.
-void draft_set_owner(const struct draft *draft, struct adopted_fields *fields, uint64_t owner)
-{
-    if (owner == OWNER_CONTAINER) {
-        fields->kind = ZNODE_CONTAINER;
-        fields->ttl_ms = draft->container_ms;
-    } else if (owner > OWNER_TTL && owner - OWNER_TTL <= TTL_MAX_MS) {
-        fields->kind = ZNODE_TTL;
-        fields->ttl_ms = owner - OWNER_TTL;
-    } else if (owner != 0) {
-        fields->kind = ZNODE_EPHEMERAL;
-        fields->owner = owner;
-    }
-}
-
-uint64_t draft_owner(const struct znode *node)
-{
-    if (node->kind == ZNODE_CONTAINER)
-        return OWNER_CONTAINER;
-    return node->kind == ZNODE_TTL ? OWNER_TTL | node->ttl_ms : node->stat.owner;
 }
 
 // ---- Sessions ----------------------------------------------------------------------------------
@@ -304,19 +311,34 @@ enum error draft_open_session(struct draft *draft, uint64_t id, int32_t timeout_
     return adoption_open_session(draft->adoption, id, time_ms, &session);
 }
 
+// Like adoption_first_owned, but gives the znode's own path instead of that of its note.
+static enum error first_owned(struct draft *draft, uint64_t id, struct buffer *into,
+                              struct jute_bytes *path)
+{
+    struct adopted_fields fields;
+    size_t start = 0;
+
+    enum error error = adoption_first_owned(draft->adoption, id, &draft->value);
+    buffer_clear(into);
+    buffer_append(into, draft->value.data, draft->value.length);
+    if (error == ERROR_OK && into->data[1] == DRAFT_NOTES[1]) {
+        error = adoption_get(draft->adoption, (const char *)draft->value.data, draft->value.length,
+                             &fields, into);
+        start = sizeof(struct note);
+    }
+    if (error == ERROR_OK)
+        *path = (struct jute_bytes){into->data + start, into->length - start, false};
+    return error;
+}
+
 enum error draft_close_session(struct draft *draft, uint64_t id, uint64_t zxid)
 {
-    struct buffer row = {0};
-    enum error error;
+    struct buffer kept = {0};
+    struct jute_bytes path;
+    enum error error = ERROR_OK;
 
-    while ((error = adoption_first_owned(draft->adoption, id, &row)) == ERROR_OK) {
-        if (row.data[1] == DRAFT_NOTES[1])
-            error = adoption_remove(draft->adoption, (const char *)row.data, row.length, false, 0);
-        else
-            error = draft_remove(draft, (struct jute_bytes){row.data, row.length, false}, zxid);
-        if (error != ERROR_OK)
-            break;
-    }
-    buffer_deinit(&row);
+    while (error == ERROR_OK && (error = first_owned(draft, id, &kept, &path)) == ERROR_OK)
+        error = draft_remove(draft, path, zxid);
+    buffer_deinit(&kept);
     return error == ERROR_MISSING ? adoption_close_session(draft->adoption, id) : error;
 }

@@ -7,8 +7,8 @@
 // below DRAFT_NOTES that says what is odd. If its name cannot be kept, the note is its only row.
 #pragma once
 
-#include "base/jute.h"
-#include "storage/state/adopt.h"
+#include "server/adopt/digest.h"
+#include "storage/state/path.h"
 
 // Legal paths have no control characters, so these meet none of them.
 #define DRAFT_NOTES "/\1"
@@ -21,20 +21,12 @@ enum oddity {
     ODD_COUNTER = 8, // of sequential names: it has wrapped below 0
 };
 
-// ZooKeeper's digest takes paths in the default charset of its JVM: UTF-8, ISO-8859-1 or ASCII.
-enum { CHARSETS = 3 };
-struct checksums {
-    uint32_t in[CHARSETS];
-};
-// The CRC-32 of a path and a value, with which the digest of a znode begins.
-struct checksums draft_checksums(struct jute_bytes path, struct jute_bytes value);
-
 struct draft_list {
     struct acl acl;
     const char *fault; // why it cannot be kept; NULL: it can
 };
 
-// The value of a note is this and the znode's path, cut off after ZNODE_PATH_MAX bytes.
+// The value of a note is this and the znode's path.
 struct note {
     uint32_t oddities;
     struct checksums checksums; // ODD_NAME, ODD_VALUE
@@ -42,30 +34,40 @@ struct note {
     char list_fault[100];
 };
 
-// A zeroed one is ready, once `adoption` and `container_ms` are set.
+// Kept with every change, so that a prepared draft needs no pass over all znodes.
+struct draft_sums {
+    struct digest digest;
+    uint64_t notes;
+    uint64_t long_names; // of more than ZNODE_NAME_MAX bytes, that can be kept
+};
+
 struct draft {
     struct adoption *adoption;
     uint64_t container_ms; // how long an empty container stays
-    bool has_notes;        // may have
-    struct buffer note;    // scratch
-    struct buffer list;    // scratch
+    struct draft_sums sums;
+    struct buffer value; // scratch
+    struct buffer list;  // scratch
 };
+// Begins with the tree of a new ZooKeeper. Requires an adoption of a new state.
+enum error draft_begin(struct draft *draft);
 void draft_deinit(struct draft *draft);
 
 // These three are as in storage/state/adopt.h, but take every absolute path, every value and list,
-// and a negative `creates`.
+// and a negative `creates`. A removal raises the parent's pzxid even if the znode is missing.
 enum error draft_get(struct draft *draft, struct jute_bytes path, struct adopted_fields *fields);
 enum error draft_put(struct draft *draft, struct jute_bytes path,
                      const struct adopted_fields *fields, const struct jute_bytes *value,
                      const struct draft_list *list);
 enum error draft_remove(struct draft *draft, struct jute_bytes path, uint64_t zxid);
 
+static inline struct jute_bytes draft_parent(struct jute_bytes path)
+{
+    path.length = path_parent_length((const char *)path.data, path.length);
+    return path;
+}
+
 // Reads an access list. The result is valid until the next call.
 struct draft_list draft_read_list(struct draft *draft, struct reader *reader);
-// Sets the kind, the owner and the time to live from ZooKeeper's ephemeralOwner.
-void draft_set_owner(const struct draft *draft, struct adopted_fields *fields, uint64_t owner);
-// The other direction.
-uint64_t draft_owner(const struct znode *node);
 
 enum error draft_open_session(struct draft *draft, uint64_t id, int32_t timeout_ms,
                               uint64_t time_ms);

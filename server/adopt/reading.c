@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A zxid is an epoch in its upper half and a counter in its lower. Every transaction takes the next
-// counter, even a failed one, and each epoch begins with 1. So a missing record shows.
+// counter, even a failed one, and each epoch begins with 1. So a missing record shows, except at the
+// end of an epoch. A server lacks such records if it got a snapshot instead, whose name shows that.
 #include "server/adopt/reading.h"
 
 #include <inttypes.h>
@@ -9,6 +10,7 @@
 
 #include "config.h"
 #include "server/adopt/replay.h"
+#include "server/adopt/snapshot.h"
 
 struct reading {
     const struct server_files *files;
@@ -17,7 +19,7 @@ struct reading {
     struct progress *progress;
     struct failure *failure;
     bool anchored;       // the log is known to continue the draft
-    uint64_t due;        // the log must reach this zxid, because a snapshot has it
+    uint64_t due;        // the last change that the snapshot is known to hold
     const char *log;     // being read
     const char *earlier; // the file of the last change in the draft
 };
@@ -32,18 +34,36 @@ static bool begins_epoch(uint64_t zxid)
 static enum error refuse_gap(const struct reading *reading, uint64_t next)
 {
     uint64_t last = reading->progress->zxid;
-    bool same_epoch = next >> 32 == last >> 32;
+    char count[32] = "";
 
     if (reading->earlier == NULL)
         return failure_set(reading->failure, ERROR_CORRUPT,
                            "%s has no whole snapshot, and %s begins at 0x%" PRIx64
                            ": name the dataDir of zoo.cfg, or the directory of another server",
                            reading->files->directory, reading->log, next);
+    if (next >> 32 == last >> 32)
+        snprintf(count, sizeof count, "%" PRIu64 " ", next - last - 1);
     return failure_set(reading->failure, ERROR_CORRUPT,
-                       "%s ends at 0x%" PRIx64 " and %s begins at 0x%" PRIx64 ": %s%" PRIu64
-                       " transactions are missing; name the directory of another server",
-                       reading->earlier, last, reading->log, next, same_epoch ? "" : "at least ",
-                       same_epoch ? next - last - 1 : (uint32_t)(next - 1));
+                       "%s ends at 0x%" PRIx64 " and %s begins at 0x%" PRIx64
+                       ": %stransactions are missing; name the directory of another server",
+                       reading->earlier, last, reading->log, next, count);
+}
+
+// A snapshot with the counter 0 leaves it open, because a leader also writes one when it begins.
+static bool is_gap(struct reading *reading, uint64_t next)
+{
+    const struct file_list *snapshots = &reading->files->snapshots;
+    struct progress *progress = reading->progress;
+
+    if (next == progress->zxid + 1)
+        return false;
+    for (size_t i = 0; i < snapshots->count; i++) {
+        uint64_t zxid = snapshots->files[i].zxid;
+        if (zxid > progress->zxid && zxid < next && !begins_epoch(zxid))
+            return true;
+        progress->doubtful |= zxid > progress->zxid && zxid < next;
+    }
+    return !begins_epoch(next - 1);
 }
 
 // Errors: FOREIGN if the log does not continue a prepared draft.
@@ -63,7 +83,7 @@ static enum error take_record(void *context, const struct txn *txn)
     }
     if (txn->zxid <= progress->zxid)
         return ERROR_OK;
-    if (txn->zxid != progress->zxid + 1 && !begins_epoch(txn->zxid - 1))
+    if (is_gap(reading, txn->zxid))
         return refuse_gap(reading, txn->zxid);
     progress->zxid = txn->zxid;
     reading->earlier = reading->log;
@@ -89,19 +109,24 @@ static enum error read_logs(struct reading *reading, uint64_t from)
     return error;
 }
 
+// The log must reach every snapshot, or it is an old one or that of another server.
 static enum error require_due(const struct reading *reading)
 {
-    const struct file_list *logs = &reading->files->logs;
-    uint64_t end = reading->progress->last_zxid, newest = logs->files[logs->count - 1].zxid;
+    const struct file_list *logs = &reading->files->logs, *snapshots = &reading->files->snapshots;
+    const struct progress *progress = reading->progress;
+    uint64_t named = snapshots->count > 0 ? snapshots->files[snapshots->count - 1].zxid : 0;
+    uint64_t due = named > reading->due ? named : reading->due;
+    bool logged =
+        progress->last_zxid >= reading->due || logs->files[logs->count - 1].zxid > reading->due;
 
-    if (end >= reading->due || newest > reading->due)
+    if (progress->zxid >= due && logged)
         return ERROR_OK;
     return failure_set(reading->failure, ERROR_CORRUPT,
                        "the log in %s ends at 0x%" PRIx64
                        ", but a snapshot has changes up to 0x%" PRIx64
                        ": name the dataLogDir of zoo.cfg with --log-dir, or the directory of "
                        "another server",
-                       reading->files->log_directory, end, reading->due);
+                       reading->files->log_directory, progress->last_zxid, due);
 }
 
 // ---- The draft ---------------------------------------------------------------------------------
@@ -110,13 +135,9 @@ static enum error begin_empty(struct reading *reading)
 {
     enum error error = state_reset(reading->state);
 
-    reading->draft.has_notes = false;
     if (error == ERROR_OK)
         error = adoption_begin(reading->state, &reading->draft.adoption);
-    if (error != ERROR_OK)
-        return error;
-    return adoption_put(reading->draft.adoption, DRAFT_NOTES, strlen(DRAFT_NOTES),
-                        &(struct adopted_fields){0}, NULL, NULL);
+    return error != ERROR_OK ? error : draft_begin(&reading->draft);
 }
 
 // Commits the draft with its progress, unless there is an error.
@@ -127,20 +148,13 @@ static enum error end(struct reading *reading, enum error error)
                                   false};
 
     reading->draft.adoption = NULL;
-    reading->progress->has_notes = reading->draft.has_notes;
+    reading->progress->sums = reading->draft.sums;
     if (error == ERROR_OK)
         error = adoption_put(adoption, DRAFT_NOTES, strlen(DRAFT_NOTES),
                              &(struct adopted_fields){0}, &value, NULL);
     return adoption != NULL ? adoption_end(adoption, error) : error;
 }
 
-static void raise_due(struct reading *reading, uint64_t zxid)
-{
-    if (zxid > reading->due && !begins_epoch(zxid)) // no record has the counter 0
-        reading->due = zxid;
-}
-
-// A snapshot from the start of an epoch may have replaced records that this server never got.
 static enum error load_newest_snapshot(struct reading *reading)
 {
     const struct file_list *snapshots = &reading->files->snapshots;
@@ -148,13 +162,13 @@ static enum error load_newest_snapshot(struct reading *reading)
 
     for (size_t i = snapshots->count; i > 0; i--) {
         const struct numbered_file *file = &snapshots->files[i - 1];
-        struct snapshot snapshot = {.zxid = file->zxid};
-        raise_due(reading, file->zxid);
+        struct snapshot snapshot = {.zxid = file->zxid,
+                                    .newest = begins_epoch(file->zxid) ? 0 : file->zxid};
         enum error error = begin_empty(reading);
         if (error == ERROR_OK)
             error = snapshot_load(file->path, &reading->draft, &snapshot, reading->failure);
         if (error != ERROR_CORRUPT) {
-            raise_due(reading, snapshot.newest);
+            reading->due = snapshot.newest;
             progress->zxid = file->zxid;
             progress->digest = snapshot.digest;
             reading->earlier = file->path;
@@ -162,7 +176,6 @@ static enum error load_newest_snapshot(struct reading *reading)
         }
         fprintf(stderr, "curlewd: %s; it is passed over\n", reading->failure->text);
         *reading->failure = (struct failure){0};
-        progress->doubtful |= file->zxid != 0 && begins_epoch(file->zxid);
         end(reading, error);
     }
     progress->exact = true;
@@ -184,9 +197,8 @@ static enum error read_all(struct reading *reading)
 static enum error read_rest(struct reading *reading)
 {
     static const struct progress own = {.program = PACKAGE_VERSION};
-    const struct file_list *snapshots = &reading->files->snapshots;
     struct progress *progress = reading->progress;
-    struct buffer *stored = &reading->draft.note;
+    struct buffer *stored = &reading->draft.value;
     struct adopted_fields fields;
 
     enum error error = adoption_begin(reading->state, &reading->draft.adoption);
@@ -197,16 +209,13 @@ static enum error read_rest(struct reading *reading)
         memcmp(stored->data, own.program, sizeof own.program) != 0)
         return end(reading, ERROR_FOREIGN);
     memcpy(progress, stored->data, sizeof *progress);
-    reading->draft.has_notes = progress->has_notes;
+    reading->draft.sums = progress->sums;
     reading->earlier = "the prepared data";
-    for (size_t i = 0; i < snapshots->count; i++) {
-        raise_due(reading, snapshots->files[i].zxid);
-        progress->doubtful |=
-            snapshots->files[i].zxid > progress->zxid && begins_epoch(snapshots->files[i].zxid);
-    }
     error = read_logs(reading, progress->last_zxid);
-    if (error == ERROR_OK &&
-        (!reading->anchored || (progress->doubtful && !progress->digest.known)))
+    bool wrong = progress->digest.known
+                     ? !digest_is(&reading->draft.sums.digest, progress->digest.value)
+                     : progress->doubtful;
+    if (error == ERROR_OK && (!reading->anchored || wrong))
         error = ERROR_FOREIGN;
     return end(reading, error == ERROR_OK ? require_due(reading) : error);
 }

@@ -3,21 +3,21 @@
 // record of the log. A draft that an earlier run has prepared needs only the records that are new.
 #pragma once
 
+#include "server/adopt/draft.h"
 #include "server/adopt/files.h"
-#include "server/adopt/snapshot.h"
 
 // How far the draft is. It is stored with the draft, as the value of DRAFT_NOTES.
 struct progress {
     char program[32]; // its version: another one may store other things
     uint64_t zxid;
-    struct tree_digest digest; // at that zxid
+    struct stated_digest digest; // at that zxid
     // The last record that was read. A later log must still have it: a new leader may take back
     // what was not committed.
     uint64_t last_zxid;
     uint32_t last_checksum;
     bool exact;    // there was no snapshot
     bool doubtful; // the log may have a gap that only the digest would show
-    bool has_notes;
+    struct draft_sums sums;
 };
 
 // `prepared`: the state holds a draft; else it is empty. Prints what it passes over to standard error.

@@ -2,8 +2,6 @@
 // One function for each type of record. Each reads its fields from txn.body.
 #include "server/adopt/replay.h"
 
-#include "storage/state/path.h"
-
 enum txn_type {
     TXN_CLOSE_SESSION = -11,
     TXN_OPEN_SESSION = -10,
@@ -35,12 +33,6 @@ static struct jute_bytes read_path(struct reader *body)
 
     if (path.length == 0 || path.data[0] != '/')
         reader_fail(body);
-    return path;
-}
-
-static struct jute_bytes parent_of(struct jute_bytes path)
-{
-    path.length = path_parent_length((const char *)path.data, path.length);
     return path;
 }
 
@@ -93,7 +85,7 @@ static enum error create(struct step *step)
                                             .mtime = txn->time_ms};
     int32_t counter = read_kind(step, &fields);
 
-    enum error error = txn->body.failed ? ERROR_CORRUPT : get(step, parent_of(path), &parent);
+    enum error error = txn->body.failed ? ERROR_CORRUPT : get(step, draft_parent(path), &parent);
     if (error != ERROR_OK)
         return error;
     if (counter == COUNTER_UNKNOWN)
@@ -101,20 +93,16 @@ static enum error create(struct step *step)
     if (counter > parent.creates) {
         parent.creates = counter;
         parent.pzxid = txn->zxid;
-        error = draft_put(step->draft, parent_of(path), &parent, NULL, NULL);
+        error = draft_put(step->draft, draft_parent(path), &parent, NULL, NULL);
     }
     return error != ERROR_OK ? error : draft_put(step->draft, path, &fields, &value, &list);
 }
 
-static enum error delete (struct step *step) {
-    struct jute_bytes path = read_path(&step->txn.body); struct adopted_fields parent;
+static enum error delete_znode(struct step *step)
+{
+    struct jute_bytes path = read_path(&step->txn.body);
 
-    enum error error = step->txn.body.failed ? ERROR_CORRUPT : get(step, parent_of(path), &parent);
-    if (error == ERROR_OK && parent.pzxid < step->txn.zxid){
-        // even if the znode is gone
-        parent.pzxid = step->txn.zxid;
-        error = draft_put(step->draft, parent_of(path), &parent, NULL, NULL);}
-return error != ERROR_OK ? error : draft_remove(step->draft, path, step->txn.zxid);
+    return step->txn.body.failed ? ERROR_CORRUPT : draft_remove(step->draft, path, step->txn.zxid);
 }
 
 static enum error set(struct step *step)
@@ -158,7 +146,7 @@ static enum error change_znode(struct step *step)
         return skip_missing(step, create(step));
     case TXN_DELETE:
     case TXN_DELETE_CONTAINER:
-        return skip_missing(step, delete (step));
+        return skip_missing(step, delete_znode(step));
     case TXN_SET:
     case TXN_RECONFIG:
         return skip_missing(step, set(step));
@@ -206,12 +194,12 @@ static enum error multi(struct step *step)
 static enum error close_session(struct step *step)
 {
     struct reader *body = &step->txn.body, ahead = *body;
-    bool listed = reader_left(body) > 0 &&
-                  !(reader_left(body) == DIGEST_BYTES && tree_digest_read(&ahead).known);
+    bool listed =
+        reader_left(body) > 0 && !(reader_left(body) == DIGEST_BYTES && digest_read(&ahead).known);
     enum error error = ERROR_OK;
 
     for (size_t left = listed ? jute_count(body, 4) : 0; left > 0 && error == ERROR_OK; left--) {
-        error = delete (step);
+        error = delete_znode(step);
         error = error == ERROR_NO_NODE ? ERROR_OK : error;
     }
     return error != ERROR_OK ? error
@@ -238,14 +226,14 @@ static enum error apply(struct step *step)
 }
 
 enum error replay(struct draft *draft, const struct txn *txn, bool exact,
-                  struct tree_digest *digest)
+                  struct stated_digest *digest)
 {
     struct step step = {.draft = draft, .txn = *txn, .exact = exact};
     enum error error = apply(&step);
 
     if (error != ERROR_OK || step.txn.body.failed)
         return error != ERROR_OK ? error : ERROR_CORRUPT;
-    struct tree_digest after = tree_digest_read(&step.txn.body);
+    struct stated_digest after = digest_read(&step.txn.body);
     if (after.known || (txn->type != TXN_ERROR && txn->type != TXN_OPEN_SESSION))
         *digest = after;
     return ERROR_OK;

@@ -6,10 +6,10 @@
 // record deletes it.
 #pragma once
 
-#include "server/adopt/snapshot.h"
+#include "server/adopt/draft.h"
 #include "server/adopt/txn_log.h"
 
 // `exact`: there was no snapshot, so a missing znode is an error. *digest is that of the tree before
 // the call, and then after it. Errors: see draft_error_is_damage.
 enum error replay(struct draft *draft, const struct txn *txn, bool exact,
-                  struct tree_digest *digest);
+                  struct stated_digest *digest);

@@ -17,7 +17,6 @@ enum {
     FIELDS_BYTES = 68, // after the value of a znode
     SEAL_BYTES = 13,   // the Adler-32 of all earlier bytes, and the text "/"
     DIGEST_BYTES = 20,
-    DIGEST_VERSION = 2,
     LIST_OPEN = -1,
     LIST_PATH_BYTES = sizeof DRAFT_LISTS + 16,
 };
@@ -131,7 +130,7 @@ static struct adopted_fields read_fields(const struct draft *draft, struct reade
     fields.version = jute_int(reader);
     fields.creates = jute_int(reader);
     fields.aversion = jute_int(reader);
-    draft_set_owner(draft, &fields, (uint64_t)jute_long(reader));
+    digest_read_owner((uint64_t)jute_long(reader), draft->container_ms, &fields);
     fields.pzxid = (uint64_t)jute_long(reader);
     return fields;
 }
@@ -191,19 +190,11 @@ static bool take_seal(struct input *input)
     return jute_long(&seal) == checksum && jute_int(&seal) == 1 && reader_u8(&seal) == '/';
 }
 
-struct tree_digest tree_digest_read(struct reader *reader)
-{
-    bool known = jute_int(reader) == DIGEST_VERSION;
-    uint64_t value = (uint64_t)jute_long(reader);
-
-    return (struct tree_digest){.known = known && !reader->failed, .value = value};
-}
-
 static void take_digest(struct loading *loading)
 {
     struct reader reader = input_take(loading->input, DIGEST_BYTES);
     uint64_t zxid = (uint64_t)jute_long(&reader);
-    struct tree_digest digest = tree_digest_read(&reader);
+    struct stated_digest digest = digest_read(&reader);
 
     if (!digest.known || !take_seal(loading->input))
         return;

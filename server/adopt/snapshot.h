@@ -7,20 +7,11 @@
 
 #include "server/adopt/draft.h"
 
-// ZooKeeper's digest of its tree after a transaction; since 3.6.
-struct tree_digest {
-    bool known;
-    uint64_t value;
-};
-
 struct snapshot {
-    uint64_t zxid;             // from its name; set by the caller
-    uint64_t newest;           // zxid of the last change that it is known to hold
-    struct tree_digest digest; // at `zxid`
+    uint64_t zxid;               // from its name; set by the caller
+    uint64_t newest;             // raised to the last change that it is known to hold
+    struct stated_digest digest; // at `zxid`
 };
-
-// Reads a digest as snapshots and records have it: its version and its value.
-struct tree_digest tree_digest_read(struct reader *reader);
 
 // Loads it into an empty draft. Errors: CORRUPT, IO with a sentence; those of the state without one.
 enum error snapshot_load(const char *path, struct draft *draft, struct snapshot *snapshot,

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// ZooKeeper's digest is the sum of one CRC-32 for each znode that is not below /zookeeper. It is
-// computed here from the stored rows, so it also proves that they are right.
+// The notes of the draft say what cannot be kept, and /zookeeper has the servers and the quotas.
 #include "server/adopt/survey.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <zlib.h>
 
 #include "api/http/percent.h"
 #include "base/memory.h"
@@ -15,21 +13,9 @@
 
 enum { FAULTS_SHOWN = 10, PATH_SHOWN = 80, QUOTAS_SHOWN_BYTES = 1 << 20 };
 
-struct pass {
-    struct survey *survey;
-    struct view *other; // for the znode of a note
-    struct buffer fields;
-    enum error error;
-};
-
 static struct jute_bytes path_of(const struct znode *node)
 {
     return (struct jute_bytes){(const uint8_t *)node->name, node->name_length, false};
-}
-
-static struct jute_bytes value_of(const struct znode *node)
-{
-    return (struct jute_bytes){node->data, node->stat.data_length, false};
 }
 
 static bool begins_with(struct jute_bytes text, const char *start)
@@ -37,69 +23,15 @@ static bool begins_with(struct jute_bytes text, const char *start)
     return text.length >= strlen(start) && memcmp(text.data, start, strlen(start)) == 0;
 }
 
-// ---- The digest --------------------------------------------------------------------------------
-
-// Adds the znode `times` times.
-static void sum(struct pass *pass, struct checksums start, const struct znode *node, int times)
-{
-    struct buffer *fields = &pass->fields;
-    const struct stat_fields *stat = &node->stat;
-    uint64_t crc = 0;
-
-    buffer_clear(fields);
-    jute_put_long(fields, (int64_t)stat->czxid);
-    jute_put_long(fields, (int64_t)stat->mzxid);
-    jute_put_long(fields, (int64_t)stat->pzxid);
-    jute_put_long(fields, (int64_t)stat->ctime);
-    jute_put_long(fields, (int64_t)stat->mtime);
-    jute_put_int(fields, stat->version);
-    jute_put_int(fields, node->next_sequence);
-    jute_put_int(fields, stat->aversion);
-    jute_put_long(fields, (int64_t)draft_owner(node));
-    for (size_t i = 0; i < CHARSETS; i++) {
-        if (i == 0 || start.in[i] != start.in[i - 1])
-            crc = crc32_z(start.in[i], fields->data, fields->length);
-        pass->survey->digests[i] += crc * (uint64_t)times;
-    }
-}
-
-// The row of an odd znode has stand-ins, and was summed with them.
-static void correct_sum(struct pass *pass, const struct note *note, struct jute_bytes path,
-                        struct znode node)
-{
-    struct checksums start = note->checksums;
-
-    if ((note->oddities & ODD_NAME) == 0) {
-        pass->error = view_get(pass->other, (const char *)path.data, path.length, true, &node);
-        if (pass->error != ERROR_OK)
-            return;
-        struct checksums stored = draft_checksums(path, value_of(&node));
-        sum(pass, stored, &node, -1);
-        start = (note->oddities & ODD_VALUE) != 0 ? start : stored;
-    }
-    if ((note->oddities & ODD_COUNTER) != 0)
-        node.next_sequence += INT32_MIN;
-    sum(pass, start, &node, 1);
-}
-
-bool survey_agrees(const struct survey *survey, uint64_t digest)
-{
-    for (size_t i = 0; i < CHARSETS; i++) {
-        if (survey->digests[i] == digest)
-            return true;
-    }
-    return false;
-}
-
 // ---- What cannot be kept -----------------------------------------------------------------------
 
 static void describe_name(struct buffer *into, const char *path, size_t length)
 {
     size_t parent = path_parent_length(path, length), name = length - parent - (parent > 1);
-    const char *reason = "it is longer than 65535 bytes"; // and was cut off in its note
+    const char *reason = "";
 
     path_validate(path, length, FORMAT_NEWEST, &reason);
-    if (name > ZNODE_LONG_NAME_MAX && length < ZNODE_PATH_MAX)
+    if (name > ZNODE_LONG_NAME_MAX)
         buffer_printf(into, "the name has %zu bytes", name);
     else
         buffer_printf(into, "the path: %s", reason);
@@ -126,14 +58,10 @@ static void describe(struct buffer *into, const struct note *note, struct jute_b
     buffer_u8(into, ')');
 }
 
-static void take_note(struct pass *pass, const struct note *note, struct jute_bytes path,
-                      const struct znode *node)
+static void take_note(struct survey *survey, const struct note *note, struct jute_bytes path)
 {
-    struct survey *survey = pass->survey;
-
-    if (begins_with(path, "/zookeeper/"))
+    if (digest_omits(path))
         return;
-    correct_sum(pass, note, path, *node);
     if (++survey->odd <= FAULTS_SHOWN)
         describe(&survey->faults, note, path);
     else if (survey->odd == FAULTS_SHOWN + 1)
@@ -213,15 +141,9 @@ static bool names_users(struct acl acl)
     return false;
 }
 
-static void take_znode(struct pass *pass, const struct znode *node)
+static void take_znode(struct survey *survey, const struct znode *node)
 {
-    struct survey *survey = pass->survey;
-
-    sum(pass, draft_checksums(path_of(node), value_of(node)), node, 1);
     survey->znodes += !path_is_special(node->name, node->name_length);
-    survey->long_names += node->name_length > ZNODE_NAME_MAX &&
-                          memchr(node->name + node->name_length - ZNODE_NAME_MAX - 1, '/',
-                                 ZNODE_NAME_MAX + 1) == NULL;
     survey->sasl_lists += names_users(node->acl);
     if (node->stat.data_length > survey->largest_value)
         survey->largest_value = node->stat.data_length;
@@ -229,41 +151,43 @@ static void take_znode(struct pass *pass, const struct znode *node)
 
 static bool visit(void *context, const struct znode *node)
 {
-    struct pass *pass = context;
     struct jute_bytes path;
     struct note note;
 
     if (draft_note(node, &note, &path))
-        take_note(pass, &note, path, node);
-    else if (begins_with(path_of(node), "/zookeeper/"))
-        take_reserved(pass->survey, node);
+        take_note(context, &note, path);
+    else if (digest_omits(path_of(node)))
+        take_reserved(context, node);
     else if (!begins_with(path_of(node), DRAFT_NOTES))
-        take_znode(pass, node);
-    return pass->error == ERROR_OK;
+        take_znode(context, node);
+    return true;
 }
 
-enum error survey_run(struct state *state, struct survey *survey)
+static enum error visit_tree(struct view *view, const char *top, struct survey *survey)
 {
-    struct pass pass = {.survey = survey};
-    struct view *view;
     bool more;
+    enum error error =
+        view_tree(view, top, strlen(top), NULL, 0, UINT32_MAX, true, visit, survey, &more);
+
+    return error == ERROR_NO_NODE ? ERROR_OK : error;
+}
+
+enum error survey_run(struct state *state, bool whole, struct survey *survey)
+{
+    struct view *view;
 
     *survey = (struct survey){0};
     enum error error = view_open(state, &view);
     if (error != ERROR_OK)
         return error;
-    error = view_open(state, &pass.other);
-    if (error == ERROR_OK) {
-        view_read_all(view);
-        view_read_all(pass.other);
-        error = view_tree(view, "/", 1, NULL, 0, UINT32_MAX, true, visit, &pass, &more);
-        view_close(pass.other);
-    }
+    view_read_all(view);
+    error = visit_tree(view, whole ? "/" : DRAFT_NOTES, survey);
+    if (error == ERROR_OK && !whole)
+        error = visit_tree(view, "/zookeeper", survey);
     view_close(view);
-    buffer_deinit(&pass.fields);
     buffer_u8(&survey->faults, 0);
     buffer_u8(&survey->quotas, 0);
-    return error != ERROR_OK ? error : pass.error;
+    return error;
 }
 
 void survey_deinit(struct survey *survey)

@@ -9,8 +9,9 @@
 #include "storage/durable/disk.h"
 #include "storage/state/state.h"
 
-// The file in the live directory that `curlewd adopt --prepare` leaves.
-#define PREPARED_STATE "prepared.mdb"
+// Files that adopt leaves in the live directory, because clients wait for the next step:
+#define PREPARED_STATE "prepared.mdb" // for the next adopt
+#define FIRST_STATE    "first.mdb" // for the first start, which then need not load the checkpoint
 
 enum { NEW_CLUSTER_TRACES = 3 };
 

@@ -178,7 +178,9 @@ static enum error load_checkpoint(struct disk *disk, struct identity *identity, 
         if (error != ERROR_OK)
             return failure_set(failure, error, "the live tree could not be emptied");
     }
-    return ERROR_OK;
+    error = state_writing_position(state)->applied > 0 ? state_reset(state) : ERROR_OK;
+    return error == ERROR_OK ? error
+                             : failure_set(failure, error, "the live tree could not be emptied");
 }
 
 // As if the journal began and ended with the checkpoint.

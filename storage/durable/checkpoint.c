@@ -227,7 +227,9 @@ static enum error read_file(struct source *source, const struct identity *identi
     error = read_header(source, identity, slot);
     if (error != ERROR_OK)
         return error;
-    return state != NULL ? load(source, state) : read_chunks(source, NULL);
+    if (state == NULL)
+        return read_chunks(source, NULL);
+    return state_is_at(state, &source->position) ? ERROR_OK : load(source, state);
 }
 
 // Reads the file of a slot, into the state if there is one. The source has what the caller chooses.

@@ -17,7 +17,7 @@ struct adoption {
     struct state *state;
     struct tree *tree;
     struct transaction *transaction;
-    // The parent of the last znode that was put. Siblings arrive together, so its row is written once.
+    // The parent of the last znode. Siblings arrive together, so its row is written once.
     struct spot parent;
     struct buffer parent_path; // empty: there is none
     bool parent_changed;
@@ -57,6 +57,22 @@ static enum error enter_parent(struct adoption *adoption, const char *path, size
     return error;
 }
 
+// Like find, but keeps the parent. *parent_found says which of the two is missing.
+static enum error find_child(struct adoption *adoption, const char *path, size_t length,
+                             struct spot *spot, bool *parent_found)
+{
+    const char *name = (const char *)memrchr(path, '/', length) + 1;
+
+    *parent_found = false;
+    if (length == 1)
+        return find(adoption, path, length, spot);
+    enum error error = enter_parent(adoption, path, path_parent_length(path, length));
+    *parent_found = error == ERROR_OK;
+    return error != ERROR_OK ? error
+                             : tree_child(adoption->transaction, adoption->parent.node.id, name,
+                                          length - (size_t)(name - path), spot);
+}
+
 enum error adoption_begin(struct state *state, struct adoption **adoption)
 {
     enum error error = state_begin(state);
@@ -94,8 +110,9 @@ enum error adoption_get(struct adoption *adoption, const char *path, size_t leng
 {
     const uint8_t *data;
     struct spot spot;
+    bool parent_found;
 
-    enum error error = find(adoption, path, length, &spot);
+    enum error error = find_child(adoption, path, length, &spot, &parent_found);
     if (error != ERROR_OK)
         return error;
     const struct node *node = &spot.node;
@@ -143,25 +160,6 @@ static enum error add_child(struct adoption *adoption, const char *path, size_t 
     return error;
 }
 
-static enum error find_or_add(struct adoption *adoption, const char *path, size_t length,
-                              const struct adopted_fields *fields, struct spot *spot, bool *added)
-{
-    const char *name = (const char *)memrchr(path, '/', length) + 1;
-
-    *added = false;
-    if (length == 1)
-        return find(adoption, path, length, spot);
-    enum error error = enter_parent(adoption, path, path_parent_length(path, length));
-    if (error != ERROR_OK)
-        return error;
-    error = tree_child(adoption->transaction, adoption->parent.node.id, name,
-                       length - (size_t)(name - path), spot);
-    *added = error == ERROR_NO_NODE;
-    if (*added)
-        return add_child(adoption, path, length, fields, spot);
-    return error != ERROR_OK ? error : due_remove(adoption->transaction, &spot->node);
-}
-
 static void set_fields(struct node *node, const struct adopted_fields *fields)
 {
     node->czxid = fields->czxid;
@@ -183,9 +181,14 @@ enum error adoption_put(struct adoption *adoption, const char *path, size_t leng
     struct tree *tree = adoption->tree;
     struct content content = {0};
     struct spot spot;
-    bool added;
+    bool parent_found;
 
-    enum error error = find_or_add(adoption, path, length, fields, &spot, &added);
+    enum error error = find_child(adoption, path, length, &spot, &parent_found);
+    bool added = error == ERROR_NO_NODE && parent_found;
+    if (added)
+        error = add_child(adoption, path, length, fields, &spot);
+    else if (error == ERROR_OK)
+        error = due_remove(adoption->transaction, &spot.node);
     if (error != ERROR_OK)
         return error;
     set_fields(&spot.node, fields);

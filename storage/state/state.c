@@ -170,6 +170,18 @@ void state_abort(struct state *state)
     state->position = state->committed;
 }
 
+bool state_is_at(const struct state *state, const struct state_position *position)
+{
+    struct buffer own = {0}, other = {0};
+
+    position_write(&own, &state->position);
+    position_write(&other, position);
+    bool same = position->applied > 0 && buffer_equal(&own, &other);
+    buffer_deinit(&own);
+    buffer_deinit(&other);
+    return same;
+}
+
 const struct state_position *state_writing_position(const struct state *state)
 {
     return &state->position;

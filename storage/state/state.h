@@ -89,6 +89,9 @@ uint64_t state_changed_session(const struct state *state, size_t index);
 // Whether members (members.h) may have changed since state_begin. The zxid does not tell.
 bool state_changed_members(const struct state *state);
 
+// Whether the state has executed something, and is exactly at this position, whose digest covers all rows.
+bool state_is_at(const struct state *state, const struct state_position *position);
+
 // The position inside the open write transaction.
 const struct state_position *state_writing_position(const struct state *state);
 

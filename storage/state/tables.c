@@ -195,12 +195,19 @@ void tables_close(struct tables *tables)
     free(tables);
 }
 
-// A file has the saved name only while it is whole and flushed.
+// A file has the saved name only while it is whole and flushed. It is cut to the pages in use,
+// because tools that copy a directory would write out all of the map.
 enum error tables_save(struct tables *tables, const char *name)
 {
-    int code = mdb_env_sync(tables->environment, 1);
+    MDB_envinfo map;
+    MDB_stat stat;
 
-    if (code == 0 && renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0)
+    mdb_env_info(tables->environment, &map);
+    mdb_env_stat(tables->environment, &stat);
+    int code = mdb_env_sync(tables->environment, 1);
+    if (code == 0 &&
+        (truncate(tables->data_name, (off_t)((map.me_last_pgno + 1) * stat.ms_psize)) != 0 ||
+         renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0))
         code = errno;
     return code == 0 ? ERROR_OK : failed(code);
 }
