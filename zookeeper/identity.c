@@ -9,6 +9,8 @@
 #include "edge/entry.h"
 #include "edge/token.h"
 
+#define SUPER "super" // ZooKeeper's name for root
+
 void zk_identity_deinit(struct zk_identity *identity)
 {
     principal_deinit(&identity->principal);
@@ -117,7 +119,8 @@ enum error zk_identity_show(struct zk_identity *identity, const struct zk_servic
     if (colon == NULL || token_length > TOKEN_TEXT_MAX)
         return add_digest(identity, credential, length);
     if (root_token_is(root, colon + 1, token_length)) {
-        if (!is_named(USER_ROOT, credential, name_length))
+        if (!is_named(USER_ROOT, credential, name_length) &&
+            !is_named(SUPER, credential, name_length))
             return ERROR_OK;
         identity->root_generation = root_token_generation(root);
         return become(identity, view, &(struct who){.kind = WHO_ROOT});

@@ -18,7 +18,8 @@ struct zk_identity {
 void zk_identity_deinit(struct zk_identity *identity);
 // Who has shown nothing. Errors: CORRUPT, IO.
 enum error zk_identity_begin(struct zk_identity *identity, struct view *view);
-// A credential "NAME:TOKEN" was shown. One that is none of this cluster's is a password for access lists, and its digest one more
+// A credential "NAME:TOKEN" was shown. The name for a root token is `root` or `super`.
+// One that is none of this cluster's is a password for access lists, and its digest one more
 // thing that he has shown. Errors: ACCESS_FULL, when he has shown too many; CORRUPT, IO.
 enum error zk_identity_show(struct zk_identity *identity, const struct zk_service *service,
                             struct view *view, const char *credential, size_t length);
