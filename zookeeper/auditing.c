@@ -29,6 +29,14 @@ static const char *name_of(int32_t type)
     }
 }
 
+// The line of a quota command has the path of the subtree, so its name must say "quota".
+static const char *name_of_change(const struct zk_written *written)
+{
+    if (!written->of_quota)
+        return name_of(written->type);
+    return written->type == ZK_DELETE ? "zookeeper_delete_quota" : "zookeeper_set_quota";
+}
+
 static bool is_refusal(enum error error)
 {
     return error == ERROR_NO_AUTH || error == ERROR_UNAUTHENTICATED ||
@@ -47,7 +55,7 @@ static void note(const struct zk_client *client, struct audit_entry *entry)
 void zk_audit_change(const struct zk_client *client, const struct zk_pending *pending)
 {
     bool known = pending->outcome == ERROR_OK;
-    struct audit_entry entry = {.operation = name_of(pending->written.type),
+    struct audit_entry entry = {.operation = name_of_change(&pending->written),
                                 .command = pending->submission.command,
                                 .error =
                                     known ? (enum error)pending->result.error : pending->outcome,

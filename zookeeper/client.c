@@ -12,6 +12,7 @@
 #include "zookeeper/auditing.h"
 #include "zookeeper/joining.h"
 #include "zookeeper/queue.h"
+#include "zookeeper/quotas.h"
 #include "zookeeper/read.h"
 #include "zookeeper/watching.h"
 #include "zookeeper/words.h"
@@ -280,7 +281,7 @@ static enum zk_progress go_on_reading(struct zk_client *client, const struct zk_
 static enum zk_progress look(struct zk_client *client, struct zk_call *call, struct view *view)
 {
     const struct zk_long_read *read = client->ports->long_read;
-    struct zk_reading reading = {0};
+    struct zk_reading reading = {.empty_directory = &client->empty_directory};
 
     if (!fifo_empty(&client->waiting))
         return ZK_WAITS;
@@ -344,7 +345,8 @@ static enum zk_progress refuse_change(struct zk_client *client, const struct zk_
     return answer(client, call, ZK_NO_AUTH, false);
 }
 
-static enum zk_progress change(struct zk_client *client, struct zk_call *call)
+// `view` is needed only for a change of a quota.
+static enum zk_progress change(struct zk_client *client, struct zk_call *call, struct view *view)
 {
     const struct zookeeper_settings *settings = &client->ports->service->settings;
     struct zk_writer writer = {.asker = &client->identity.principal,
@@ -362,15 +364,31 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call)
     if (call->type == ZK_SET_ACL)
         writer.format = live_format(atomic_load(&client->ports->service->live));
     struct zk_pending *pending = zk_queue_new(client, call->xid, call->type);
-    pending->error = zk_write(call, &writer, &command, &pending->written);
+    pending->error = zk_quotas_own(call->path)
+                         ? zk_quotas_write(view, &writer, &client->empty_directory, call, &command,
+                                           &pending->written)
+                         : zk_write(call, &writer, &command, &pending->written);
     if (pending->error == ZK_OK && command.length > 0 && !is_sound(&command))
         pending->error = ZK_BAD_ARGUMENTS;
-    if (pending->error != ZK_OK || command.length == 0) // a multi of nothing
+    if (pending->error != ZK_OK || command.length == 0) // an empty multi, or see quotas.h
         zk_queue_add_done(client, pending);
     else
         zk_queue_submit(client, pending, &command, call->type == ZK_DELETE);
     buffer_deinit(&command);
     return ZK_GOES_ON;
+}
+
+// The command depends on the current quota, so the request waits like a sync and then like a read.
+static enum zk_progress change_quota(struct zk_client *client, struct zk_call *call,
+                                     struct view *view)
+{
+    if (!zk_identity_is_guest(&client->identity) && !has_caught_up(client))
+        return ZK_WAITS;
+    if (view == NULL)
+        return ZK_LOOKS;
+    if (principal_operates(&client->identity.principal))
+        return change(client, call, view);
+    return zk_queue_is_full(client) ? ZK_WAITS : refuse_change(client, call);
 }
 
 // Requires that nothing else of it is handled.
@@ -444,7 +462,10 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
     case ZK_RECONFIG:
         return answer(client, &call, ZK_RECONFIG_DISABLED, false);
     default:
-        return zk_write_is(call.type) ? change(client, &call) : look(client, &call, view);
+        if (!zk_write_is(call.type))
+            return look(client, &call, view);
+        return zk_quotas_own(call.path) ? change_quota(client, &call, view)
+                                        : change(client, &call, NULL);
     }
 }
 
@@ -599,4 +620,5 @@ void zk_client_deinit(struct zk_client *client)
     budget_give(&client->ports->service->lobby->budget, client->held);
     buffer_deinit(&client->in);
     buffer_deinit(&client->out);
+    buffer_deinit(&client->empty_directory);
 }

@@ -110,6 +110,7 @@ struct zk_client {
     uint8_t proof[SESSION_PROOF_BYTES];
     uint64_t touched_ns; // when the session clock was told last
     struct zk_watcher watcher;
+    struct buffer empty_directory; // below /zookeeper/quota: quotas.h
 };
 
 enum zk_progress {

@@ -9,6 +9,8 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/jute.c zookeeper/jute.h \
 	zookeeper/long_read.c zookeeper/long_read.h \
 	zookeeper/queue.c zookeeper/queue.h \
+	zookeeper/quota_text.c zookeeper/quota_text.h \
+	zookeeper/quotas.c zookeeper/quotas.h \
 	zookeeper/read.c zookeeper/read.h \
 	zookeeper/service.h \
 	zookeeper/watching.c zookeeper/watching.h \

@@ -35,7 +35,8 @@ bool zk_queue_is_full(const struct zk_client *client)
 
 static void push(struct zk_client *client, struct zk_pending *pending, size_t bytes)
 {
-    pending->bytes = sizeof *pending + pending->written.ops.length + bytes;
+    pending->bytes =
+        sizeof *pending + pending->written.ops.length + pending->written.reply.length + bytes;
     fifo_push(&client->waiting, &pending->link);
     client->waiting_count++;
     client->waiting_bytes += pending->bytes;

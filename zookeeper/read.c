@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "storage/state/acl.h"
 #include "storage/state/session.h"
+#include "zookeeper/quotas.h"
 #include "zookeeper/write.h"
 
 enum {
@@ -239,6 +240,8 @@ static enum zk_error read_one(struct view *view, const struct zk_identity *ident
 {
     if (!zk_identity_reads(identity, (const char *)call->path.data, call->path.length))
         return ZK_NO_AUTH;
+    if (zk_quotas_cover(call->path))
+        return zk_quotas_read(view, identity, reading->empty_directory, call, body);
     switch (call->type) {
     case ZK_EXISTS:
         return read_exists(view, call, body);

@@ -13,7 +13,7 @@ enum {
 
 enum { ZK_COUNTED_MAX = 100000 }; // znodes below one that are counted
 
-// How far the body of a reply has got. A new one is zeroed, but for `start` and `until_ns`.
+// How far the body of a reply has got. A new one is zeroed, but for `start`, `until_ns` and `empty_directory`.
 struct zk_reading {
     size_t start;       // of the body in its buffer
     bool more;          // it is not complete
@@ -23,6 +23,7 @@ struct zk_reading {
     int32_t count;      // of the children in it
     size_t last_length; // of the last name in it, with which the body ends
     uint64_t until_ns;  // when this piece ends; the caller sets it before each call
+    const struct buffer *empty_directory; // of the connection: quotas.h
 };
 
 // Answers EXISTS, GET_DATA, GET_ACL, GET_CHILDREN, GET_CHILDREN2, GET_ALL_CHILDREN_NUMBER

@@ -46,6 +46,8 @@ enum zk_error {
     ZK_BAD_ARGUMENTS = -8,
     ZK_NO_NODE = -101,
     ZK_NO_AUTH = -102,
+    ZK_NODE_EXISTS = -110,
+    ZK_NOT_EMPTY = -111,
     ZK_SESSION_EXPIRED = -112,
     ZK_INVALID_ACL = -114,
     ZK_AUTH_FAILED = -115,

@@ -7,12 +7,14 @@
 #include "base/assert.h"
 #include "storage/state/acl.h"
 #include "storage/state/path.h"
+#include "zookeeper/quotas.h"
 
 static const struct jute_bytes root = {.data = (const uint8_t *)"/", .length = 1};
 
 void zk_written_deinit(struct zk_written *written)
 {
     buffer_deinit(&written->ops);
+    buffer_deinit(&written->reply);
 }
 
 enum zk_error zk_error_of(enum error error)
@@ -131,6 +133,8 @@ static enum zk_error make_op(const struct zk_call *call, const struct zk_writer 
                              struct buffer *list, struct op *op)
 {
     *op = (struct op){.version = -1};
+    if (zk_quotas_own(call->path)) // a quota command cannot be part of a multi
+        return ZK_BAD_ARGUMENTS;
     if (is_create(call->type)) {
         op->type = OP_CREATE;
         if (!take_mode(call, writer, op))
@@ -164,6 +168,12 @@ static void begin(const struct zk_writer *writer, bool multi, uint32_t count, st
                               .who = writer->asker->who};
 
     command_encode_begin(into, &command);
+}
+
+void zk_write_op(const struct zk_writer *writer, const struct op *op, struct buffer *command)
+{
+    begin(writer, false, 1, command);
+    command_encode_op(command, op);
 }
 
 // Nothing can delete the root.
@@ -240,10 +250,8 @@ enum zk_error zk_write(struct zk_call *call, const struct zk_writer *writer, str
     if (call->type == ZK_MULTI)
         return write_multi(call, writer, command, written);
     enum zk_error error = make_op(call, writer, &list, &op);
-    if (error == ZK_OK) {
-        begin(writer, false, 1, command);
-        command_encode_op(command, &op);
-    }
+    if (error == ZK_OK)
+        zk_write_op(writer, &op, command);
     buffer_deinit(&list);
     return error;
 }
@@ -286,6 +294,10 @@ enum zk_error zk_write_reply(const struct zk_written *written, struct result *re
 {
     struct op_result op;
 
+    if (written->of_quota) {
+        buffer_append(body, written->reply.data, written->reply.length);
+        return result->error == ERROR_NOT_FOUND ? ZK_NO_NODE : zk_error_of(result->error);
+    }
     if (result->error != ERROR_OK && result->op_count == 0)
         return zk_error_of(result->error); // before the first of them
     if (written->type == ZK_MULTI) {

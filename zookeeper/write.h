@@ -25,6 +25,8 @@ struct zk_written {
     struct buffer ops;  // of a multi: the type of each answer, a byte each
     uint32_t failed_op; // the one that cannot succeed whatever the tree holds; UINT32_MAX: none
     enum zk_error failed;
+    bool of_quota;       // see quotas.h
+    struct buffer reply; // then the body for a success
 };
 void zk_written_deinit(struct zk_written *written);
 
@@ -34,6 +36,8 @@ void zk_written_deinit(struct zk_written *written);
 // be told. So it is written as one that fails for certain, and nothing behind it.
 enum zk_error zk_write(struct zk_call *call, const struct zk_writer *writer, struct buffer *command,
                        struct zk_written *written);
+// Writes a command with this one operation.
+void zk_write_op(const struct zk_writer *writer, const struct op *op, struct buffer *command);
 // Writes the body of the reply. Returns the error of its header; then there is no body.
 enum zk_error zk_write_reply(const struct zk_written *written, struct result *result,
                              struct buffer *body);

@@ -7,10 +7,11 @@ import subprocess
 import pytest
 
 import ensemble
+from client import expect
 from pace import patience
 
 PROGRAM = pathlib.Path('/usr/share/zookeeper/bin/zkCli.sh')
-# All its commands but those of quotas, which docs/from-zookeeper.md lists as different.
+# All its commands but those of quotas.
 COMMANDS = """\
 version
 create /app hello
@@ -96,3 +97,74 @@ def test_every_command(daemon, tmp_path):
         zookeeper.stop()
     assert 'Created /app' in expected
     assert told(daemon.port, tmp_path) == expected
+
+
+QUOTA_COMMANDS = """\
+create /q
+create /q/a 12345
+create /q/a/x 678
+create /q/b
+listquota /q/a
+delquota /q/a
+setquota -n 5 /none
+setquota -n 5 /q/a
+listquota /q/a
+setquota -n 9 /q
+setquota -n 9 /q/a/x
+setquota -n 1 /q/a
+setquota -b 100 /q/a
+listquota /q/a
+setquota -N 7 /q/b
+setquota -B 70 /q/b
+listquota /q/b
+ls -R /zookeeper/quota
+delquota -n /q/a
+delquota -B /q/b
+listquota /q/a
+listquota /q/b
+delquota -b /q/a
+listquota /q/a
+delquota /q/a
+listquota /q/a
+ls /zookeeper/quota/q
+delquota /q/b
+ls /zookeeper/quota
+ls /zookeeper/quota/q
+setquota -n 4 /q
+quit
+"""
+
+
+def quotas_told(port, version):
+    """What the shell of this version prints, in order."""
+    jars = f'{ensemble.class_path(version)}:/usr/share/java/commons-cli.jar'
+    done = subprocess.run(['java', '-XX:TieredStopAtLevel=1', '-cp', jars, 'org.apache.zookeeper.ZooKeeperMain', '-server', f'127.0.0.1:{port}'],
+                          input=QUOTA_COMMANDS, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=patience(60), check=False)
+    return [line for line in done.stdout.splitlines() if re.search('/q|/none|^\\[|quota', line)]
+
+
+def with_one_limit(line):
+    """Curlew shows its limit as the soft and as the hard one. The commands above set only one of them at a time."""
+    found = re.fullmatch(r'(Output quota for \S+) count=(.*),bytes=(.*)=;byteHardLimit=(.*);countHardLimit=(.*)', line)
+    if found is None:
+        return line
+    nodes, size = max(int(found[2]), int(found[5])), max(int(found[3]), int(found[4]))
+    return f'{found[1]} count={nodes},bytes={size}=;byteHardLimit={size};countHardLimit={nodes}'
+
+
+@pytest.mark.long
+@pytest.mark.parametrize('version', ensemble.VERSIONS)
+def test_quota_commands(daemon, api, zk, tmp_path, version):
+    if ensemble.missing(version):
+        pytest.skip(f'NO ZOOKEEPER: {ensemble.missing(version)}')
+    zookeeper = ensemble.quick(tmp_path / 'zookeeper', version).start()
+    try:
+        expected = quotas_told(zookeeper.port, version)
+    finally:
+        zookeeper.stop()
+    assert 'Output stat for /q/a count=2,bytes=8' in expected
+    assert quotas_told(daemon.port, version) == [with_one_limit(line) for line in expected]
+    assert expect(api.request('GET', '/v1/quotas'), 200).json['quotas'] == [
+        {'path': '/q', 'max_nodes': 4, 'max_bytes': None, 'nodes': 4, 'bytes': 8, 'counting': False}]
+    expect(api.request('DELETE', '/v1/quotas/q'), 204)
+    zk.delete('/q', recursive=True)
