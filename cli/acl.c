@@ -4,21 +4,25 @@
 
 #include <string.h>
 
+#include "storage/state/command.h"
+
 #define OPEN   "world:anyone:cdrwa"
 #define DIGEST "digest:"
 #define HIDDEN ":x" // in place of a hash
 
 enum { ENTRY_BYTES_MIN = 4 + 4 + 4, PERMISSION_READ = 1, PERMISSIONS_ALL = 31 };
+enum { STORED_ENTRY_BYTES = 7 }; // without the id: storage/state/acl.c
 
 static const char letters[] = "rwcda"; // in the order of their bits
 
-struct entry {
+// An entry of a list.
+struct rule {
     uint32_t permissions;
     const char *scheme, *id;
     size_t scheme_length, id_length;
 };
 
-static const struct entry anyone = {PERMISSIONS_ALL, "world", "anyone", 5, 6};
+static const struct rule anyone = {PERMISSIONS_ALL, "world", "anyone", 5, 6};
 
 static size_t count_of(struct json_object *acl)
 {
@@ -33,10 +37,10 @@ static const char *text_at(struct json_object *acl, size_t i)
 }
 
 // The id may have colons. What is no entry has an empty scheme.
-static struct entry entry_at(struct json_object *acl, size_t i)
+static struct rule entry_at(struct json_object *acl, size_t i)
 {
     const char *text = text_at(acl, i), *first = strchr(text, ':'), *last = strrchr(text, ':');
-    struct entry entry = {.scheme = text, .id = text};
+    struct rule entry = {.scheme = text, .id = text};
 
     if (first == last)
         return entry;
@@ -99,7 +103,7 @@ struct json_object *acl_read(struct reader *reader)
     return NULL;
 }
 
-static void write_entry(const struct entry *entry, struct buffer *into)
+static void write_entry(const struct rule *entry, struct buffer *into)
 {
     jute_put_int(into, (int32_t)entry->permissions);
     jute_put_bytes(into, entry->scheme, entry->scheme_length);
@@ -112,7 +116,7 @@ void acl_write(struct json_object *acl, struct buffer *into)
 
     jute_put_int(into, count > 0 ? (int32_t)count : 1);
     for (size_t i = 0; i < count; i++) {
-        const struct entry entry = entry_at(acl, i);
+        const struct rule entry = entry_at(acl, i);
         write_entry(&entry, into);
     }
     if (count == 0)
@@ -121,7 +125,7 @@ void acl_write(struct json_object *acl, struct buffer *into)
 
 // ---- What they say -------------------------------------------------------------------------------
 
-static bool means_same(const struct entry *one, const struct entry *other)
+static bool means_same(const struct rule *one, const struct rule *other)
 {
     return one->scheme_length == other->scheme_length && one->id_length == other->id_length &&
            memcmp(one->scheme, other->scheme, one->scheme_length) == 0 &&
@@ -133,18 +137,18 @@ bool acl_same(struct json_object *a, struct json_object *b)
     bool same = count_of(a) == count_of(b);
 
     for (size_t i = 0; i < count_of(a) && same; i++) {
-        const struct entry one = entry_at(a, i), other = entry_at(b, i);
+        const struct rule one = entry_at(a, i), other = entry_at(b, i);
         same = one.permissions == other.permissions && means_same(&one, &other);
     }
     return same;
 }
 
-static bool lets_read(struct json_object *acl, const struct entry *reader)
+static bool lets_read(struct json_object *acl, const struct rule *reader)
 {
     bool lets = count_of(acl) == 0;
 
     for (size_t i = 0; i < count_of(acl) && !lets; i++) {
-        const struct entry entry = entry_at(acl, i);
+        const struct rule entry = entry_at(acl, i);
         lets = (entry.permissions & PERMISSION_READ) != 0 &&
                (means_same(&entry, &anyone) || means_same(&entry, reader));
     }
@@ -157,7 +161,7 @@ static bool lets_all_read(struct json_object *acl, struct json_object *readers)
     bool lets = count_of(readers) > 0 || lets_read(acl, &anyone);
 
     for (size_t i = 0; i < count_of(readers) && lets; i++) {
-        const struct entry reader = entry_at(readers, i);
+        const struct rule reader = entry_at(readers, i);
         lets = (reader.permissions & PERMISSION_READ) == 0 || lets_read(acl, &reader);
     }
     return lets;
@@ -168,12 +172,32 @@ bool acl_hides(struct json_object *acl, struct json_object *before)
     return lets_all_read(before, acl) && !lets_all_read(acl, before);
 }
 
+bool acl_fits(struct json_object *acl)
+{
+    static const char schemes[][8] = {"world:", "ip:", DIGEST, "sasl:", "x509:"};
+    size_t bytes = 0, known = 0;
+
+    for (size_t i = 0; i < count_of(acl); i++) {
+        const struct rule entry = entry_at(acl, i);
+        for (size_t j = 0; j < sizeof schemes / sizeof schemes[0]; j++)
+            known += entry.id_length <= ACL_ID_MAX &&
+                     strncmp(entry.scheme, schemes[j], strlen(schemes[j])) == 0;
+        bytes += STORED_ENTRY_BYTES + entry.id_length;
+    }
+    return known == count_of(acl) && bytes <= ACL_BYTES_MAX;
+}
+
+bool acl_is_substitute(struct json_object *acl)
+{
+    return count_of(acl) == 1 && strcmp(text_at(acl, 0), "world:anyone:") == 0;
+}
+
 bool acl_is_whole(struct json_object *acl)
 {
     const size_t hidden = strlen(HIDDEN);
 
     for (size_t i = 0; i < count_of(acl); i++) {
-        const struct entry entry = entry_at(acl, i);
+        const struct rule entry = entry_at(acl, i);
         if (strncmp(text_at(acl, i), DIGEST, strlen(DIGEST)) == 0 && entry.id_length >= hidden &&
             memcmp(entry.id + entry.id_length - hidden, HIDDEN, hidden) == 0)
             return false;

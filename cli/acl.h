@@ -13,5 +13,9 @@ void acl_write(struct json_object *acl, struct buffer *into);
 bool acl_same(struct json_object *a, struct json_object *b);
 // Whether it lets fewer read than the one before, and nobody else.
 bool acl_hides(struct json_object *acl, struct json_object *before);
+// Whether Curlew has its schemes, and room for it. The form of the ids is not checked.
+bool acl_fits(struct json_object *acl);
+// Whether it is the list that `curlewd adopt --leave-out` puts in place of one that it cannot keep.
+bool acl_is_substitute(struct json_object *acl);
 // Whether it tells its digests, which only those are told who may set it.
 bool acl_is_whole(struct json_object *acl);

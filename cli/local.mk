@@ -67,8 +67,9 @@ curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS)
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
 # The command mostly waits for the network, so a small program is worth more than a fast one. Only a debugger unwinds
-# its stack, and finds the tables for that in the debug information.
-$(curlew_OBJECTS): CFLAGS := $(patsubst -O2,-Os -fno-asynchronous-unwind-tables,$(CFLAGS))
+# its stack, and finds the tables for that in the debug information. GCC knows -Oz since version 12.
+SMALLEST := $(shell $(CC) -Oz -E - </dev/null >/dev/null 2>&1 && echo -Oz || echo -Os)
+$(curlew_OBJECTS): CFLAGS := $(patsubst -O2,$(SMALLEST) -fno-asynchronous-unwind-tables,$(CFLAGS))
 
 dist_man_MANS += cli/curlew.1
 

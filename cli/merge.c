@@ -8,6 +8,7 @@
 
 #include "base/memory.h"
 #include "cli/acl.h"
+#include "storage/state/command.h"
 #include "storage/state/path.h"
 
 #define TRIED     "/curlew-tries-this"
@@ -16,6 +17,7 @@
 enum {
     TRIALS_MAX = 300,     // of access lists; others are refused when their turn comes
     LARGE_VALUE = 900000, // bytes; smaller values are taken everywhere
+    BODY_MAX = 1000000,   // bytes of a value that a node imports by default
     COUNT_MAX = 10000000, // children that are created to count them: minutes
 };
 
@@ -163,24 +165,26 @@ static enum status try_plan(struct merge *merge)
 
 // ---- Comparing -----------------------------------------------------------------------------------
 
-// The format whose rules for paths the target has. A cluster that refuses a long name has the first
-// one. Any other failure shows again in the next request.
-static uint32_t ask_format(struct merge *merge)
+// The format whose rules for paths the cluster has. A cluster that refuses a long name has the first
+// one. After any other failure the result is `unknown`.
+static uint32_t ask_format(struct merge *merge, uint32_t unknown)
 {
     char *target = memory_format("/v1/whoami?path=/%0*d", ZNODE_NAME_MAX + 1, 0);
     const struct request request = {.method = "GET", .target = target};
     struct reply reply = {0};
 
-    bool refused = merge->target == &merge_cluster &&
-                   !client_send(&merge->call->client, &request, &reply) && reply.status == 400;
+    uint32_t format = client_send(&merge->call->client, &request, &reply) ? FORMAT_NEWEST
+                      : reply.status == 400                               ? FORMAT_FIRST
+                                                                          : unknown;
     reply_deinit(&reply);
     free(target);
-    return refused ? FORMAT_FIRST : FORMAT_NEWEST;
+    return format;
 }
 
 static enum status check_items(struct merge *merge)
 {
-    uint32_t format = 0; // not known until a path needs it
+    // The cluster is not asked until a path needs it. A failure shows again in the next request.
+    uint32_t format = merge->target == &merge_cluster ? 0 : FORMAT_NEWEST;
     size_t wrong = 0;
 
     for (size_t i = 0; i < merge->wanted.count && wrong < COPY_SHOWN_MAX; i++) {
@@ -198,7 +202,7 @@ static enum status check_items(struct merge *merge)
         // The newest rules come first, so that no message points to a format that does not help.
         if (path_validate(path, strlen(path), FORMAT_NEWEST, &reason) == ERROR_OK &&
             path_validate(path, strlen(path), FORMAT_FIRST, NULL) != ERROR_OK) {
-            format = format != 0 ? format : ask_format(merge);
+            format = format != 0 ? format : ask_format(merge, FORMAT_NEWEST);
             path_validate(path, strlen(path), format, &reason);
         }
         if (reason != NULL)
@@ -207,6 +211,70 @@ static enum status check_items(struct merge *merge)
         wrong += reason != NULL;
     }
     return wrong > 0 ? STATUS_USAGE : STATUS_DONE;
+}
+
+// The part of a znode in the ZooKeeper that keeps its subtree out of the cluster; NULL: none.
+// `wanted` is the cluster's znode at that path, or NULL. *format is 0 until a path needs it.
+static const char *misfit(struct merge *merge, const struct item *there, const struct item *wanted,
+                          uint32_t *format)
+{
+    const char *path = copy_path(&merge->path, merge->source_top, there->path);
+    size_t length = strlen(path);
+
+    if (there->value.length > (wanted != NULL ? DATA_MAX : BODY_MAX))
+        return "value";
+    if (wanted != NULL)
+        return NULL;
+    if (*format == 0 && path_validate(path, length, FORMAT_FIRST, NULL) != ERROR_OK)
+        *format = ask_format(merge, FORMAT_FIRST);
+    if (path_is_reserved(path, length) ||
+        path_validate(path, length, *format != 0 ? *format : FORMAT_FIRST, NULL) != ERROR_OK)
+        return "name";
+    return merge->drops_lists || acl_fits(there->acl) ? NULL : "access list";
+}
+
+// Puts ZooKeeper's list into the copy if the cluster cannot have had it. Returns whether it did.
+static bool keep_list(struct merge *merge, const struct item *there, struct item *wanted)
+{
+    if (merge->drops_lists || there->acl == NULL || acl_same(there->acl, wanted->acl) ||
+        (acl_fits(there->acl) && !acl_is_substitute(wanted->acl)))
+        return false;
+    json_object_put(wanted->acl);
+    wanted->acl = json_object_get(there->acl);
+    return true;
+}
+
+// The cluster lacks what it could not take from a ZooKeeper. No client has deleted or replaced
+// that, so the way back leaves it as it is.
+static void spare_misfits(struct merge *merge)
+{
+    const char *spared = NULL; // the last subtree
+    uint32_t format = 0;
+    size_t count = 0;
+
+    merge->unequal = 0;
+    for (size_t i = 0; i < merge->there.count; i++) {
+        struct item *there = &merge->there.items[i];
+        struct item *wanted = copy_find(&merge->wanted, there->path);
+        bool stays = wanted == NULL &&
+                     (!merge->deletes || (spared != NULL && copy_is_below(there->path, spared)));
+        if (there->live || stays)
+            continue;
+        const char *part = there->left_out = misfit(merge, there, wanted, &format);
+        if (part != NULL && (spared == NULL || !copy_is_below(there->path, spared)))
+            spared = there->path;
+        if (part != NULL && wanted != NULL)
+            wanted->valued = false;
+        else if (wanted != NULL && keep_list(merge, there, wanted))
+            part = "access list";
+        merge->unequal += part != NULL && copy_is_named(wanted);
+        if (part != NULL && !merge->rechecks && count++ < COPY_SHOWN_MAX)
+            notify("kept %s%s: Curlew cannot take its %s",
+                   there->left_out != NULL ? "" : "the list of ",
+                   brief(merge_path(merge, there->path)).text, part);
+    }
+    if (count > COPY_SHOWN_MAX)
+        notify("kept %zu more", count - COPY_SHOWN_MAX);
 }
 
 static void forget(struct merge *merge)
@@ -242,6 +310,8 @@ static enum status compare(struct merge *merge)
     if (status != STATUS_DONE)
         return status;
     copy_add_parents(wanted);
+    if (merge->target == &merge_ensemble)
+        spare_misfits(merge);
     merge->plan = plan_make(wanted, &merge->there, merge->deletes);
     return STATUS_DONE;
 }
@@ -292,6 +362,7 @@ static size_t print_plan(struct merge *merge, FILE *to, size_t most)
 static enum status check_result(struct merge *merge)
 {
     forget(merge);
+    merge->rechecks = true;
     enum status status = compare(merge);
     size_t left = print_plan(merge, stderr, COPY_SHOWN_MAX);
 
@@ -300,7 +371,8 @@ static enum status check_result(struct merge *merge)
                         "%zu znodes have changed in the meantime; the same command copies the rest",
                         left);
     if (status == STATUS_DONE)
-        printf("%zu znodes are the same on both sides\n", copy_count_named(&merge->wanted, 0));
+        printf("%zu znodes are the same on both sides\n",
+               copy_count_named(&merge->wanted, 0) - merge->unequal);
     return status;
 }
 
@@ -333,8 +405,11 @@ static enum status carry_out(struct merge *merge)
         ensemble_close(merge->ensemble); // reading both sides can take longer than a session lives
     if (status != STATUS_DONE || !merge->checks)
         return status;
-    if (plan->deletions > 0)
-        notify("znodes deleted: %zu", plan->deletions);
+    for (size_t i = 0; i < plan->deletions && i < COPY_SHOWN_MAX; i++)
+        notify("deleted %s", brief(merge_path(merge, plan->steps[i].path)).text);
+    if (plan->deletions + plan->kept > 0)
+        notify("znodes deleted: %zu; kept although the source lacks them: %zu", plan->deletions,
+               plan->kept);
     return check_result(merge);
 }
 

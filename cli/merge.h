@@ -37,8 +37,10 @@ struct merge {
     size_t count;                       // of them
     struct buffer ops;                  // the same, encoded
     const struct item *tried;           // whose trial they are; NULL: they are real
-    size_t done;                        // changes
-    int64_t first_zxid, last_zxid;      // of the transactions in a cluster; 0: there was none
+    size_t unequal; // znodes on both sides that keep their value or list in the ZooKeeper
+    bool rechecks;  // this is the comparison at the end
+    size_t done;    // changes
+    int64_t first_zxid, last_zxid; // of the transactions in a cluster; 0: there was none
     struct buffer path;
 };
 

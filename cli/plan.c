@@ -129,6 +129,7 @@ static void decide(struct plan *plan, struct pair *pairs, size_t count, const st
             continue;
         }
         plan->withheld += withheld;
+        plan->kept += deletes && pair->wanted == NULL && !withheld;
         if (pair->there != NULL)
             staying = pair->path;
         if (pair->wanted != NULL && pair->there == NULL)

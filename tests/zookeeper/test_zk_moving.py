@@ -76,7 +76,8 @@ def test_there_and_back(run, source, zk, top):
     assert succeed(run('export', '--delete', '--dry-run', f'{top}/y', f'@{top}x')).splitlines() == \
         [f'{sign} zookeeper://127.0.0.1:{source.hosts[0][1]}{top}x/{name}' for sign, name in (('~', 'n1'), ('-', 'n2'))]
     ended = run('export', '--delete', f'{top}/y', f'@{top}x')
-    assert (succeed(ended), ended.stderr) == ('307 znodes are the same on both sides\n', 'curlew: znodes deleted: 1\n')
+    assert succeed(ended) == '307 znodes are the same on both sides\n'
+    assert ended.stderr == f'curlew: deleted {top}x/n2\ncurlew: znodes deleted: 1; kept although the source lacks them: 1\n'
     assert source.get(f'{top}x/n1')[0] == b'changed' and not source.exists(f'{top}x/n2') and source.exists(f'{top}x/n7/mine')
     succeed(run('export', f'{top}/y', f'@{top}x/new/place'))
     assert tree(source, f'{top}x/new/place') == tree(zk, f'{top}/y')

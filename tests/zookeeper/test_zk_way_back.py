@@ -1,0 +1,121 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`curlew export --delete` leaves in a real ZooKeeper what Curlew could not have taken from it."""
+import pathlib
+import subprocess
+
+import pytest
+from kazoo.security import make_acl, make_digest_acl
+
+import ensemble
+from closed import root_token
+from daemon import Daemon, binary, environment
+from pace import patience
+
+ALL = make_acl('world', 'anyone', all=True)
+NOBODY = [make_acl('world', 'anyone')]  # what `curlewd adopt --leave-out` sets
+LONG_LIST = [ALL, *(make_digest_acl(f'user{number}', 'secret', read=True) for number in range(30))]
+ODD_LIST = [ALL, make_acl('ip', '010.0.0.1', read=True)]
+
+
+@pytest.fixture(scope='module')
+def old(module_path):
+    if ensemble.missing():
+        pytest.skip(f'NO ZOOKEEPER: {ensemble.missing()}')
+    server = ensemble.quick(module_path / 'zookeeper')
+    server.options += ('-Djute.maxbuffer=4000000',)
+    yield server.start()
+    server.stop()
+
+
+@pytest.fixture
+def theirs(old, connect):
+    return connect(old.port)
+
+
+@pytest.fixture
+def daemon(tmp_path):
+    server = Daemon(tmp_path / 'data').start()
+    yield server
+    server.stop()
+
+
+@pytest.fixture
+def run(daemon, old, tmp_path):
+    """The command, as root; `@` in its arguments is the ZooKeeper."""
+    (tmp_path / 'root').touch(0o600)
+    (tmp_path / 'root').write_text(root_token(daemon))
+
+    def start(*words, status=0):
+        words = [word.replace('@', f'zookeeper://127.0.0.1:{old.port}') for word in words]
+        ended = subprocess.run([pathlib.Path(binary()).parent / 'curlew', *words], capture_output=True, text=True, timeout=patience(60), check=False,
+                               env=environment(CURLEW_URL=f'http://127.0.0.1:{daemon.port}', HOME=str(tmp_path), CURLEW_TOKEN_FILE=str(tmp_path / 'root')))
+        assert ended.returncode == status, ended
+        return ended
+    return start
+
+
+def below(client, path):
+    return {name + rest for name in client.get_children(path) for rest in ('', *(f'/{more}' for more in below(client, f'{path}/{name}')))}
+
+
+@pytest.mark.parametrize('number', [18, 19])
+def test_names_stay_by_the_active_format(run, daemon, theirs, zk, top, number):
+    if number == 19:
+        daemon.switch_format()
+    fits, long, too_long = 'f' * 500, 'l' * 501, 't' * 8193
+    zk.create(f'{top}/new')
+    for path in (f'gone/{too_long}/child', 'gone/plain', f'{long}/child', fits):
+        theirs.create(f'{top}/{path}', makepath=True)
+    kept = {'gone', f'gone/{too_long}', f'gone/{too_long}/child', *([long, f'{long}/child'] if number == 18 else [])}
+    planned = run('export', '--delete', '--dry-run', top, f'@{top}')
+    assert planned.stdout.count('- zookeeper://') == 7 - len(kept) and planned.stderr.count('Curlew cannot take its name') == 20 - number
+    run('diff', top, f'@{top}', status=1)
+    ended = run('export', '--delete', top, f'@{top}')
+    assert below(theirs, top) == kept | {'new'} and ended.stdout == '2 znodes are the same on both sides\n'
+    assert ended.stderr.startswith(planned.stderr) and ended.stderr.count('cannot take') == 20 - number
+    assert f'deleted {top}/gone/plain\n' in ended.stderr
+    assert ended.stderr.endswith(f'znodes deleted: {7 - len(kept)}; kept although the source lacks them: {len(kept)}\n')
+
+
+def test_large_values_stay(run, theirs, zk, top):
+    """A program may have created the znode again in Curlew, with another value."""
+    sizes = {'fits': 1000000, 'large': 1000001, 'both': 2 << 20, 'again': (2 << 20) + 1}
+    for name, size in sizes.items():
+        theirs.create(f'{top}/{name}', bytes(size), makepath=True)
+        theirs.create(f'{top}/{name}/child')
+    zk.create(f'{top}/both', b'new')
+    zk.create(f'{top}/again/new', makepath=True)
+    ended = run('export', '--delete', top, f'@{top}')
+    assert below(theirs, top) == {'large', 'large/child', 'both', 'again', 'again/child', 'again/new'}
+    assert theirs.get(f'{top}/both')[0] == b'new' and theirs.exists(f'{top}/again').dataLength == sizes['again']
+    assert all(f'kept {top}/{name}: Curlew cannot take its value' in ended.stderr for name in ('large', 'again'))
+    assert ended.stdout == '3 znodes are the same on both sides\n'
+
+
+def test_lists_stay(run, theirs, zk, top):
+    lists = {'long': LONG_LIST, 'odd': ODD_LIST, 'opened': LONG_LIST, 'missing': LONG_LIST}
+    for name, acl in lists.items():
+        theirs.ensure_path(top)
+        theirs.create(f'{top}/{name}', b'old', acl=acl)
+        theirs.create(f'{top}/{name}/child')
+    for name in ('long', 'odd', 'opened'):
+        zk.create(f'{top}/{name}', b'new', acl=[ALL] if name == 'opened' else NOBODY)
+    ended = run('export', '--delete', top, f'@{top}')
+    assert below(theirs, top) == {*lists, 'missing/child'}
+    assert {name: theirs.get_acls(f'{top}/{name}')[0] for name in lists} == lists
+    assert [theirs.get(f'{top}/{name}')[0] for name in lists] == [b'new', b'new', b'new', b'old']
+    assert f'kept the list of {top}/odd: ' in ended.stderr and f'kept {top}/missing: Curlew cannot take its access list' in ended.stderr
+    run('export', '--delete', '--drop-acl', top, f'@{top}')  # an import with that option takes the znode
+    assert not theirs.exists(f'{top}/missing')
+
+
+def test_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, theirs, zk):
+    zk.create('/ours')
+    theirs.create('/zookeeper/quota/theirs')
+    theirs.create('/whole/zookeeper/a', makepath=True)
+    theirs.create('/whole/gone/lock', ephemeral=True, makepath=True)
+    theirs.create('/whole/gone/plain')
+    run('export', '--delete', '/', '@/whole')
+    assert below(theirs, '/whole') == {'ours', 'zookeeper', 'zookeeper/a', 'gone', 'gone/lock'}
+    run('export', '--delete', '/', '@/')
+    assert theirs.exists('/zookeeper/quota/theirs') and below(theirs, '/whole') == {'gone', 'gone/lock'}
