@@ -34,8 +34,8 @@ def run(daemon, old, tmp_path):
     """The command; `@` in its arguments is the other end."""
     def start(*words, **more):
         words = [word.replace('@', f'zookeeper://127.0.0.1:{old.port}') for word in words]
-        return subprocess.run([pathlib.Path(binary()).parent / 'curlew', *words], capture_output=True, text=True, errors='replace', timeout=patience(60), check=False,
-                              env=environment(CURLEW_URL=f'http://127.0.0.1:{daemon.port}', HOME=str(tmp_path), **more))
+        return subprocess.run([pathlib.Path(binary()).parent / 'curlew', *words], capture_output=True, text=True, errors='replace',
+                              timeout=patience(60), check=False, env=environment(CURLEW_URL=f'http://127.0.0.1:{daemon.port}', HOME=str(tmp_path), **more))
     return start
 
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """`curlew export --delete` leaves in a real ZooKeeper what Curlew could not have taken from it."""
+import contextlib
 import pathlib
 import subprocess
 
@@ -39,8 +40,7 @@ def daemon(tmp_path):
     server.stop()
 
 
-@pytest.fixture
-def run(daemon, old, tmp_path):
+def command(daemon, old, tmp_path):
     """The command, as root; `@` in its arguments is the ZooKeeper."""
     (tmp_path / 'root').touch(0o600)
     (tmp_path / 'root').write_text(root_token(daemon))
@@ -52,6 +52,11 @@ def run(daemon, old, tmp_path):
         assert ended.returncode == status, ended
         return ended
     return start
+
+
+@pytest.fixture
+def run(daemon, old, tmp_path):
+    return command(daemon, old, tmp_path)
 
 
 def below(client, path):
@@ -119,3 +124,25 @@ def test_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, theirs, zk):
     assert below(theirs, '/whole') == {'ours', 'zookeeper', 'zookeeper/a', 'gone', 'gone/lock'}
     run('export', '--delete', '/', '@/')
     assert theirs.exists('/zookeeper/quota/theirs') and below(theirs, '/whole') == {'gone', 'gone/lock'}
+
+
+@pytest.mark.skipif(ensemble.missing() is not None, reason="Java and Debian's package zookeeper are not installed")
+def test_what_adopt_has_left_out_stays(connect, tmp_path):
+    with contextlib.ExitStack() as stack:
+        server = ensemble.quick(tmp_path / 'zookeeper').start()
+        stack.callback(server.stop)
+        theirs, long = connect(server.port), 'n' * 8193
+        for path in (f'/gone/{long}', '/gone/plain'):
+            theirs.create(path, makepath=True)
+        theirs.create('/listed', b'value', acl=LONG_LIST)
+        theirs.stop()
+        server.stop()
+        subprocess.run([binary(), 'adopt', server.directory / 'data', '--leave-out', '--data-dir', tmp_path / 'adopted'],
+                       check=True, timeout=patience(60), env=environment())
+        node = Daemon(tmp_path / 'adopted').start()
+        stack.callback(node.stop)
+        connect(node.port).delete('/gone', recursive=True)
+        command(node, server.start(), tmp_path)('export', '--delete', '/', '@/')
+        theirs = connect(server.port)
+        assert theirs.get_children('/gone') == [long] and theirs.get_acls('/listed')[0] == LONG_LIST
+        theirs.stop()
