@@ -391,14 +391,15 @@ static void see_to_all(struct zk_worker *worker)
 
 // ---- Results and changes -----------------------------------------------------------------------
 
-static void take_inbox(struct zk_worker *worker)
+// A barrier may have passed after an open view began, so it waits for the next turn.
+static void take_inbox(struct zk_worker *worker, bool view_is_open)
 {
     struct fifo_link *link;
 
     pthread_mutex_lock(&worker->lock);
     struct fifo guests = fifo_take(&worker->guests);
     struct fifo results = fifo_take(&worker->results);
-    struct fifo came = fifo_take(&worker->passed);
+    struct fifo came = view_is_open ? (struct fifo){0} : fifo_take(&worker->passed);
     worker->ends = worker->stopping;
     pthread_mutex_unlock(&worker->lock);
     while ((link = fifo_pop(&guests)) != NULL) {
@@ -581,7 +582,7 @@ static void look(struct zk_worker *worker)
     if (worker->behind) {
         worker->noted = answered;
     } else {
-        take_inbox(worker);
+        take_inbox(worker, true);
         worker->checks = false;
         renew_identities(worker, view.view);
         advance(worker, view.view, zxid);
@@ -604,7 +605,7 @@ static bool has_news(const struct zk_worker *worker)
 
 static void take_turn(struct zk_worker *worker)
 {
-    take_inbox(worker);
+    take_inbox(worker, false);
     take_changes(worker);
     if (worker->watches.count == 0)
         settle_until(worker, UINT64_MAX);

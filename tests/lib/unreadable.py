@@ -71,21 +71,25 @@ ssize_t pread(int descriptor, void *into, size_t length, off_t offset)
 """
 
 
+def preloading(directory, source):
+    """The environment in which a process takes these C functions instead of those of its libraries."""
+    compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
+    if compiler is None:
+        pytest.skip('NO C COMPILER: no function could be replaced')
+    library = pathlib.Path(directory) / 'preloaded.so'
+    subprocess.run([compiler, '-x', 'c', '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-o', library, '-'], input=source.encode(), check=True)
+    return {'LD_PRELOAD': str(library), 'ASAN_OPTIONS': 'verify_asan_link_order=0:' + os.environ.get('ASAN_OPTIONS', '')}
+
+
 class BadPlaces:
     """The environment for a process, and the places that it cannot read."""
 
     def __init__(self, directory):
-        compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
-        if compiler is None:
-            pytest.skip('NO C COMPILER: unreadable places were not tested')
-        self.library = pathlib.Path(directory) / 'unreadable.so'
+        self.preloading = preloading(directory, SHIM)
         self.places = pathlib.Path(directory) / 'unreadable'
-        subprocess.run([compiler, '-x', 'c', '-shared', '-fPIC', '-O2', '-Wall', '-Werror', '-o', self.library, '-'],
-                       input=SHIM.encode(), check=True)
 
     def environment(self):
-        return {'LD_PRELOAD': str(self.library), 'UNREADABLE': str(self.places),
-                'ASAN_OPTIONS': 'verify_asan_link_order=0:' + os.environ.get('ASAN_OPTIONS', '')}
+        return {**self.preloading, 'UNREADABLE': str(self.places)}
 
     def spoil(self, path, offset):
         with open(self.places, 'a', encoding='utf-8') as file:
