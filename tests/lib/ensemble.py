@@ -33,6 +33,7 @@ JARS_39 = {
 }
 DOWNLOAD_DEADLINE_S = 300  # for each of two steps
 START_DEADLINE_S = patience(60)
+QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options with which Java starts fast
 SETTINGS = {
     'tickTime': 2000, 'initLimit': 10, 'syncLimit': 5, 'maxClientCnxns': 0, 'admin.enableServer': 'false',
     '4lw.commands.whitelist': '*',
@@ -178,17 +179,17 @@ class ZooKeeper:
 
 def quick(directory, version=None, **settings):
     """One for tests: it starts fast, and keeps nothing for a loss of power."""
-    return ZooKeeper(directory, options=('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'), version=version,
-                     forceSync='no', preAllocSize=1024, **settings)
+    return ZooKeeper(directory, options=QUICK, version=version, forceSync='no', preAllocSize=1024, **settings)
 
 
-def ensemble(directory, count, version=None, **settings):
-    """So many servers, which serve."""
+def ensemble(directory, count, version=None, options=('-Xmx1000m',), numbers=None, **settings):
+    """So many servers, which serve. Their `numbers` begin with 1, unless they are given."""
     ports = free_ports(3 * count)
-    for number in range(1, count + 1):
-        settings[f'server.{number}'] = f'127.0.0.1:{ports[number - 1]}:{ports[count + number - 1]}'
-    servers = [ZooKeeper(f'{directory}/zookeeper{number}', ports[2 * count + number - 1], number, ('-Xmx1000m',), version, **settings)
-               for number in range(1, count + 1)]
+    numbers = numbers or range(1, count + 1)
+    for i, number in enumerate(numbers):
+        settings[f'server.{number}'] = f'127.0.0.1:{ports[i]}:{ports[count + i]}'
+    servers = [ZooKeeper(f'{directory}/zookeeper{number}', ports[2 * count + i], number, options, version, **settings)
+               for i, number in enumerate(numbers)]
     for server in servers:
         server.spawn()
     try:
