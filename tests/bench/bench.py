@@ -16,6 +16,7 @@ import threading
 import time
 
 import access
+import adopt
 import beside_zookeeper
 import locks
 import nodes
@@ -262,6 +263,7 @@ def main():
     parser.add_argument("--access", action="store_true", help="the table of access control and TLS")
     parser.add_argument("--zookeeper", action="store_true",
                         help="ZooKeeper's clients at three nodes of Curlew, and at three ZooKeepers")
+    parser.add_argument("--adopt", action="store_true", help="the silence while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
     parser.add_argument("--only", choices=["small", "connections", "live", "undo", "checkpoints", "million", *nodes.PARTS,
                                            *watch.PARTS, *access.PARTS, *locks.PARTS])
@@ -274,6 +276,8 @@ def main():
     try:
         if arguments.zookeeper:
             beside_zookeeper.table(directory)
+        elif arguments.adopt:
+            adopt.table(directory, arguments.znodes)
         elif arguments.watch:
             watch.table(directory, arguments.only)
         elif arguments.access:
