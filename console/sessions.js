@@ -13,7 +13,7 @@ function cells(session) {
 		session.bound ? make('td', `n${session.node}`) : make('td.soft', 'renews by itself'), owns ? make('td', plural(owns, 'znode')) : make('td.soft', 'nothing')];
 }
 
-const load = async () => (await readAll('v1/sessions?limit=10000', 'sessions')).reverse();
+const load = async () => (await readAll('v1/sessions?limit=10000', 'sessions')).sort((a, b) => a.ctime - b.ctime).reverse();
 
 export function open(place, shell) {
 	const end = ({id, name}, reload) => shell.attempt(async () => {

@@ -4663,7 +4663,7 @@ components:
         next: {$ref: '#/components/schemas/Next'}
     SessionId:
       type: string
-      description: The id of a session or token. It is the zxid that created it, in hexadecimal.
+      description: The id of a session or token. It is the zxid that created it, in hexadecimal. An adopted session keeps the id that ZooKeeper gave it.
       pattern: '^0x[1-9a-f][0-9a-f]{0,15}$'
     TimeoutMs:
       type: integer

@@ -67,26 +67,6 @@ static enum error require_same_files(struct adopt *adopt)
     return error;
 }
 
-static enum error require_digest(struct adopt *adopt)
-{
-    const struct progress *progress = &adopt->progress;
-
-    if (progress->digest.known && digest_is(&progress->sums.digest, progress->digest.value))
-        return ERROR_OK;
-    if (progress->doubtful)
-        return failure_set(&adopt->failure, ERROR_CORRUPT,
-                           "the log in %s may lack what a snapshot had that was passed over: name "
-                           "the directory of another server",
-                           adopt->chosen->log_directory);
-    if (!progress->digest.known)
-        return ERROR_OK;
-    return failure_set(
-        &adopt->failure, ERROR_CORRUPT,
-        "the tree at 0x%" PRIx64
-        " has another digest than ZooKeeper's: please report this; nothing was written",
-        progress->zxid);
-}
-
 static size_t count_named_voters(const struct adopt *adopt)
 {
     size_t named = 0;
@@ -138,10 +118,9 @@ static enum error require_keepable(struct adopt *adopt)
 
 static enum error judge(struct adopt *adopt)
 {
-    enum error error = require_digest(adopt);
+    // Clients wait during the final run, so it does not look at every znode.
+    enum error error = survey_run(adopt->cluster.state, !adopt->final, &adopt->survey);
 
-    if (error == ERROR_OK) // clients wait during the final run
-        error = survey_run(adopt->cluster.state, !adopt->final, &adopt->survey);
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt);
     return error == ERROR_OK ? require_keepable(adopt) : error;
@@ -239,17 +218,16 @@ static enum error read_and_judge(struct adopt *adopt)
     enum error error =
         reading_run(adopt->chosen, state, adopt->prepared, adopt->options->container_retention_ms,
                     &adopt->progress, &adopt->failure);
+    bool is_read = error == ERROR_OK;
 
-    if (error == ERROR_OK)
+    if (is_read)
         error = judge(adopt);
-    if (adopt->final && require_same_files(adopt) != ERROR_OK)
+    if (adopt->final && require_same_files(adopt) != ERROR_OK) // also explains what seems damaged
         error = ERROR_LOCKED;
     adopt->position = *state_writing_position(state);
-    // A draft with a wrong digest may be the cause of it, and is not kept.
-    bool is_sound = error == ERROR_MISSING || error == ERROR_TOO_MANY_NODES;
     if (error == ERROR_OK && adopt->request->prepare)
         return state_save(state, PREPARED_STATE);
-    if (adopt->prepared && is_sound)
+    if (error != ERROR_OK && is_read && adopt->prepared)
         state_save(state, PREPARED_STATE);
     return error;
 }

@@ -12,12 +12,15 @@
 #include "server/adopt/replay.h"
 #include "server/adopt/snapshot.h"
 
+enum { SNAPSHOTS_TRIED = 3 }; // until the digest is right
+
 struct reading {
     const struct server_files *files;
     struct state *state;
     struct draft draft;
     struct progress *progress;
     struct failure *failure;
+    size_t snapshots;    // the oldest ones, of which none was tried yet
     bool anchored;       // the log is known to continue the draft
     uint64_t due;        // the last change that the snapshot is known to hold
     const char *log;     // being read
@@ -129,6 +132,27 @@ static enum error require_due(const struct reading *reading)
                        reading->files->log_directory, progress->last_zxid, due);
 }
 
+// Errors: FOREIGN if the digest differs.
+static enum error require_proof(const struct reading *reading)
+{
+    const struct progress *progress = reading->progress;
+
+    if (progress->digest.known && digest_is(&reading->draft.sums.digest, progress->digest.value))
+        return ERROR_OK;
+    if (progress->doubtful)
+        return failure_set(reading->failure, ERROR_CORRUPT,
+                           "the log in %s may lack what a damaged snapshot had: name the directory "
+                           "of another server",
+                           reading->files->log_directory);
+    if (!progress->digest.known)
+        return ERROR_OK;
+    return failure_set(
+        reading->failure, ERROR_FOREIGN,
+        "the tree at 0x%" PRIx64
+        " has another digest than ZooKeeper's: please report this; nothing was written",
+        progress->zxid);
+}
+
 // ---- The draft ---------------------------------------------------------------------------------
 
 static enum error begin_empty(struct reading *reading)
@@ -160,8 +184,8 @@ static enum error load_newest_snapshot(struct reading *reading)
     const struct file_list *snapshots = &reading->files->snapshots;
     struct progress *progress = reading->progress;
 
-    for (size_t i = snapshots->count; i > 0; i--) {
-        const struct numbered_file *file = &snapshots->files[i - 1];
+    while (reading->snapshots > 0) {
+        const struct numbered_file *file = &snapshots->files[--reading->snapshots];
         struct snapshot snapshot = {.zxid = file->zxid,
                                     .newest = begins_epoch(file->zxid) ? 0 : file->zxid};
         enum error error = begin_empty(reading);
@@ -182,7 +206,14 @@ static enum error load_newest_snapshot(struct reading *reading)
     return begin_empty(reading);
 }
 
-static enum error read_all(struct reading *reading)
+static enum error finish(struct reading *reading, enum error error)
+{
+    if (error == ERROR_OK)
+        error = require_due(reading);
+    return end(reading, error == ERROR_OK ? require_proof(reading) : error);
+}
+
+static enum error read_from_snapshot(struct reading *reading)
 {
     *reading->progress = (struct progress){.program = PACKAGE_VERSION};
     reading->anchored = true;
@@ -190,7 +221,28 @@ static enum error read_all(struct reading *reading)
     enum error error = load_newest_snapshot(reading);
     if (error == ERROR_OK)
         error = read_logs(reading, reading->progress->zxid + 1);
-    return end(reading, error == ERROR_OK ? require_due(reading) : error);
+    return finish(reading, error);
+}
+
+// A snapshot can miss a change that the log cannot repair: with closeSessionTxn off, the end of a
+// session does not name its ephemerals. An older snapshot is then still right.
+static enum error read_all(struct reading *reading)
+{
+    reading->snapshots = reading->files->snapshots.count;
+    enum error error = read_from_snapshot(reading);
+    if (error != ERROR_FOREIGN)
+        return error;
+    const struct failure first = *reading->failure;
+    for (unsigned i = 1; i < SNAPSHOTS_TRIED && error == ERROR_FOREIGN && reading->snapshots > 0;
+         i++) {
+        fputs("curlewd: the digest differs; trying an older snapshot\n", stderr);
+        *reading->failure = (struct failure){0};
+        error = read_from_snapshot(reading);
+    }
+    if (error != ERROR_FOREIGN && error != ERROR_CORRUPT)
+        return error;
+    *reading->failure = first;
+    return ERROR_CORRUPT;
 }
 
 // Errors: FOREIGN, CORRUPT if the draft cannot be continued.
@@ -212,12 +264,7 @@ static enum error read_rest(struct reading *reading)
     reading->draft.sums = progress->sums;
     reading->earlier = "the prepared data";
     error = read_logs(reading, progress->last_zxid);
-    bool wrong = progress->digest.known
-                     ? !digest_is(&reading->draft.sums.digest, progress->digest.value)
-                     : progress->doubtful;
-    if (error == ERROR_OK && (!reading->anchored || wrong))
-        error = ERROR_FOREIGN;
-    return end(reading, error == ERROR_OK ? require_due(reading) : error);
+    return finish(reading, error == ERROR_OK && !reading->anchored ? ERROR_FOREIGN : error);
 }
 
 enum error reading_run(const struct server_files *files, struct state *state, bool prepared,

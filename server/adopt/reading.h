@@ -20,6 +20,7 @@ struct progress {
     struct draft_sums sums;
 };
 
+// Compares the result with ZooKeeper's digest, if the log has one.
 // `prepared`: the state holds a draft; else it is empty. Prints what it passes over to standard error.
 // Errors: CORRUPT, IO, DISK_FULL, SESSIONS_FULL; the last three may have no sentence.
 enum error reading_run(const struct server_files *files, struct state *state, bool prepared,
