@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "server/adopt/reading.h"
@@ -14,6 +15,7 @@
 #include "server/backup/check.h"
 #include "server/backup/new_cluster.h"
 #include "server/backup/scratch.h"
+#include "server/members/peer_list.h"
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
 
@@ -41,6 +43,28 @@ static const char *plural(uint64_t count)
 }
 
 // ---- Refusals ----------------------------------------------------------------------------------
+
+// A node that starts in another directory, or with another number, would end all sessions.
+static enum error require_target(struct adopt *adopt)
+{
+    const struct options *options = adopt->options;
+    char host[PEER_HOST_MAX] = "";
+    struct peer_list peers;
+
+    if (!adopt->request->dry_run && !options_is_given(options, "data-dir"))
+        return failure_set(&adopt->failure, ERROR_USAGE,
+                           "name the data directory of the new node with --data-dir");
+    enum error error = peer_list_parse(options->peers, &peers, &adopt->failure);
+    if (error != ERROR_OK || peers.count == 0)
+        return error;
+    gethostname(host, sizeof host - 1);
+    uint16_t number = options->id != 0 ? (uint16_t)options->id : peer_list_by_host(&peers, host);
+    if (peer_list_find(&peers, number) != NULL)
+        return ERROR_OK;
+    return failure_set(
+        &adopt->failure, ERROR_USAGE,
+        "--peers does not name this host, %s: give its number in that list with --id", host);
+}
 
 static enum error find_servers(struct adopt *adopt)
 {
@@ -79,7 +103,7 @@ static size_t count_named_voters(const struct adopt *adopt)
 }
 
 // An acknowledged write is on a majority, so one server of any majority has them all.
-static enum error require_majority(struct adopt *adopt)
+static enum error require_majority(const struct adopt *adopt, struct failure *failure)
 {
     static const char way_out[] =
         "or give --stopped-last if it led and was stopped after the others";
@@ -89,14 +113,14 @@ static enum error require_majority(struct adopt *adopt)
     if (adopt->request->stopped_last || adopt->chosen->epoch < 0)
         return ERROR_OK;
     if (voters == 0 && adopt->request->count == 1)
-        return failure_set(&adopt->failure, ERROR_MISSING,
+        return failure_set(failure, ERROR_MISSING,
                            "this is the directory of one server of an ensemble: name those of a "
                            "majority, %s",
                            way_out);
     if (named >= needed)
         return ERROR_OK;
     return failure_set(
-        &adopt->failure, ERROR_MISSING,
+        failure, ERROR_MISSING,
         "the ensemble has %zu servers that vote, and you have named the directory of "
         "%zu: name %zu or more, %s",
         voters, named, needed, way_out);
@@ -122,7 +146,7 @@ static enum error judge(struct adopt *adopt)
     enum error error = survey_run(adopt->cluster.state, !adopt->final, &adopt->survey);
 
     if (error == ERROR_OK && adopt->final)
-        error = require_majority(adopt);
+        error = require_majority(adopt, &adopt->failure);
     return error == ERROR_OK ? require_keepable(adopt) : error;
 }
 
@@ -234,8 +258,10 @@ static enum error read_and_judge(struct adopt *adopt)
 
 static enum error run(struct adopt *adopt)
 {
-    enum error error = find_servers(adopt);
+    enum error error = require_target(adopt);
 
+    if (error == ERROR_OK)
+        error = find_servers(adopt);
     if (error == ERROR_OK)
         error = open_state(adopt);
     if (error == ERROR_OK)
@@ -286,8 +312,11 @@ static void report_result(const struct adopt *adopt)
 static void report(const struct adopt *adopt)
 {
     const struct survey *survey = &adopt->survey;
+    struct failure later;
 
     report_result(adopt);
+    if (require_majority(adopt, &later) != ERROR_OK)
+        printf("for the final run, %s\n", later.text);
     if (adopt->final)
         puts("the user anonymous has write on /, so clients need no token, over HTTP either");
     if (survey->odd > 0)
