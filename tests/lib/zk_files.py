@@ -223,6 +223,8 @@ class Server:
     def create(self, path: str, data: bytes | None = b'', acl: Acl = OPEN, owner: int = 0, kind: int = CREATE) -> None:
         """`owner` is 0, a session, CONTAINER or ttl(); `kind` is CREATE or CREATE2."""
         assert path not in self.znodes, path
+        if self._parts is not None and self.release < '3.9':
+            kind = CREATE  # ZooKeeper 3.8 cannot read a multi with CREATE2
         zxid, now = self.zxid + 1, self.now + 1
         with self.changing(parent_of(path)) as parent:
             parent.cversion += 1
