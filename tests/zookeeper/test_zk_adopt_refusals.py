@@ -1,0 +1,498 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`curlewd adopt` gives the right tree or a sentence, never a wrong tree. A refusal changes no file."""
+import contextlib
+import os
+import shutil
+import subprocess
+import sys
+import threading
+
+import pytest
+import raw
+from adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_refuses, catch_up_by_snapshot, contents, running,
+                          shown_kinds, shown_tree)
+from client import Client, expect
+
+import zk_files
+from zk_files import Server
+
+REFUSED, USAGE, DAMAGED = 1, 64, 65
+NOW_MS = 1_700_000_000_000  # for servers that must write the same bytes
+NO_AUTH = -102
+HEADER = 16  # bytes of a log before its first record
+
+
+@pytest.fixture
+def server(tmp_path):
+    return Server(tmp_path / 'zookeeper')
+
+
+@pytest.fixture
+def target(tmp_path):
+    return tmp_path / 'curlew'
+
+
+def flipped(content, at, bit=0):
+    return content[:at] + bytes([content[at] ^ 1 << bit]) + content[at + 1:]
+
+
+def dry_run(server):
+    return adopt(server.directory, '--dry-run')
+
+
+# ---- The end of the log, and damage --------------------------------------------------------------
+
+
+def last_records(server):
+    """Writes three records. Returns what a dry run reports before them and after each, by the end of the log."""
+    server.create('/first', b'value')
+    summaries = {server.log_end: dry_run(server).summary}
+    for write in (server.open_session, lambda: server.create('/a', b'B\0B\0', owner=server.next_session), lambda: server.delete('/first')):
+        write()
+        summaries[server.log_end] = dry_run(server).summary
+    assert len(set(summaries.values())) == 4
+    return summaries
+
+
+@pytest.mark.parametrize('zeros', [0, 1000])
+def test_the_log_cut_at_each_byte(server, zeros):
+    summaries = last_records(server)
+    whole = server.log.read_bytes()
+    for length in range(min(summaries), server.log_end + 1):
+        server.log.write_bytes(whole[:length] + bytes(zeros))
+        assert dry_run(server).summary == summaries[max(end for end in summaries if end <= length)], length
+
+
+@pytest.mark.parametrize('length, zeros', [(0, 0), (0, 1000), (7, 0), (HEADER, 0), (HEADER, 1000), (HEADER + 20, 0), (HEADER + 20, 1000)])
+def test_a_last_log_without_a_whole_record(server, target, length, zeros):
+    History(server, 1).run(20)
+    server.log.with_name(f'log.{server.zxid + 1:x}').write_bytes(server.log.read_bytes()[:length] + bytes(zeros))
+    assert_adopts(server, target)
+
+
+@pytest.mark.parametrize('release', ['3.5', '3.6'])
+def test_a_flipped_bit_in_the_log_loses_no_record(tmp_path, release):
+    """Each byte of the header and of the last two records, and each bit of their lengths: a longer record would end in the zeros, as a torn one does."""
+    server = Server(tmp_path / 'zookeeper', release=release)
+    ends = sorted(last_records(server))
+    whole, wanted = server.log.read_bytes(), dry_run(server).summary
+    places = [(at, at % 8) for at in [*range(HEADER), *range(ends[1], ends[3], 1 if release == '3.6' else 7)]]
+    wrong = []
+    for at, bit in places + [(start + at, bit) for start in ends[1:3] for at in range(8, 12) for bit in range(8)]:
+        server.log.write_bytes(flipped(whole, at, bit))
+        done = dry_run(server)
+        if not (done.summary == wanted if done.status == 0 else done.status == DAMAGED and 'log.1' in done.text):
+            wrong.append((at, bit, done))
+    assert wrong == []
+
+
+def test_damage_is_reported_with_its_place(server, target):
+    ends = sorted(last_records(server))
+    server.log.write_bytes(flipped(server.log.read_bytes(), ends[1] + 30))
+    assert_refuses(DAMAGED, f'log.1 is damaged at byte {ends[1]}: name the directory of another server', target, server.directory)
+
+
+def test_zeros_in_the_place_of_a_record_are_not_the_end(server, target):
+    ends = sorted(last_records(server))
+    whole = server.log.read_bytes()
+    server.log.write_bytes(whole[:ends[1]].ljust(ends[2], b'\0') + whole[ends[2]:])
+    assert_refuses(DAMAGED, 'log.1 is damaged', target, server.directory)
+
+
+def test_a_torn_record_that_the_next_log_repeats(server, target):
+    """The server was killed in a write, and started again."""
+    server.create('/a')
+    with open(server.log, 'r+b') as log:
+        log.seek(server.log_end)
+        log.write(zk_files.framed(b'torn' * 20)[:50])
+    server.log = None
+    server.create('/b')
+    assert_adopts(server, target)
+
+
+@pytest.mark.parametrize('kind, body', [
+    (99, b''), (zk_files.DELETE, zk_files.int32(1000)), (zk_files.DELETE, zk_files.int32(-1)), (zk_files.MULTI, zk_files.int32(2**31 - 1)),
+    (zk_files.CREATE, zk_files.string('no-slash') + zk_files.buffer(b'') + zk_files.acl_bytes(zk_files.OPEN) + bytes(5))],
+    ids=['type', 'long path', 'null path', 'parts', 'relative path'])
+def test_a_senseless_record_with_a_right_checksum(tmp_path, target, kind, body):
+    server = Server(tmp_path / 'zookeeper', release='3.5')
+    server.record(kind, body)
+    assert_refuses(DAMAGED, 'log.1', target, server.directory)
+
+
+@pytest.mark.parametrize('ending', ['', '.gz', '.snappy'])
+def test_a_damaged_snapshot_is_never_believed(tmp_path, ending):
+    """The log has only a later record without a digest, so there is no other way to the tree and no other check."""
+    server = Server(tmp_path / 'zookeeper', release='3.9')
+    server.create('/a', b'value', access_list(1), server.open_session())
+    server.log.unlink()
+    (server.directory / 'version-2/snapshot.0').unlink()
+    file = server.snapshot(ending)
+    server.release = '3.5'
+    server.fail()
+    whole, wanted = file.read_bytes(), dry_run(server).summary
+    refused = 0
+    for damaged in [flipped(whole, at, at % 8) for at in range(0, len(whole), 7)] + [whole[:length] for length in range(0, len(whole), 37)]:
+        file.write_bytes(damaged)
+        done = dry_run(server)
+        assert done.summary == wanted if done.status == 0 else done.status == DAMAGED and 'snapshot' in done.text, done
+        refused += done.status != 0
+    assert refused > len(whole) // 10  # the digest, and headers of the compressions, are not needed
+
+
+@pytest.mark.parametrize('ending', ['', '.gz', '.snappy'])
+def test_an_older_snapshot_serves_for_damaged_ones(server, target, ending):
+    history, files = History(server, 2), []
+    for _ in range(4):
+        history.run(60)
+        files.append(history.snapshot(ending, fuzz=3))
+    files[3].write_bytes(b'')
+    files[2].write_bytes(files[2].read_bytes()[:files[2].stat().st_size // 2])
+    files[1].write_bytes(flipped(files[1].read_bytes(), files[1].stat().st_size // 2))
+    said = assert_adopts(server, target).text
+    assert [f'{file} is incomplete or damaged' in said for file in files] == [False, True, True, True]
+
+
+@pytest.mark.parametrize('release', ['3.5', '3.6'])
+@pytest.mark.parametrize('then', ['nothing', 'a write', 'an election and a write'])
+def test_a_damaged_snapshot_whose_records_are_in_no_log(tmp_path, target, release, then):
+    server = Server(tmp_path / 'zookeeper', release=release, voters=3)
+    server.create('/old')
+    file = catch_up_by_snapshot(server)
+    file.write_bytes(flipped(file.read_bytes(), 200))
+    if 'election' in then:
+        server.new_epoch(2)
+    if 'write' in then:
+        server.create('/later')
+    assert_refuses(DAMAGED, 'directory of another server', target, server.directory, '--stopped-last')
+
+
+def three_logs(server):
+    logs = []
+    for name in 'abc':
+        server.log = None
+        server.create(f'/{name}')
+        server.set(f'/{name}', b'value')
+        logs.append(server.log)
+    return logs
+
+
+@pytest.mark.parametrize('release', ['3.4', '3.6'])
+@pytest.mark.parametrize('lost, sentence', [
+    (0, 'missing|no snapshot'), (1, 'log.1 ends at 0x2 and .*/log.5 begins at 0x5: 2 transactions are missing; name the directory of another server')])
+def test_a_gap(tmp_path, target, release, lost, sentence):
+    server = Server(tmp_path / 'zookeeper', release=release)
+    three_logs(server)[lost].unlink()
+    assert_refuses(DAMAGED, sentence, target, server.directory)
+
+
+def test_a_gap_at_the_beginning_of_an_epoch(tmp_path, target):
+    server = Server(tmp_path / 'zookeeper', release='3.5', voters=3)
+    server.create('/old')
+    server.new_epoch(2)
+    three_logs(server)[0].unlink()
+    assert_refuses(DAMAGED, 'missing', target, server.directory, '--stopped-last')
+
+
+def test_another_digest(server, target):
+    server.create('/a')
+    server.digest += 1
+    server.create('/b')
+    assert_refuses(DAMAGED, "the tree at 0x2 has another digest than ZooKeeper's: please report this; nothing was written", target, server.directory)
+
+
+@pytest.mark.parametrize('release', ['3.5', '3.6'])
+def test_a_snapshot_that_is_ahead_of_its_log(tmp_path, target, release):
+    """It has half of a multi that the log has lost."""
+    server = Server(tmp_path / 'zookeeper', release=release)
+    server.create('/a')
+    server.create('/b')
+    calls = iter(range(100))
+
+    def meanwhile():
+        if next(calls) == 7:  # between /a and /b
+            with server.multi():
+                server.set('/a', b'new')
+                server.set('/b', b'new')
+    server.snapshot('', meanwhile)
+    server.log.unlink()
+    assert_refuses(DAMAGED, 'ends at 0x2, but a snapshot has changes up to 0x3', target, server.directory)
+
+
+def test_a_list_that_no_file_has(server, target):
+    server.create('/a', acl=access_list(1))
+    server.znodes['/a'].acl = zk_files.OPEN
+    calls = iter(range(100))
+    server.snapshot('', lambda: next(calls) == 2 and setattr(server.znodes['/a'], 'acl', access_list(1)))
+    server.create('/b')
+    assert_refuses(REFUSED, r'/a \(the access list: the snapshot does not have it', target, server.directory)
+
+
+# ---- Directories ---------------------------------------------------------------------------------
+
+
+def test_no_data(tmp_path, target):
+    (tmp_path / 'empty').mkdir()
+    assert_refuses(REFUSED, f'{tmp_path}/empty has no version-2: name the dataDir of zoo.cfg', target, tmp_path / 'empty')
+    assert_refuses(REFUSED, f'{tmp_path}/none', target, tmp_path / 'none')
+    (tmp_path / 'empty/version-2').mkdir()
+    assert_refuses(REFUSED, f'{tmp_path}/empty', target, tmp_path / 'empty')
+
+
+def test_usage(server, target):
+    assert_refuses(USAGE, 'adopt', target)
+    assert_refuses(USAGE, '--log-dir', target, server.directory, '--log-dir', server.directory, '--log-dir', server.directory)
+    assert_refuses(USAGE, '--nonsense', target, server.directory, '--nonsense')
+
+
+@pytest.mark.parametrize('snapshot', [False, True])
+def test_a_forgotten_log_dir(tmp_path, target, snapshot):
+    server = Server(tmp_path / 'zookeeper', tmp_path / 'logs')
+    server.create('/a')
+    if snapshot:
+        server.snapshot()
+    server.create('/b')
+    assert_refuses(REFUSED, '--log-dir', target, server.directory)
+    assert_adopts(server, target, server.directory, '--log-dir', server.log_directory)
+
+
+def test_a_data_dir_that_is_in_use(server, target):
+    server.create('/a')
+    assert_adopts(server, target)
+    for more in ([], ['--prepare']):
+        assert_refuses(REFUSED, 'belongs to a node already', target, server.directory, *more)
+
+
+def test_a_data_dir_that_is_zookeepers(server):
+    server.create('/a')
+    assert_refuses(REFUSED, str(server.directory), server.directory, server.directory)
+
+
+def test_a_refusal_leaves_an_empty_data_dir_empty(server, target):
+    target.mkdir()
+    three_logs(server)[1].unlink()
+    assert_refuses(DAMAGED, 'missing', target, server.directory)
+
+
+@contextlib.contextmanager
+def other_process(*arguments, **more):
+    with subprocess.Popen([sys.executable, '-c', 'import sys; sys.stdin.read()', *arguments], stdin=subprocess.PIPE, **more) as process:
+        yield process
+
+
+def test_a_server_that_has_its_log_open(server, target):
+    server.create('/a')
+    with open(server.log, 'ab') as log, other_process(stdout=log) as process:
+        log.close()
+        assert_refuses(REFUSED, f'process {process.pid} has {server.log} open: stop ZooKeeper first', target, server.directory)
+
+
+def test_a_server_that_has_only_its_pid_file(server, target):
+    server.create('/a')
+    with other_process('org.apache.zookeeper.server.quorum.QuorumPeerMain') as process:
+        (server.directory / 'zookeeper_server.pid').write_text(str(process.pid))
+        assert_refuses(REFUSED, f'{process.pid}.*stop ZooKeeper first', target, server.directory)
+    assert_adopts(server, target)
+
+
+def test_a_refusal_keeps_a_preparation(server, target):
+    server.create('/a')
+    assert adopt(server.directory, '--prepare', '--data-dir', target).status == 0
+    server.create('/b')
+    with open(server.log, 'ab'):
+        assert_refuses(REFUSED, 'stop ZooKeeper first', target, server.directory)
+    assert 'again' not in assert_adopts(server, target).text
+
+
+def test_files_that_change(server, target):
+    """The writer is not seen, as if it ran on another host. A run that no write has met may succeed, and is repeated."""
+    server.create('/a')
+    server.fill('/a', 20000)
+    server.create('/b')
+    done = threading.Event()
+
+    def touch():
+        while not done.wait(0.001):
+            os.truncate(server.log, server.log.stat().st_size + 1)
+    writer = threading.Thread(target=touch)
+    writer.start()
+    try:
+        for _ in range(20):
+            result = adopt(server.directory, '--data-dir', target)
+            if result.status != 0:
+                break
+            shutil.rmtree(target)
+    finally:
+        done.set()
+        writer.join()
+    assert result.status == REFUSED and f'{server.directory} changes: stop ZooKeeper first' in result.text
+    assert contents(target) == {}
+
+
+def members(tmp_path, voters, observers=0, release='3.6'):
+    """Servers that have the same records in their logs."""
+    servers = [Server(tmp_path / f'zookeeper{number}', release=release, voters=voters, observers=observers, myid=number, now=NOW_MS)
+               for number in range(1, voters + observers + 1)]
+    for server in servers:
+        server.next_session = 1 << 56
+        server.create('/common', owner=server.open_session(LONG_TIMEOUT_MS))
+    return servers
+
+
+def directories(*servers):
+    return [server.directory for server in servers]
+
+
+def test_one_of_three(tmp_path, target):
+    server = members(tmp_path, 3)[1]
+    assert_refuses(REFUSED, 'the ensemble has 3 servers that vote, and you have named the directory of 1: name 2 or more, '
+                   'or give --stopped-last if it led and was stopped after the others', target, server.directory)
+    assert f'adopted from {server.directory}, server 2, at zxid' in assert_adopts(server, target, server.directory, '--stopped-last').text
+
+
+def test_an_ensemble_of_unknown_size(tmp_path, target):
+    servers = members(tmp_path, 3, release='3.4')
+    assert_refuses(REFUSED, '--stopped-last', target, servers[0].directory)
+    assert_adopts(servers[0], target, *directories(*servers[:2]))
+
+
+@pytest.mark.parametrize('order', [(0, 1, 2), (2, 1, 0), (1, 0), (2, 1)])
+def test_the_highest_zxid_counts(tmp_path, target, order):
+    servers = members(tmp_path, 3)
+    servers[1].create('/newest')
+    assert_adopts(servers[1], target, *directories(*(servers[at] for at in order)))
+
+
+@pytest.mark.parametrize('step', [1, -1])
+def test_a_higher_epoch_beats_a_higher_zxid(tmp_path, target, step):
+    old_leader, follower, _ = members(tmp_path, 3)
+    old_leader.create('/never-acknowledged')
+    zxid = follower.zxid
+    follower.new_epoch(2)
+    follower.zxid = zxid
+    assert_adopts(follower, target, *directories(old_leader, follower)[::step])
+
+
+def test_each_directory_has_its_log_dir(tmp_path, target):
+    servers = [Server(tmp_path / f'data{number}', tmp_path / f'logs{number}', voters=3, myid=number, now=NOW_MS) for number in (1, 2)]
+    for server in servers:
+        server.create('/common')
+    servers[1].create('/newest')
+    assert_adopts(servers[1], target, *directories(*servers), '--log-dir', tmp_path / 'logs1', '--log-dir', tmp_path / 'logs2')
+
+
+def test_the_same_server_twice(tmp_path, target):
+    server = members(tmp_path, 3)[0]
+    shutil.copytree(server.directory, tmp_path / 'copy')
+    for second in (server.directory, tmp_path / 'copy'):
+        assert_refuses(USAGE, 'both belong to server 1', target, server.directory, second)
+
+
+def test_five_servers_need_three_directories(tmp_path, target):
+    servers = members(tmp_path, 5)
+    assert_refuses(REFUSED, 'the ensemble has 5 servers', target, *directories(*servers[:2]))
+    assert_adopts(servers[0], target, *directories(*servers[:3]))
+
+
+def test_observers_do_not_count(tmp_path, target):
+    servers = members(tmp_path, 3, observers=2)
+    assert_refuses(REFUSED, 'the ensemble has 3 servers', target, *directories(servers[0], *servers[3:]))
+    assert_adopts(servers[0], target, *directories(*servers[:2]))
+
+
+def test_the_size_of_the_ensemble_is_that_of_the_last_reconfig(tmp_path, target):
+    servers = members(tmp_path, 3)
+    for server in servers:
+        server.set('/zookeeper/config', zk_files.configuration(5), zk_files.RECONFIG)
+    assert_refuses(REFUSED, 'the ensemble has 5 servers', target, *directories(*servers[:2]))
+
+
+def test_damage_in_the_newest_directory_does_not_choose_an_older_one(tmp_path, target):
+    behind, newest, _ = members(tmp_path, 3)
+    start = newest.log_end
+    newest.create('/acknowledged')
+    newest.create('/also')
+    newest.log.write_bytes(flipped(newest.log.read_bytes(), start + 30))
+    assert_refuses(DAMAGED, 'is damaged', target, *directories(behind, newest))
+
+
+# ---- What cannot be kept -------------------------------------------------------------------------
+
+LONG_NAME = '/' + 'n' * 8193
+LARGE = bytes(2 * 2**20 + 1)
+LONG_LIST = tuple((31, 'digest', f'user{number}:{"x" * 28}') for number in range(40))
+STRANGE_LIST = ((31, 'plugin', 'x'),)
+CAUSES = {'name': (LONG_NAME, b'', zk_files.OPEN), 'value': ('/odd', LARGE, zk_files.OPEN),
+          'long list': ('/odd', b'secret', LONG_LIST), 'scheme': ('/odd', b'secret', STRANGE_LIST)}
+
+
+@pytest.mark.parametrize('place', ['snapshot', 'log'])
+@pytest.mark.parametrize('cause', CAUSES)
+def test_leave_out(server, target, cause, place):
+    path, data, acl = CAUSES[cause]
+    session = server.open_session(LONG_TIMEOUT_MS)
+    server.create(path, data, acl)
+    server.create(f'{path}/below', owner=session)
+    if place == 'snapshot':
+        server.snapshot()
+    server.set(f'{path}/below', b'changed')
+    server.create('/kept', b'value', owner=session)
+    assert_refuses(REFUSED, f'(?s)cannot be kept.*{path[:20]}.*--leave-out', target, server.directory)
+    done = adopt(server.directory, '--leave-out', '--data-dir', target)
+    assert done.status == 0 and path[:20] in done.text, done
+    with running(target) as node, contextlib.closing(Client(node.port)) as api:
+        assert api.data('/kept') == b'value'
+        assert set(api.children('/')) - {'zookeeper'} == ({'kept'} if acl == zk_files.OPEN else {'kept', 'odd'})
+        owned = expect(api.request('GET', f'/v1/sessions/{session:#x}'), 200).json['paths']
+        assert set(owned) == ({'/kept'} if acl == zk_files.OPEN else {'/kept', '/odd/below'})
+        if acl != zk_files.OPEN:
+            with contextlib.closing(raw.Raw(node.port)) as client:
+                assert client.hello() and client.ask(raw.GET, raw.watch(path, False)).error == NO_AUTH
+
+
+@pytest.mark.parametrize('place', ['snapshot', 'log'])
+@pytest.mark.parametrize('cause, cure', [(cause, cure) for cause in CAUSES for cure in ('delete', 'change') if (cause, cure) != ('name', 'change')])
+def test_a_cause_that_the_log_removes_is_no_refusal(server, target, cause, cure, place):
+    path, data, acl = CAUSES[cause]
+    server.create(path, data, acl)
+    server.create(f'{path}/below')
+    if place == 'snapshot':
+        server.snapshot()
+    if cure == 'delete':
+        server.delete(f'{path}/below')
+        server.delete(path)
+    elif cause == 'value':
+        server.set(path, b'small')
+    else:
+        server.set_acl(path, access_list(1))
+    assert_adopts(server, target)
+
+
+def test_causes_that_later_records_bring(server, target):
+    server.create('/value')
+    server.create('/list')
+    server.snapshot()
+    server.set('/value', LARGE)
+    server.set_acl('/list', STRANGE_LIST)
+    done = assert_refuses(REFUSED, '2 znodes cannot be kept', target, server.directory)
+    assert '/value' in done.text and '/list' in done.text
+
+
+def test_the_largest_value_is_kept(server, target):
+    server.create('/large', LARGE[1:])
+    assert_adopts(server, target)
+
+
+def test_a_wrapped_counter(tmp_path, target):
+    server = Server(tmp_path / 'zookeeper')
+    server.create('/queue')
+    server.create('/queue/child')
+    with server.changing('/queue') as znode:
+        znode.cversion = -2**31 + 5
+    server.snapshot()
+    server.create('/other')
+    assert_refuses(REFUSED, '(?s)/queue.*--leave-out', target, server.directory)
+    assert adopt(server.directory, '--leave-out', '--data-dir', target).status == 0
+    with running(target) as node:
+        assert shown_kinds(node.port)['/queue'][2] == 2**31 - 1
+        assert '/queue/child' in shown_tree(node.port)
