@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Makes RELEASE.tar.xz for test_zk_adopt_old.py: make.py RELEASE CLASS-PATH
+
+The archives here come from servers that javac compiled from ZooKeeper's tags release-3.4.14, release-3.5.10 and release-3.6.4.
+Each has the dataDir of a server that stood alone and those of an ensemble of three, all killed after random writes.
+`shown` has the tree that the servers showed last, and the open sessions with their passwords."""
+import pathlib
+import sys
+import tarfile
+import tempfile
+import time
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parents[1] / name) for name in ('lib', 'rest', 'zookeeper')]
+
+from adopt_checks import LONG_TIMEOUT_MS, shown_tree  # noqa: E402
+from adopt_load import Load  # noqa: E402
+
+import ensemble  # noqa: E402
+
+
+def record(directory, release, class_path, count):
+    ports = ensemble.free_ports(3 * count)
+    members = {f'server.{n + 1}': f'127.0.0.1:{ports[count + n]}:{ports[2 * count + n]}' for n in range(count) if count > 1}
+    servers = [ensemble.ZooKeeper(directory / str(n + 1), ports[n], n + 1, ('-Dznode.container.checkIntervalMs=20',), snapCount=100, preAllocSize=8,
+                                  maxSessionTimeout=LONG_TIMEOUT_MS, **members) for n in range(count)]
+    for server in servers:
+        server.class_path = class_path
+        server.spawn()
+    try:
+        for server in servers:
+            server.wait()
+        load = Load(ports[:count], count, release)
+        load.run(4, batch=20)
+        sessions = load.settle()
+        tree = {path: tuple(shown) for path, shown in shown_tree(ports[0]).items()}
+        (directory / 'shown').write_text(repr((tree, sessions)))
+        time.sleep(1)  # the slowest server writes its log
+    finally:
+        for server in servers:
+            server.stop()
+
+
+def main(release, class_path):
+    def plain(entry):
+        entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, '', ''
+        return None if entry.name.endswith(('/log', '/zoo.cfg')) else entry
+
+    with tempfile.TemporaryDirectory() as scratch, tarfile.open(HERE / f'{release}.tar.xz', 'w:xz') as archive:
+        for name, count in (('alone', 1), ('three', 3)):
+            record(pathlib.Path(scratch, name), release, class_path, count)
+            archive.add(pathlib.Path(scratch, name), name, filter=plain)
+
+
+if __name__ == '__main__':
+    main(*sys.argv[1:])

@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`curlewd adopt` on the files of real ZooKeepers: Curlew then shows what they showed. CURLEW_SEED chooses other writes."""
+import ast
+import contextlib
+import os
+import pathlib
+import subprocess
+
+import pytest
+import raw
+from adopt_checks import LONG_TIMEOUT_MS, adopt, assert_shows, shown_tree, snapshots
+from adopt_load import Load
+from client import wait_until
+
+import ensemble
+
+SEED = int(os.environ.get('CURLEW_SEED', 1))
+SETTINGS = {'snapCount': 200, 'maxSessionTimeout': LONG_TIMEOUT_MS}
+LONG = pytest.mark.long
+
+
+@pytest.fixture
+def servers(tmp_path):
+    """Starts one server, or an ensemble."""
+    made = []
+
+    def start(count=1, version=None, encoding='UTF-8', **settings):
+        if ensemble.missing(version):
+            pytest.skip(f'no real ZooKeeper: {ensemble.missing(version)}')
+        ports = ensemble.free_ports(3 * count)
+        if count > 1:
+            settings |= {f'server.{n + 1}': f'127.0.0.1:{ports[count + n]}:{ports[2 * count + n]}' for n in range(count)}
+        for number in range(count):
+            server = ensemble.quick(tmp_path / f'zookeeper{number}', version, port=ports[number], number=number + 1, **SETTINGS | settings)
+            server.options += (f'-Dfile.encoding={encoding}', '-Dznode.container.checkIntervalMs=20')
+            server.spawn()
+            made.append(server)
+        for server in made:
+            server.wait()
+        return made
+
+    yield start
+    for server in made:
+        server.stop()
+
+
+def last_zxid(server):
+    return int(raw.ask(server.port, b'srvr').partition('Zxid: ')[2].split()[0], 16)
+
+
+def stop(servers, load):
+    """Returns the tree and the sessions, which all servers have when they are killed."""
+    sessions = load.settle()
+    leader = next(server for server in servers if ensemble.state(server.port) != 'follower')
+    tree = shown_tree(leader.port)
+    wait_until(lambda: len({last_zxid(server) for server in servers}) == 1)
+    for server in servers:  # a server answers a sync after it has applied, but perhaps before it has logged
+        wait_until(lambda: adopt(server.directory / 'data', '--dry-run', '--stopped-last').summary[0] >= last_zxid(server))
+    for server in servers:
+        server.stop()
+    return tree, sessions
+
+
+def assert_each_snapshot_serves(directory, keep=0):
+    """Removes the snapshots one by one, down to the `keep` oldest. ZooKeeper's digest checks the tree that each gives."""
+    wanted = adopt(directory, '--dry-run', '--stopped-last').summary
+    for file in snapshots(directory)[:-1 - keep]:
+        file.rename(directory / file.name)
+        assert adopt(directory, '--dry-run', '--stopped-last').summary == wanted, f'without {file.name}'
+
+
+@pytest.mark.parametrize('version, encoding, settings', [
+    ('3.8', 'UTF-8', {'snapshot.compression.method': 'snappy'}),
+    ('3.9', 'US-ASCII', {'snapshot.compression.method': 'gz', 'serializeLastProcessedZxid.enabled': 'true'}),
+    ('3.8', 'ISO-8859-1', {}),
+    pytest.param('3.8', 'UTF-8', {'closeSessionTxn.enabled': 'false'}, marks=LONG(10)),
+    pytest.param('3.9', 'UTF-8', {}, marks=LONG(10)),
+    pytest.param('3.9', 'UTF-8', {'snapshot.compression.method': 'snappy', 'closeSessionTxn.enabled': 'false'}, marks=LONG(10)),
+    pytest.param('3.8', 'UTF-8', {'snapshot.compression.method': 'gz', 'digest.enabled': 'false'}, marks=LONG(10)),
+], ids=lambda value: '+'.join(value.values()) if isinstance(value, dict) else value)
+def test_one_server(servers, tmp_path, version, encoding, settings):
+    server, = servers(1, version, encoding, **settings)
+    load = Load([server.port], SEED, names='aé中')
+    load.ballast(500)
+    load.run(25)
+    tree, sessions = stop([server], load)
+    data = server.directory / 'data'
+    assert len(snapshots(data)) > 2
+    assert_shows(tmp_path / 'newest', tree, sessions, data)
+    assert_each_snapshot_serves(data, keep=1)
+    assert_shows(tmp_path / 'oldest', tree, sessions, data)
+
+
+@LONG(30)
+@pytest.mark.parametrize('version', ensemble.VERSIONS)
+@pytest.mark.parametrize('catches_up_by', ['diff', 'snap'])
+def test_each_directory_of_an_ensemble(servers, tmp_path, version, catches_up_by):
+    """One follower misses writes and catches up. Then the leader is killed and comes back, so the logs have two epochs."""
+    settings = {'snapshotSizeFactor': -1, 'commitLogCount': 500} if catches_up_by == 'snap' else {'commitLogCount': 100000}
+    three = servers(3, version, tickTime=500, initLimit=120, syncLimit=60, **settings)
+    away, other, leader = sorted(three, key=lambda server: ensemble.state(server.port))
+    load = Load([other.port, leader.port], SEED)
+    load.ballast(500)
+    load.run(5)
+    away.stop()
+    load.run(10)
+    away.spawn()
+    load.run(5)
+    away.wait()
+    assert f'zk_{catches_up_by}_count\t0' not in raw.ask(leader.port, b'mntr')
+    load.run(1, batch=5)
+    earlier = load.settle()
+    assert adopt(away.directory / 'data', '--dry-run', '--stopped-last').status == 0
+    leader.stop()
+    wait_until(lambda: {ensemble.state(away.port), ensemble.state(other.port)} == {'leader', 'follower'}, ensemble.START_DEADLINE_S)
+    leader.start()
+    load = Load([server.port for server in three], SEED + 1)
+    load.run(1, batch=10)
+    tree, sessions = stop(three, load)
+    directories = [server.directory / 'data' for server in three]
+    for arguments in (directories, *([directory, '--stopped-last'] for directory in directories)):
+        assert_shows(tmp_path / 'adopted', tree, earlier | sessions, *arguments)
+    assert_each_snapshot_serves(other.directory / 'data')
+
+
+@LONG(20)
+@pytest.mark.parametrize('version', ensemble.VERSIONS)
+def test_local_sessions_are_kept_once_they_own_a_znode(servers, tmp_path, version):
+    three = servers(3, version, localSessionsEnabled='true', localSessionsUpgradingEnabled='true')
+    load = Load([server.port for server in three], SEED)
+    load.run(15)
+    for client in load.clients:
+        assert client.ask(raw.CREATE, raw.create('/owned-', mode=3)).error == 0
+    with contextlib.closing(load.connect()) as local:
+        assert local.ask(raw.CREATE, raw.create('/by-a-local-session')).error == 0
+    tree, sessions = stop(three, load)
+    for server in three:
+        assert_shows(tmp_path / 'adopted', tree, sessions, server.directory / 'data', '--stopped-last')
+        assert_each_snapshot_serves(server.directory / 'data')
+
+
+@LONG(10)
+@pytest.mark.parametrize('release', ['3.4.14', '3.5.10', '3.6.4'])
+def test_a_server_that_was_upgraded(servers, tmp_path, release):
+    subprocess.run(['tar', '-xf', pathlib.Path(__file__).parent / f'old_files/{release}.tar.xz', '-C', tmp_path], check=True)
+    (tmp_path / 'alone/1').rename(tmp_path / 'zookeeper0')
+    _, earlier = ast.literal_eval((tmp_path / 'alone/shown').read_text())
+    server, = servers()
+    load = Load([server.port], SEED)
+    load.run(3)
+    tree, sessions = stop([server], load)
+    assert_each_snapshot_serves(server.directory / 'data')
+    assert_shows(tmp_path / 'adopted', tree, earlier | sessions, server.directory / 'data')
