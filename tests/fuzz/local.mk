@@ -5,7 +5,8 @@ FUZZ_TARGETS = \
 	tests/fuzz/fuzz_journal tests/fuzz/fuzz_query tests/fuzz/fuzz_target tests/fuzz/fuzz_multi \
 	tests/fuzz/fuzz_message tests/fuzz/fuzz_transfer tests/fuzz/fuzz_frame \
 	tests/fuzz/fuzz_session tests/fuzz/fuzz_zookeeper tests/fuzz/fuzz_tunnel \
-	tests/fuzz/fuzz_credential tests/fuzz/fuzz_subject tests/fuzz/fuzz_conversation
+	tests/fuzz/fuzz_credential tests/fuzz/fuzz_subject tests/fuzz/fuzz_conversation \
+	tests/fuzz/fuzz_adopt tests/fuzz/fuzz_snappy
 if FUZZERS
 noinst_PROGRAMS += $(FUZZ_TARGETS)
 FUZZ_MAIN =
@@ -64,5 +65,11 @@ tests_fuzz_fuzz_subject_LDADD = $(BASE_LIBS) $(GNUTLS_LIBS)
 tests_fuzz_fuzz_conversation_SOURCES = tests/fuzz/fuzz_conversation.c $(STATE_FIXTURE) $(FUZZ_MAIN)
 tests_fuzz_fuzz_conversation_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_conversation_LDADD = $(ZOOKEEPER_LIBS) $(CMOCKA_LIBS)
+tests_fuzz_fuzz_adopt_SOURCES = tests/fuzz/fuzz_adopt.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_adopt_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_adopt_LDADD = $(SERVER_LIBS)
+tests_fuzz_fuzz_snappy_SOURCES = tests/fuzz/fuzz_snappy.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_snappy_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_snappy_LDADD = $(SERVER_LIBS)
 
 EXTRA_DIST += tests/fuzz/corpus
