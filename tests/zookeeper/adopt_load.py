@@ -15,8 +15,9 @@ ENDS_OF_CONTAINERS = 'c'  # only such names become containers
 class Load:
     """A few sessions that write to the same paths. `release` says which requests the server knows."""
 
-    def __init__(self, ports, seed, release='3.8', names='ab'):
+    def __init__(self, ports, seed, release='3.8', names='ab', writes_root=True):
         self.ports, self.random, self.is_new = ports, random.Random(seed), release >= '3.5'
+        self.root = ['/'] * writes_root
         self.paths = level = ['']
         for _ in range(3):
             level = [f'{parent}/{name}' for parent in level for name in names + ENDS_OF_CONTAINERS]
@@ -54,12 +55,12 @@ class Load:
             return self.create()
         if draw < 0.8:
             return raw.DELETE, raw.text(self.path()) + raw.integer(-1)
-        return raw.SET, raw.text(self.random.choice(['/', self.path(), self.path()])) + self.data() + raw.integer(-1)
+        return raw.SET, raw.text(self.random.choice(self.root + [self.path()] * 2)) + self.data() + raw.integer(-1)
 
     def request(self):
         draw = self.random.random()
         if draw < 0.08:
-            return zk_files.SET_ACL, raw.text(self.random.choice(['/', *[self.path()] * 9])) + self.acl() + raw.integer(-1)
+            return zk_files.SET_ACL, raw.text(self.random.choice(self.root + [self.path()] * 9)) + self.acl() + raw.integer(-1)
         if draw < 0.3:
             parts = [(zk_files.CHECK, raw.text('/') + raw.integer(-1))] + [self.write() for _ in range(self.random.randrange(4))]
             return raw.MULTI, b''.join(struct.pack('>i?i', kind, False, -1) + body for kind, body in parts) + struct.pack('>i?i', -1, True, -1)

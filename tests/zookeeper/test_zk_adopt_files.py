@@ -16,6 +16,7 @@ from zk_files import CONTAINER, Server
 
 RELEASES = ['3.3', '3.4', '3.5', '3.6', '3.9']
 ENDINGS = ['', '.gz', '.snappy']
+AGAIN = 'reading everything again'
 
 
 @pytest.fixture
@@ -328,7 +329,7 @@ def test_a_preparation_goes_on_after_a_new_snapshot_and_a_torn_record(server, ta
     server.log.write_bytes(whole)
     history.snapshot()
     history.run(50)
-    assert 'again' not in assert_adopts(server, target).text
+    assert AGAIN not in assert_adopts(server, target).text
 
 
 def test_a_preparation_starts_again_after_the_logs_were_purged(server, target):
@@ -341,7 +342,7 @@ def test_a_preparation_starts_again_after_the_logs_were_purged(server, target):
     history.run(20)
     for file in old:
         file.unlink()
-    assert 'again' in assert_adopts(server, target).text
+    assert AGAIN in assert_adopts(server, target).text
 
 
 @pytest.mark.parametrize('later', [0, 5])
@@ -357,7 +358,7 @@ def test_a_preparation_starts_again_after_a_truncated_log(tmp_path, target, late
     if later:
         server.new_epoch(2)
         history.run(later)
-    assert 'again' in assert_adopts(server, target, server.directory, '--stopped-last').text
+    assert AGAIN in assert_adopts(server, target, server.directory, '--stopped-last').text
 
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
@@ -370,7 +371,7 @@ def test_a_preparation_starts_again_after_the_server_caught_up_by_a_snapshot(tmp
     if election:
         server.new_epoch(2)
     server.create('/later')
-    assert 'again' in assert_adopts(server, target, server.directory, '--stopped-last').text
+    assert AGAIN in assert_adopts(server, target, server.directory, '--stopped-last').text
 
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
@@ -382,7 +383,7 @@ def test_a_preparation_of_another_zookeeper_is_not_used(tmp_path, target, releas
         server.create('/same')
     prepare(servers[0], target)
     servers[1].create('/later')
-    assert 'again' in assert_adopts(servers[1], target).text
+    assert AGAIN in assert_adopts(servers[1], target).text
 
 
 def test_another_zookeeper_whose_snapshot_has_the_same_name(tmp_path, target):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """`curlewd adopt` on the files of real ZooKeepers: Curlew then shows what they showed. CURLEW_SEED chooses other writes."""
 import ast
+import concurrent.futures
 import contextlib
 import os
 import pathlib
@@ -91,6 +92,24 @@ def test_one_server(servers, tmp_path, version, encoding, settings):
     assert_shows(tmp_path / 'oldest', tree, sessions, data)
 
 
+@LONG(15)
+@pytest.mark.parametrize('version', ensemble.VERSIONS)
+@pytest.mark.parametrize('writes_root', [False, True])
+def test_preparations_while_the_server_writes(servers, tmp_path, version, writes_root):
+    """They meet records and snapshots that are half written. While a write to the root waits in ZooKeeper's queue, it logs wrong digests."""
+    server, = servers(1, version)
+    data, load = server.directory / 'data', Load([server.port], SEED, writes_root=writes_root)
+    load.ballast(500)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        writing = pool.submit(load.run, 100)
+        while not writing.done():
+            for arguments in (['--dry-run'], ['--prepare', '--data-dir', tmp_path / 'adopted']):
+                done = adopt(data, *arguments)
+                assert done.status == 0 and 'everything again' not in done.text, done.text
+        writing.result()
+    assert_shows(tmp_path / 'adopted', *stop([server], load), data)
+
+
 @LONG(30)
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('catches_up_by', ['diff', 'snap'])
@@ -99,7 +118,7 @@ def test_each_directory_of_an_ensemble(servers, tmp_path, version, catches_up_by
     settings = {'snapshotSizeFactor': -1, 'commitLogCount': 500} if catches_up_by == 'snap' else {'commitLogCount': 100000}
     three = servers(3, version, tickTime=500, initLimit=120, syncLimit=60, **settings)
     away, other, leader = sorted(three, key=lambda server: ensemble.state(server.port))
-    load = Load([other.port, leader.port], SEED)
+    load = Load([other.port, leader.port], SEED, writes_root=False)
     load.ballast(500)
     load.run(5)
     away.stop()

@@ -301,7 +301,7 @@ def test_a_refusal_keeps_a_preparation(server, target):
     server.create('/b')
     with open(server.log, 'ab'):
         assert_refuses(REFUSED, 'stop ZooKeeper first', target, server.directory)
-    assert 'again' not in assert_adopts(server, target).text
+    assert 'everything again' not in assert_adopts(server, target).text
 
 
 def test_files_that_change(server, target):
