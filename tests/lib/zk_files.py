@@ -280,7 +280,9 @@ class Server:
             self.fail(-2)
 
     def fill(self, parent: str, count: int, size: int = 100) -> pathlib.Path:
-        """Quickly gives `parent` the children n0000000 and so on, and writes a snapshot. They are in no log and not in `znodes`."""
+        """Quickly gives `parent` the children n0000000 and so on, and writes a snapshot. They are in no log and not in `znodes`.
+
+        Make one more change afterwards, because `adopt` refuses a log that ends before the snapshot."""
         data, stored = bytes(range(256)) * (size // 256) + bytes(range(size % 256)), bytearray()
         znode = Znode(data, ctime=self.now, mtime=self.now)
         for number in range(count):
