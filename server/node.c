@@ -93,10 +93,8 @@ static enum error open_state(struct node *node, struct state **state, struct fai
     if (error == ERROR_OK || error == ERROR_MISSING)
         return ERROR_OK;
     state_close(*state);
-    return failure_set(failure, ERROR_IO,
-                       "\"" FIRST_STATE
-                       "\" in the live directory cannot be used, and is not needed: "
-                       "start the node again");
+    return failure_set(failure, error, "cannot use " FIRST_STATE " in the live directory: %s",
+                       error_entry(error)->title);
 }
 
 static struct paxos_config core_config(const struct node *node)

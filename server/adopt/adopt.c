@@ -304,9 +304,19 @@ static void report_result(const struct adopt *adopt)
                adopt->options->data_dir);
     else if (adopt->request->prepare)
         printf("; stop ZooKeeper, and run the command again without --prepare");
-    puts(adopt->progress.digest.known
-             ? "\nthe tree has ZooKeeper's own digest"
-             : "\nZooKeeper has logged no digest to compare the tree with");
+    putchar('\n');
+}
+
+static void report_proof(const struct progress *progress)
+{
+    if (progress->proven == 0)
+        puts("ZooKeeper has logged no digest to compare the tree with");
+    else if (progress->proven == progress->zxid)
+        puts("the tree has ZooKeeper's own digest");
+    else
+        printf("the tree had ZooKeeper's own digest at 0x%" PRIx64
+               "; the later ones cannot be used\n",
+               progress->proven);
 }
 
 static void report(const struct adopt *adopt)
@@ -315,6 +325,7 @@ static void report(const struct adopt *adopt)
     struct failure later;
 
     report_result(adopt);
+    report_proof(&adopt->progress);
     if (require_majority(adopt, &later) != ERROR_OK)
         printf("for the final run, %s\n", later.text);
     if (adopt->final)

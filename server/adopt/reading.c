@@ -64,9 +64,23 @@ static bool is_gap(struct reading *reading, uint64_t next)
         uint64_t zxid = snapshots->files[i].zxid;
         if (zxid > progress->zxid && zxid < next && !begins_epoch(zxid))
             return true;
-        progress->doubtful |= zxid > progress->zxid && zxid < next;
+        if (zxid > progress->zxid && zxid < next) {
+            progress->doubtful = true;
+            progress->proven = 0;
+        }
     }
     return !begins_epoch(next - 1);
+}
+
+static bool compare_digest(struct reading *reading)
+{
+    struct progress *progress = reading->progress;
+    bool same =
+        progress->digest.known && digest_is(&reading->draft.sums.digest, progress->digest.value);
+
+    if (same)
+        progress->proven = progress->zxid;
+    return same;
 }
 
 // Errors: FOREIGN if the log does not continue a prepared draft.
@@ -91,6 +105,7 @@ static enum error take_record(void *context, const struct txn *txn)
     progress->zxid = txn->zxid;
     reading->earlier = reading->log;
     enum error error = replay(&reading->draft, txn, progress->exact, &progress->digest);
+    compare_digest(reading);
     return draft_error_is_damage(error)
                ? txn_log_damaged(reading->log, txn->offset, reading->failure)
                : error;
@@ -132,12 +147,13 @@ static enum error require_due(const struct reading *reading)
                        reading->files->log_directory, progress->last_zxid, due);
 }
 
-// Errors: FOREIGN if the digest differs.
-static enum error require_proof(const struct reading *reading)
+// ZooKeeper logs wrong digests while a write to the root is in its queue, and until that queue is
+// empty. An earlier digest must do then. Errors: FOREIGN if the digest differs.
+static enum error require_proof(struct reading *reading)
 {
     const struct progress *progress = reading->progress;
 
-    if (progress->digest.known && digest_is(&reading->draft.sums.digest, progress->digest.value))
+    if (compare_digest(reading) || (progress->proven != 0 && reading->draft.sums.root_written))
         return ERROR_OK;
     if (progress->doubtful)
         return failure_set(reading->failure, ERROR_CORRUPT,

@@ -11,6 +11,7 @@ struct progress {
     char program[32]; // its version: another one may store other things
     uint64_t zxid;
     struct stated_digest digest; // at that zxid
+    uint64_t proven;             // the last zxid at which the draft had the stated digest; 0: none
     // The last record that was read. A later log must still have it: a new leader may take back
     // what was not committed.
     uint64_t last_zxid;

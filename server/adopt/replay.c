@@ -115,6 +115,7 @@ static enum error set(struct step *step)
     enum error error = get(step, path, &fields);
     if (error != ERROR_OK)
         return error;
+    step->draft->sums.root_written |= path.length == 1;
     fields.version = version;
     fields.mzxid = txn->zxid;
     fields.mtime = txn->time_ms;
@@ -131,6 +132,7 @@ static enum error set_acl(struct step *step)
     enum error error = get(step, path, &fields);
     if (error != ERROR_OK)
         return error;
+    step->draft->sums.root_written |= path.length == 1;
     fields.aversion = aversion;
     return draft_put(step->draft, path, &fields, NULL, &list);
 }

@@ -52,10 +52,16 @@ static bool has_open(long process, const char *log)
     return found;
 }
 
-// A path of that process, as this one can reach it. Ownership: free.
+// A path of that process, as this one can reach it. Without the right to look into the process, it
+// is taken to see the same files. Ownership: free.
 static char *seen_by(long process, const char *path)
 {
-    return memory_format("/proc/%ld/%s/%s", process, path[0] == '/' ? "root" : "cwd", path);
+    char *start = memory_format("/proc/%ld/%s", process, path[0] == '/' ? "root" : "cwd");
+    char *seen =
+        access(start, F_OK) == 0 ? memory_format("%s/%s", start, path) : memory_string(path);
+
+    free(start);
+    return seen;
 }
 
 static bool configures(long process, const char *configuration, const char *directory)

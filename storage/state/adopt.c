@@ -404,5 +404,8 @@ enum error state_resume(struct state *state, const char *name)
         position_read(&reader, &state->position);
     }
     transaction_end_read(&transaction);
-    return error == ERROR_OK && reader_done(&reader) ? ERROR_OK : ERROR_CORRUPT;
+    if (error == ERROR_OK && reader_done(&reader))
+        return ERROR_OK;
+    error = state_reset(state);
+    return error == ERROR_OK ? ERROR_MISSING : error;
 }

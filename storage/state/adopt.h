@@ -70,5 +70,6 @@ enum error adoption_complete(struct adoption *adoption, struct adopted_start *st
 
 // Flushes the state and leaves it as the file `name` in its directory. Only state_close may follow.
 enum error state_save(struct state *state, const char *name);
-// Makes a new state the saved one, and removes that name. Errors: MISSING.
+// Makes a new state the saved one, and removes that name. Errors: MISSING, also for a file that was
+// cut off; the state is then still new.
 enum error state_resume(struct state *state, const char *name);

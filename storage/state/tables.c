@@ -195,35 +195,50 @@ void tables_close(struct tables *tables)
     free(tables);
 }
 
-// A file has the saved name only while it is whole and flushed. It is cut to the pages in use,
-// because tools that copy a directory would write out all of the map.
-enum error tables_save(struct tables *tables, const char *name)
+static uint64_t used_bytes(const struct tables *tables)
 {
     MDB_envinfo map;
     MDB_stat stat;
 
     mdb_env_info(tables->environment, &map);
     mdb_env_stat(tables->environment, &stat);
+    return ((uint64_t)map.me_last_pgno + 1) * stat.ms_psize;
+}
+
+// A file has the saved name only while it is whole and flushed. It is cut to the pages in use,
+// because tools that copy a directory would write out all of the map.
+enum error tables_save(struct tables *tables, const char *name)
+{
     int code = mdb_env_sync(tables->environment, 1);
-    if (code == 0 &&
-        (truncate(tables->data_name, (off_t)((map.me_last_pgno + 1) * stat.ms_psize)) != 0 ||
-         renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0))
+
+    if (code == 0 && (truncate(tables->data_name, (off_t)used_bytes(tables)) != 0 ||
+                      renameat(AT_FDCWD, tables->data_name, tables->directory, name) != 0))
         code = errno;
     return code == 0 ? ERROR_OK : failed(code);
 }
 
+static int reopen_environment(struct tables *tables, uint64_t map_bytes)
+{
+    mdb_env_close(tables->environment);
+    tables->environment = NULL;
+    return open_environment(tables, map_bytes);
+}
+
 enum error tables_resume(struct tables *tables, const char *name)
 {
+    struct stat saved;
     MDB_envinfo map;
 
     if (renameat(tables->directory, name, AT_FDCWD, tables->data_name) != 0)
         return errno == ENOENT ? ERROR_MISSING : failed(errno);
-    if (fsync(tables->directory) != 0)
+    if (fsync(tables->directory) != 0 || stat(tables->data_name, &saved) != 0)
         return failed(errno);
     mdb_env_info(tables->environment, &map);
-    mdb_env_close(tables->environment);
-    tables->environment = NULL;
-    int code = open_environment(tables, map.me_mapsize);
+    int code = reopen_environment(tables, map.me_mapsize);
+    if (code != 0 || used_bytes(tables) > (uint64_t)saved.st_size) {
+        remove_files(tables);
+        code = reopen_environment(tables, map.me_mapsize);
+    }
     if (code == 0)
         code = open_tables(tables);
     return code == 0 ? ERROR_OK : failed(code);

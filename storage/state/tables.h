@@ -75,7 +75,8 @@ enum error tables_open(const char *directory, uint64_t map_bytes, struct tables 
 // Removes the files. NULL is allowed; no transaction may be open.
 void tables_close(struct tables *tables);
 
-// See state_save and state_resume. No transaction may be open.
+// See state_save and state_resume. No transaction may be open. A saved file that was cut off gives
+// empty tables.
 enum error tables_save(struct tables *tables, const char *name);
 enum error tables_resume(struct tables *tables, const char *name);
 

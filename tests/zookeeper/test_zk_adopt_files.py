@@ -45,7 +45,8 @@ def check_history(tmp_path, number):
     history.run(150)
     history.snapshot(ENDINGS[number % 3] if server.release >= '3.6' else '', fuzz=[3, 10, 40][number // 3 % 3])
     history.run(number % 2 * 20)
-    assert_adopts(server, tmp_path / 'curlew')
+    done = assert_adopts(server, tmp_path / 'curlew')
+    assert ("the tree has ZooKeeper's own digest" in done.text) == (server.release >= '3.6')
 
 
 @pytest.mark.parametrize('number', range(20))
@@ -269,6 +270,42 @@ def test_a_restart_and_a_backup_keep_the_tree(server, target, tmp_path):
     with running(tmp_path / 'restored') as node:  # a restore ends all sessions
         wanted = {path: shown.data for path, shown in model_tree(server).items() if not shown.owner}
         assert_same_tree({path: shown.data for path, shown in shown_tree(node.port).items()}, wanted)
+
+
+def test_only_the_first_start_does_without_the_checkpoint(server, target):
+    """The checkpoint is cut for that start, which would otherwise refuse it."""
+    History(server, 1).run(100)
+    assert adopt(server.directory, '--data-dir', target).status == 0
+    checkpoint, = (target / 'checkpoint').iterdir()
+    whole = checkpoint.read_bytes()
+    checkpoint.write_bytes(whole[:-100])
+    assert_holds(target, server)
+    assert not (target / 'live' / 'first.mdb').exists()
+    checkpoint.write_bytes(whole)
+    assert_holds(target, server)
+
+
+def test_another_directory_ignores_the_database_for_the_first_start(server, target, tmp_path):
+    server.create('/old')
+    assert adopt(server.directory, '--data-dir', tmp_path / 'other').status == 0
+    server.create('/new')
+    assert adopt(server.directory, '--data-dir', target).status == 0
+    (tmp_path / 'blank' / 'live').mkdir(parents=True)
+    for directory in (target, tmp_path / 'blank'):
+        shutil.copy(tmp_path / 'other' / 'live' / 'first.mdb', directory / 'live')
+    assert_holds(target, server)
+    with running(tmp_path / 'blank') as node:
+        assert list(shown_tree(node.port)) == ['/']
+
+
+@pytest.mark.parametrize('keep', [0, 100, 0.5])
+def test_a_damaged_database_costs_the_first_start_only_time(server, target, keep):
+    """Only the beginning of the file is left, as after a copy that was cut off."""
+    History(server, 2).run(300)
+    assert adopt(server.directory, '--data-dir', target).status == 0
+    first = target / 'live' / 'first.mdb'
+    first.write_bytes(first.read_bytes()[:int(keep * first.stat().st_size) if keep < 1 else keep])
+    assert_holds(target, server)
 
 
 # ---- --dry-run and --prepare ---------------------------------------------------------------------

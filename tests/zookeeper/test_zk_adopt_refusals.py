@@ -12,6 +12,7 @@ import raw
 from adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_refuses, catch_up_by_snapshot, contents, running,
                           shown_kinds, shown_tree)
 from client import Client, expect
+from daemon import binary, environment
 
 import zk_files
 from zk_files import Server
@@ -201,6 +202,22 @@ def test_another_digest(server, target):
     assert_refuses(DAMAGED, "the tree at 0x2 has another digest than ZooKeeper's: please report this; nothing was written", target, server.directory)
 
 
+@pytest.mark.parametrize('write', [lambda server: server.set('/', b'new'), lambda server: server.set_acl('/', access_list(0))])
+def test_an_earlier_digest_must_do_after_a_write_to_the_root(server, target, write):
+    """ZooKeeper then logs wrong digests for a while."""
+    server.create('/a')
+    write(server)
+    server.digest += 1
+    server.create('/b')
+    assert "the tree had ZooKeeper's own digest at 0x2;" in assert_adopts(server, target).text
+
+
+def test_a_write_to_the_root_does_not_excuse_all_digests(server, target):
+    server.digest += 1
+    server.set('/', b'new')
+    assert_refuses(DAMAGED, 'another digest', target, server.directory)
+
+
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
 def test_a_snapshot_that_is_ahead_of_its_log(tmp_path, target, release):
     """It has half of a multi that the log has lost."""
@@ -287,6 +304,28 @@ def test_a_server_that_has_its_log_open(server, target):
         assert_refuses(REFUSED, f'process {process.pid} has {server.log} open: stop ZooKeeper first', target, server.directory)
 
 
+def test_a_process_that_only_reads_the_log_is_no_server(server, target):
+    server.create('/a')
+    with open(server.log, 'rb'):
+        assert_adopts(server, target)
+
+
+@pytest.mark.parametrize('hidden', [False, True])
+def test_a_server_that_has_only_its_configuration(server, target, tmp_path, hidden):
+    """Root in a container usually lacks the right to look at the files of another user's process."""
+    if hidden and os.geteuid() != 0:
+        pytest.skip('NOT ROOT: no process of another user can be started')
+    server.create('/a')
+    (tmp_path / 'zoo.cfg').write_text(f'# dataDir=/tmp\r\ntickTime=2000\r\n dataDir = {server.directory} \r\n')
+    prefix = ['setpriv', '--bounding-set', '-sys_ptrace'] * hidden
+    with other_process('org.apache.zookeeper.server.quorum.QuorumPeerMain', tmp_path / 'zoo.cfg', user=65534 if hidden else None) as process:
+        done = subprocess.run([*prefix, binary(), 'adopt', server.directory, '--data-dir', target], capture_output=True, text=True, check=False,
+                              env=environment(ASAN_OPTIONS='detect_leaks=0'))
+        assert done.returncode == REFUSED and f'process {process.pid} is the server of {server.directory}: stop' in done.stderr
+        (tmp_path / 'zoo.cfg').write_text(f'dataDir={tmp_path}\n')
+        assert_adopts(server, target)
+
+
 def test_a_server_that_has_only_its_pid_file(server, target):
     server.create('/a')
     with other_process('org.apache.zookeeper.server.quorum.QuorumPeerMain') as process:
@@ -348,6 +387,24 @@ def test_one_of_three(tmp_path, target):
     assert_refuses(REFUSED, 'the ensemble has 3 servers that vote, and you have named the directory of 1: name 2 or more, '
                    'or give --stopped-last if it led and was stopped after the others', target, server.directory)
     assert f'adopted from {server.directory}, server 2, at zxid' in assert_adopts(server, target, server.directory, '--stopped-last').text
+
+
+@pytest.mark.parametrize('mode', ['--dry-run', '--prepare'])
+def test_an_early_run_says_what_the_final_one_needs(tmp_path, target, mode):
+    arguments = members(tmp_path, 3)[1].directory, mode, '--data-dir', target
+    done = adopt(*arguments)
+    assert done.status == 0 and 'for the final run, the ensemble has 3 servers' in done.text
+    assert 'final run' not in adopt(*arguments, '--stopped-last').text
+
+
+def test_a_target_that_the_node_would_not_use(server, target, monkeypatch):
+    server.create('/a')
+    monkeypatch.chdir(server.directory)
+    assert adopt(server.directory) == (USAGE, 'curlewd: name the data directory of the new node with --data-dir\n')
+    peers = '--peers', '1=127.0.0.1:2281,2=127.0.0.1:2282'
+    for more in ((), ('--prepare',), ('--id', 3)):
+        assert_refuses(USAGE, '--peers .*--id', target, server.directory, *peers, *more)
+    assert 'a new cluster of one, node 2,' in adopt(server.directory, *peers, '--id', 2, '--data-dir', target).text
 
 
 def test_an_ensemble_of_unknown_size(tmp_path, target):
