@@ -5,55 +5,12 @@ import re
 import pytest
 
 import engine
-from client import wait_until
-from daemon import environment
-from examples import PAGES, Shell, examples, execute, page, section
+from examples import PAGES, examples, page, section
 from machines import Machines
-from pace import patience
+from reader import WORKSTATION, Reader, blocks
 
-WORKSTATION = 'workstation'
 INSTALL, FIRST, OPERATIONS = 'docs/install.md', 'docs/first-cluster.md', 'docs/operations.md'
 BACKUPS, TROUBLE, TLS = 'docs/upgrades-and-backups.md', 'docs/troubleshooting.md', 'docs/tls.md'
-
-
-def blocks(name, title=None):
-    found = examples(section(page(name), title) if title else page(name), 'bash')
-    assert found, f'{name} has no example in "{title}"'
-    return found
-
-
-class Reader:
-    """Types examples in a checkout on the workstation. Every command must succeed."""
-
-    def __init__(self, machines, packages, directory):
-        machines.boot(WORKSTATION)
-        self.machines, self.typed = machines, []
-        engine.run('git', '-C', str(engine.SOURCE), 'archive', '--prefix=curlew/', '-o', str(directory / 'checkout.tar'), 'HEAD')
-        machines.copy(WORKSTATION, directory / 'checkout.tar', '/root')
-        machines.run(WORKSTATION, 'cd /root; tar xf checkout.tar; mkdir -p curlew/build/packages')
-        for package in packages:
-            machines.copy(WORKSTATION, package, '/root/curlew/build/packages')
-        self.shell = Shell(directory, environment(), ['docker', 'exec', '-i', '-w', '/root/curlew', machines.containers[WORKSTATION], 'bash'],
-                           patience(400))
-        self.shell.run("trap 'failed=\"$failed$BASH_COMMAND; \"' ERR")
-
-    def type(self, command, expected=None):
-        """The fixture `packages` has run ./dev package. ssh must not read the commands that follow."""
-        self.typed.append(command)
-        execute(self.shell, [(command, expected)], lambda text: '{\n%s\n} </dev/null' % text.replace('./dev package', ':'))
-        assert self.shell.run('printf %s "$failed"') == '', self.shell.stderr()[-4000:]
-
-    def follow(self, name, title=None):
-        for command, expected in blocks(name, title):
-            self.type(command, expected)
-
-    def await_voters(self, count):
-        """After a change of voters, nodes are not ready for a moment."""
-        states = 'curlew status >/dev/null && curlew members | cut -f 5,7 || true'
-        wait_until(lambda: self.shell.run(states).splitlines() == ['voting\t-'] * count, 60, f'{count} nodes vote and are ready')
-
-    def untyped(self, *names):
-        return [command for name in names for command, _ in blocks(name) if command not in self.typed]
 
 
 @pytest.fixture
@@ -68,9 +25,9 @@ def reader(packages, tmp_path):
 
 
 def test_every_page_with_examples_has_a_test():
-    """Except those of Kubernetes, which Debian does not have, and the commands that run tests."""
+    """Except those of Kubernetes, which Debian does not have, and the commands that run tests. test_takeover.py has from-zookeeper.md."""
     assert {name for name in PAGES if examples(page(name), 'bash')} == {
-        'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/deployment.md', 'docs/testing.md'}
+        'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/deployment.md', 'docs/from-zookeeper.md', 'docs/testing.md'}
     assert blocks('docs/deployment.md') == blocks('docs/deployment.md', 'Kubernetes')
     assert [block for block in blocks('README.md') if block not in blocks(INSTALL)] == [('./dev run', None)]
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The examples of docs/from-zookeeper.md, as they stand there but for the ports. The move begins at a real ZooKeeper where there is
-one, else at a node that speaks as one."""
+one, else at a node that speaks as one. tests/containers/test_takeover.py has the `bash` examples."""
 import os
 import pathlib
 import re
@@ -15,7 +15,7 @@ GUIDE = (pathlib.Path(__file__).parents[2] / 'docs' / 'from-zookeeper.md').read_
 
 
 def test_examples(daemon):
-    found = re.findall(r'^```(python|sh)\n(.*?)^```$', GUIDE.partition('\n## ')[0], re.MULTILINE | re.DOTALL)
+    found = re.findall(r'^```(python|sh)\n(.*?)^```$', section(GUIDE, 'Connect a client'), re.MULTILINE | re.DOTALL)
     assert [language for language, _ in found] == ['python', 'sh']
     python, bash = (text.replace('2181', str(daemon.port)) for _, text in found)
     subprocess.run([sys.executable, '-c', python], check=True)

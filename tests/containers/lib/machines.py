@@ -15,28 +15,50 @@ RUN rm -f /usr/sbin/policy-rc.d && echo 'APT::Get::Assume-Yes "true"; APT::Insta
     echo 'StrictHostKeyChecking accept-new' >/root/.ssh/config
 ENV container=docker DEBIAN_FRONTEND=noninteractive
 '''
+# An image of its own, because Java is large. A test enables ZooKeeper where it needs one.
+ZOOKEEPER_IMAGE = f'curlew-test-zookeeper-machine:{engine.TAG}'
+ZOOKEEPER_RECIPE = '''
+RUN apt-get update && apt-get install zookeeperd python3-kazoo && update-rc.d zookeeper disable
+'''
 # systemd must write to the container's own control group: the first path with cgroup v2, the second with v1.
 # LoadCredential= needs a shared /run, as on a real machine.
 BOOT = ('for path in /sys/fs/cgroup /sys/fs/cgroup/systemd; do mount -o remount,bind,rw $path; done; '
         'mount --make-rshared /run; exec /lib/systemd/systemd')
 
 
+def build(image, base, recipe):
+    subprocess.run(['docker', 'build', '-q', '-t', image, '-'], input=f'FROM {base}{recipe}'.encode(),
+                   stdout=subprocess.DEVNULL, check=True, timeout=engine.TIMEOUT_S)
+    return image
+
+
 class Machines:
-    def __init__(self):
-        subprocess.run(['docker', 'build', '-q', '-t', IMAGE, '-'], input=f'FROM {engine.base_image()}{RECIPE}'.encode(),
-                       stdout=subprocess.DEVNULL, check=True, timeout=engine.TIMEOUT_S)
+    def __init__(self, with_zookeeper=False):
+        self.image = build(IMAGE, engine.base_image(), RECIPE)
+        if with_zookeeper:
+            self.image = build(ZOOKEEPER_IMAGE, IMAGE, ZOOKEEPER_RECIPE)
         self.network, self.containers = f'curlewtest{uuid.uuid4().hex[:8]}', {}
         engine.docker('network', 'create', self.network)
 
     def boot(self, *names):
-        """SYS_ADMIN lets systemd give a service its own mounts, which DynamicUser= needs. Debian resolves a machine's own name to 127.0.1.1."""
+        """SYS_ADMIN lets systemd give a service its own mounts, which DynamicUser= needs. Debian resolves a machine's own name to 127.0.1.1.
+
+        SYS_PTRACE lets root see the program of another user's process. ZooKeeper's init script stops nothing without it."""
         for name in names:
             self.containers[name] = engine.docker(
                 'run', '-d', '--hostname', name, '--network', self.network, '--network-alias', f'{name}.example', '--cap-add', 'SYS_ADMIN',
-                '--add-host', f'{name}.example:127.0.1.1', '--security-opt', 'apparmor=unconfined', '--cgroupns', 'private',
-                '--tmpfs', '/run', '--tmpfs', '/run/lock', IMAGE, 'sh', '-c', BOOT)
+                '--cap-add', 'SYS_PTRACE', '--add-host', f'{name}.example:127.0.1.1', '--security-opt', 'apparmor=unconfined', '--cgroupns', 'private',
+                '--tmpfs', '/run', '--tmpfs', '/run/lock', self.image, 'sh', '-c', BOOT)
         for name in names:
-            wait_until(lambda: self.run(name, 'systemctl is-active ssh || true') == 'active', 60, f'{name} has booted')
+            self.await_boot(name)
+
+    def await_boot(self, name):
+        wait_until(lambda: self.run(name, 'systemctl is-active multi-user.target || true') == 'active', 60, f'{name} has booted')
+
+    def reboot(self, name):
+        """As after a power failure."""
+        engine.docker('restart', '-t', '0', self.containers[name])
+        self.await_boot(name)
 
     def run(self, name, script):
         return engine.docker('exec', self.containers[name], 'sh', '-ec', script)

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A program of a ZooKeeper user, run on the workstation: holder.py HOSTS. It holds a lock that a second client waits for.
+
+It prints a line of JSON for each line that it reads, after it has written a znode. It closes its sessions when the input ends."""
+import json
+import sys
+
+from kazoo.client import KazooClient
+from kazoo.retry import KazooRetry
+
+
+def connect(states):
+    client = KazooClient(sys.argv[1], timeout=40, connection_retry=KazooRetry(max_tries=-1, max_delay=0.5),
+                         command_retry=KazooRetry(max_tries=-1, max_delay=0.5))
+    client.add_listener(states.append)
+    client.start(timeout=60)
+    return client
+
+
+def main():
+    states = []
+    holder, rival = connect(states), connect(states)
+    lock = holder.Lock('/app/lock', 'holder')
+    lock.acquire()
+    rival.handler.spawn(rival.Lock('/app/lock', 'rival').acquire)
+    for line in sys.stdin:
+        holder.retry(holder.ensure_path, f'/app/written/{line.strip()}')
+        rival.retry(rival.sync, '/')
+        print(json.dumps({'lost': 'LOST' in states, 'queue': holder.retry(lock.contenders),
+                          'owner': holder.retry(holder.exists, f'/app/lock/{lock.node}').ephemeralOwner,
+                          'written': sorted(holder.retry(holder.get_children, '/app/written'))}), flush=True)
+    rival.stop()
+    holder.stop()
+
+
+if __name__ == '__main__':
+    main()
