@@ -78,7 +78,9 @@ static enum error found(struct node *node, struct failure *failure)
     return identity_found(node->disk, &node->identity, cluster, &self, 1, failure);
 }
 
-static enum error open_state(struct node *node, struct state **state, struct failure *failure)
+// *resumed: the state is the one that adopt has left.
+static enum error open_state(struct node *node, struct state **state, bool *resumed,
+                             struct failure *failure)
 {
     const struct options *options = node->options;
     char *directory = options_live_dir(options);
@@ -90,6 +92,7 @@ static enum error open_state(struct node *node, struct state **state, struct fai
     if (error != ERROR_OK)
         return error;
     error = state_resume(*state, FIRST_STATE);
+    *resumed = error == ERROR_OK;
     if (error == ERROR_OK || error == ERROR_MISSING)
         return ERROR_OK;
     state_close(*state);
@@ -115,7 +118,8 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
 {
     struct recovery_settings settings = {.config = core_config(node)};
     struct state *state = NULL;
-    enum error error = open_state(node, &state, failure);
+    bool resumed = false;
+    enum error error = open_state(node, &state, &resumed, failure);
 
     if (error != ERROR_OK)
         return error;
@@ -124,6 +128,8 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
         state_close(state);
         return error;
     }
+    // Nothing has verified that state or the checkpoint. Writing the next checkpoint checks the rows.
+    recovered->damaged |= resumed;
     node->journal = recovered->journal;
     node->live = live_new(state);
     return ERROR_OK;

@@ -672,7 +672,7 @@ void options_help(FILE *to)
         "           --prepare         read a running ZooKeeper, so the next run is faster\n"
         "           --stopped-last    one directory is enough: its server led, and was\n"
         "                             stopped after the others\n"
-        "           --leave-out       go on without the znodes that cannot be kept\n"
+        "           --leave-out       go on without what cannot be kept\n"
         "BACKUP is a file from 'curlew backup', or - for standard input.\n\n"
         "Each option shows its [default] and its $VARIABLE. The command line overrides\n"
         "the environment; both are read at each start. In a variable, separate the values\n"

@@ -205,7 +205,7 @@ static enum error take_adoption(int *argc, char ***argv, struct adopt_request *r
             return failure_set(failure, ERROR_USAGE, "--log-dir takes the dataLogDir of zoo.cfg");
         request->log_directories[request->log_count++] = directory;
     }
-    while (request->count<ADOPT_SERVERS_MAX && * argc> 1 && !is_option((*argv)[1]))
+    while (*argc > 1 && request->count < ADOPT_SERVERS_MAX && !is_option((*argv)[1]))
         request->directories[request->count++] = take(argc, argv);
     if (request->count == 0 || request->directories[0][0] == '\0')
         return failure_set(failure, ERROR_USAGE,

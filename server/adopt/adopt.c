@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of the steps, the refusals and the report. Every refusal comes before the first change
-// that is not ZooKeeper's, so a prepared draft survives it.
+// The order of the steps, the refusals and the report. A prepared draft survives every refusal
+// except one that comes while the log is read.
 #include "server/adopt/adopt.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -18,6 +19,8 @@
 #include "server/members/peer_list.h"
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
+
+enum { JOURNAL_ROOM = 48 << 20 }; // the first segment and two spare ones
 
 // A million writes a second need nine years for this many zxids.
 #define ZXIDS_IN_REACH (1ull << 48)
@@ -91,39 +94,75 @@ static enum error require_same_files(struct adopt *adopt)
     return error;
 }
 
-static size_t count_named_voters(const struct adopt *adopt)
-{
-    size_t named = 0;
+struct voters {
+    size_t all;   // 0: not known
+    size_t named; // by the operator
+    bool chosen_observes;
+};
 
-    for (size_t i = 0; i < adopt->request->count; i++) {
-        for (size_t k = 0; k < adopt->survey.voter_count; k++)
-            named += adopt->survey.voters[k] == adopt->servers[i].number;
+// A named server that the configuration lacks shows that the configuration is old.
+static struct voters count_voters(const struct adopt *adopt)
+{
+    struct voters voters = {0};
+    size_t listed = 0;
+
+    for (size_t k = 0; k < adopt->survey.server_count; k++) {
+        const struct listed_server *server = &adopt->survey.servers[k];
+        voters.all += server->votes;
+        voters.chosen_observes |= !server->votes && server->number == adopt->chosen->number;
+        for (size_t i = 0; i < adopt->request->count; i++) {
+            listed += server->number == adopt->servers[i].number;
+            voters.named += server->number == adopt->servers[i].number && server->votes;
+        }
     }
-    return named;
+    return listed >= adopt->request->count ? voters : (struct voters){0};
 }
 
 // An acknowledged write is on a majority, so one server of any majority has them all.
 static enum error require_majority(const struct adopt *adopt, struct failure *failure)
 {
     static const char way_out[] =
-        "or give --stopped-last if it led and was stopped after the others";
-    size_t voters = adopt->survey.voter_count, named = count_named_voters(adopt);
-    size_t needed = adopt->survey.has_groups || voters == 0 ? voters : voters / 2 + 1;
+        "or give --stopped-last if it led and was stopped after the others; "
+        "any other server may lack acknowledged writes";
+    struct voters voters = count_voters(adopt);
+    size_t needed = adopt->survey.has_groups ? voters.all : voters.all / 2 + 1;
 
-    if (adopt->request->stopped_last || adopt->chosen->epoch < 0)
+    if (voters.chosen_observes && voters.named == 0)
+        return failure_set(
+            failure, ERROR_MISSING,
+            "%s is the directory of an observer, which may lack acknowledged writes: "
+            "name that of the leader",
+            adopt->chosen->directory);
+    if (adopt->request->stopped_last || adopt->chosen->epoch < 0 ||
+        (voters.all > 0 ? voters.named >= needed : adopt->request->count > 1))
         return ERROR_OK;
-    if (voters == 0 && adopt->request->count == 1)
+    if (voters.all == 0)
         return failure_set(failure, ERROR_MISSING,
                            "this is the directory of one server of an ensemble: name those of a "
                            "majority, %s",
                            way_out);
-    if (named >= needed)
-        return ERROR_OK;
     return failure_set(
         failure, ERROR_MISSING,
         "the ensemble has %zu servers that vote, and you have named the directory of "
         "%zu: name %zu or more, %s",
-        voters, named, needed, way_out);
+        voters.all, voters.named, needed, way_out);
+}
+
+// --prepare finds this out while ZooKeeper still serves.
+static enum error require_room(struct adopt *adopt)
+{
+    uint64_t needed =
+        state_writing_position(adopt->cluster.state)->data_bytes / 8 * 9 + JOURNAL_ROOM;
+    struct statvfs disk;
+
+    if (statvfs(adopt->options->data_dir, &disk) != 0 ||
+        (uint64_t)disk.f_bavail * disk.f_frsize >= needed)
+        return ERROR_OK;
+    return failure_set(&adopt->failure, ERROR_IO,
+                       "%s needs %" PRIu64
+                       " MiB for the checkpoint and the journal, beside the "
+                       "database: free some disk space",
+                       adopt->options->data_dir, (needed >> 20) + 1);
 }
 
 static enum error require_keepable(struct adopt *adopt)
@@ -135,9 +174,8 @@ static enum error require_keepable(struct adopt *adopt)
     fprintf(stderr, "curlewd: %" PRIu64 " znode%s cannot be kept:%s\n", survey->odd,
             plural(survey->odd), (const char *)survey->faults.data);
     return failure_set(&adopt->failure, ERROR_TOO_MANY_NODES,
-                       "change them in ZooKeeper, or give --leave-out. It drops a znode with such "
-                       "a name or value, and what is below it; it replaces such an access list "
-                       "with one that allows nothing");
+                       "change them in ZooKeeper, or give --leave-out. It drops such a znode and "
+                       "what is below it, but only replaces such an access list or counter");
 }
 
 static enum error judge(struct adopt *adopt)
@@ -147,6 +185,8 @@ static enum error judge(struct adopt *adopt)
 
     if (error == ERROR_OK && adopt->final)
         error = require_majority(adopt, &adopt->failure);
+    if (error == ERROR_OK && !adopt->request->dry_run)
+        error = require_room(adopt);
     return error == ERROR_OK ? require_keepable(adopt) : error;
 }
 
@@ -230,6 +270,13 @@ static enum error open_state(struct adopt *adopt)
     if (adopt->request->dry_run)
         return scratch_state_open(options->map_bytes, &adopt->cluster.state, &adopt->failure);
     enum error error = new_cluster_open(&adopt->cluster, options, &adopt->failure);
+    if (error == ERROR_FOREIGN && file_number(options->data_dir, "identity") != -1)
+        return failure_set(
+            &adopt->failure, error,
+            "%s belongs to a node already. If adopt has made it, start that node. If "
+            "curlewd was only started there too early, remove the directory: that "
+            "node would serve an empty tree",
+            options->data_dir);
     if (error == ERROR_OK)
         error = state_resume(adopt->cluster.state, PREPARED_STATE);
     adopt->prepared = error == ERROR_OK;
@@ -319,15 +366,39 @@ static void report_proof(const struct progress *progress)
                progress->proven);
 }
 
+// What the files cannot prove.
+static void report_assumptions(const struct adopt *adopt)
+{
+    uint64_t now_ms = clock_wall_ms(), last_ms = adopt->progress.last_time_ms;
+    struct voters voters = count_voters(adopt);
+    struct failure later;
+
+    if (last_ms != 0 && last_ms <= now_ms)
+        printf("its last transaction is %" PRIu64 " s old\n", (now_ms - last_ms) / 1000);
+    if (require_majority(adopt, &later) != ERROR_OK)
+        printf("for the final run, %s\n", later.text);
+    else if (adopt->chosen->epoch >= 0 && !adopt->request->stopped_last && voters.all > 0)
+        printf(
+            "the ensemble had %zu voters at its last snapshot; if it has more, writes may be "
+            "missing\n",
+            voters.all);
+    else if (adopt->chosen->epoch >= 0 && !adopt->request->stopped_last)
+        puts(
+            "the number of voters is not known; unless you have named a majority, writes may be "
+            "missing");
+    if (adopt->final && adopt->chosen->epoch >= 0)
+        puts(
+            "do not adopt on the other hosts: start their nodes with empty directories, and they "
+            "join");
+}
+
 static void report(const struct adopt *adopt)
 {
     const struct survey *survey = &adopt->survey;
-    struct failure later;
 
     report_result(adopt);
     report_proof(&adopt->progress);
-    if (require_majority(adopt, &later) != ERROR_OK)
-        printf("for the final run, %s\n", later.text);
+    report_assumptions(adopt);
     if (adopt->final)
         puts("the user anonymous has write on /, so clients need no token, over HTTP either");
     if (survey->odd > 0)
@@ -354,11 +425,11 @@ static void report(const struct adopt *adopt)
 
 static int refuse(const struct adopt *adopt, enum error error)
 {
-    if (adopt->failure.text[0] != '\0')
-        fprintf(stderr, "curlewd: %s\n", adopt->failure.text);
-    else if (error == ERROR_DISK_FULL)
+    if (error == ERROR_DISK_FULL)
         fputs("curlewd: the tree does not fit: free some disk space, or raise --map-size\n",
               stderr);
+    else if (adopt->failure.text[0] != '\0')
+        fprintf(stderr, "curlewd: %s\n", adopt->failure.text);
     else
         fprintf(stderr, "curlewd: the tree cannot be stored: %s\n", error_entry(error)->title);
     if (error == ERROR_USAGE)

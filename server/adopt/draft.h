@@ -38,7 +38,7 @@ struct note {
 struct draft_sums {
     struct digest digest;
     uint64_t notes;
-    bool root_written;   // by the log: its value or its list
+    uint64_t root_zxid;  // of the last record that set its value or list; 0: none
     uint64_t long_names; // of more than ZNODE_NAME_MAX bytes, that can be kept
 };
 

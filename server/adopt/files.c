@@ -170,7 +170,8 @@ static enum error rank_of(const struct server_files *files, struct rank *rank,
     for (size_t i = files->logs.count; i > 0 && rank->logged == 0 && error == ERROR_OK; i--)
         error = txn_log_read(files->logs.files[i - 1].path, note_zxid, &rank->logged, failure);
     rank->zxid = snapshots->count > 0 ? snapshots->files[snapshots->count - 1].zxid : 0;
-    if (rank->zxid < rank->logged)
+    if (rank->zxid < rank->logged ||
+        (uint32_t)rank->zxid == 0) // every server of the epoch has that
         rank->zxid = rank->logged;
     return error;
 }

@@ -12,7 +12,10 @@
 #include "server/adopt/replay.h"
 #include "server/adopt/snapshot.h"
 
-enum { SNAPSHOTS_TRIED = 3 }; // until the digest is right
+enum {
+    SNAPSHOTS_TRIED = 3, // until the digest is right
+    QUEUE_MAX = 10000,   // requests that wait in a ZooKeeper; it allows 1,000 by default
+};
 
 struct reading {
     const struct server_files *files;
@@ -52,35 +55,37 @@ static enum error refuse_gap(const struct reading *reading, uint64_t next)
                        reading->earlier, last, reading->log, next, count);
 }
 
-// A snapshot with the counter 0 leaves it open, because a leader also writes one when it begins.
-static bool is_gap(struct reading *reading, uint64_t next)
+// Without a snapshot, nothing shows that the earlier epochs were empty.
+static bool is_gap(const struct reading *reading, uint64_t next)
 {
     const struct file_list *snapshots = &reading->files->snapshots;
-    struct progress *progress = reading->progress;
+    uint64_t last = reading->progress->zxid;
 
-    if (next == progress->zxid + 1)
+    if (next == last + 1)
         return false;
     for (size_t i = 0; i < snapshots->count; i++) {
-        uint64_t zxid = snapshots->files[i].zxid;
-        if (zxid > progress->zxid && zxid < next && !begins_epoch(zxid))
+        if (snapshots->files[i].zxid > last && snapshots->files[i].zxid < next)
             return true;
-        if (zxid > progress->zxid && zxid < next) {
-            progress->doubtful = true;
-            progress->proven = 0;
-        }
     }
+    if (reading->earlier == NULL && (next >> 32 > 1 || reading->files->epoch < 0))
+        return true;
     return !begins_epoch(next - 1);
 }
 
-static bool compare_digest(struct reading *reading)
+// ZooKeeper logs wrong digests while a write to the root is in its queue, and until that queue is
+// empty. The digest from before then has to do.
+static void compare_digest(struct reading *reading)
 {
+    const struct draft_sums *sums = &reading->draft.sums;
     struct progress *progress = reading->progress;
-    bool same =
-        progress->digest.known && digest_is(&reading->draft.sums.digest, progress->digest.value);
 
-    if (same)
+    if (!progress->digest.known)
+        return;
+    if (!progress->differs)
+        progress->excused = sums->root_zxid != 0 && progress->zxid - sums->root_zxid <= QUEUE_MAX;
+    progress->differs = !digest_is(&sums->digest, progress->digest.value);
+    if (!progress->differs)
         progress->proven = progress->zxid;
-    return same;
 }
 
 // Errors: FOREIGN if the log does not continue a prepared draft.
@@ -97,6 +102,7 @@ static enum error take_record(void *context, const struct txn *txn)
     if (txn->zxid > progress->last_zxid) {
         progress->last_zxid = txn->zxid;
         progress->last_checksum = txn->checksum;
+        progress->last_time_ms = txn->time_ms;
     }
     if (txn->zxid <= progress->zxid)
         return ERROR_OK;
@@ -143,24 +149,19 @@ static enum error require_due(const struct reading *reading)
                        "the log in %s ends at 0x%" PRIx64
                        ", but a snapshot has changes up to 0x%" PRIx64
                        ": name the dataLogDir of zoo.cfg with --log-dir, or the directory of "
-                       "another server",
+                       "another server, or make a write in ZooKeeper first",
                        reading->files->log_directory, progress->last_zxid, due);
 }
 
-// ZooKeeper logs wrong digests while a write to the root is in its queue, and until that queue is
-// empty. An earlier digest must do then. Errors: FOREIGN if the digest differs.
+// Errors: FOREIGN if the digest differs.
 static enum error require_proof(struct reading *reading)
 {
     const struct progress *progress = reading->progress;
 
-    if (compare_digest(reading) || (progress->proven != 0 && reading->draft.sums.root_written))
-        return ERROR_OK;
-    if (progress->doubtful)
-        return failure_set(reading->failure, ERROR_CORRUPT,
-                           "the log in %s may lack what a damaged snapshot had: name the directory "
-                           "of another server",
-                           reading->files->log_directory);
-    if (!progress->digest.known)
+    compare_digest(reading); // the snapshot's, if no record follows
+    if (!progress->digest.known || !progress->differs ||
+        (progress->excused && progress->proven != 0 &&
+         progress->proven >> 32 == progress->zxid >> 32))
         return ERROR_OK;
     return failure_set(
         reading->failure, ERROR_FOREIGN,

@@ -16,8 +16,10 @@ struct progress {
     // what was not committed.
     uint64_t last_zxid;
     uint32_t last_checksum;
-    bool exact;    // there was no snapshot
-    bool doubtful; // the log may have a gap that only the digest would show
+    uint64_t last_time_ms;
+    bool exact;   // there was no snapshot
+    bool differs; // from the stated digests since `proven`
+    bool excused; // and that is ZooKeeper's fault
     struct draft_sums sums;
 };
 

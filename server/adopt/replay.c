@@ -115,7 +115,8 @@ static enum error set(struct step *step)
     enum error error = get(step, path, &fields);
     if (error != ERROR_OK)
         return error;
-    step->draft->sums.root_written |= path.length == 1;
+    if (path.length == 1)
+        step->draft->sums.root_zxid = step->txn.zxid;
     fields.version = version;
     fields.mzxid = txn->zxid;
     fields.mtime = txn->time_ms;
@@ -132,7 +133,8 @@ static enum error set_acl(struct step *step)
     enum error error = get(step, path, &fields);
     if (error != ERROR_OK)
         return error;
-    step->draft->sums.root_written |= path.length == 1;
+    if (path.length == 1)
+        step->draft->sums.root_zxid = step->txn.zxid;
     fields.aversion = aversion;
     return draft_put(step->draft, path, &fields, NULL, &list);
 }

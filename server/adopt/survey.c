@@ -47,7 +47,9 @@ static void describe(struct buffer *into, const struct note *note, struct jute_b
     for (size_t i = 0; i < shown; i++)
         buffer_u8(into, path.data[i] < ' ' || path.data[i] == 0x7f ? '?' : path.data[i]);
     buffer_text(into, shown < path.length ? "... (" : " (");
-    if ((note->oddities & ODD_NAME) != 0)
+    if (note == NULL)
+        buffer_text(into, "it is below /zookeeper");
+    else if ((note->oddities & ODD_NAME) != 0)
         describe_name(into, (const char *)path.data, path.length);
     else if ((note->oddities & ODD_VALUE) != 0)
         buffer_printf(into, "the value has %" PRIu32 " bytes", note->value_length);
@@ -58,9 +60,10 @@ static void describe(struct buffer *into, const struct note *note, struct jute_b
     buffer_u8(into, ')');
 }
 
-static void take_note(struct survey *survey, const struct note *note, struct jute_bytes path)
+// `note` is NULL for a znode that a client has made below /zookeeper.
+static void take_odd(struct survey *survey, const struct note *note, struct jute_bytes path)
 {
-    if (digest_omits(path))
+    if (note != NULL && digest_omits(path))
         return;
     if (++survey->odd <= FAULTS_SHOWN)
         describe(&survey->faults, note, path);
@@ -78,9 +81,9 @@ static void take_config(struct survey *survey, char *text)
     for (char *line = strtok_r(text, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
         survey->has_groups |= strncmp(line, "group.", 6) == 0;
-        if (strncmp(line, "server.", 7) == 0 && strstr(line, ":participant") != NULL &&
-            survey->voter_count < SURVEY_VOTERS_MAX)
-            survey->voters[survey->voter_count++] = strtoll(line + 7, NULL, 10);
+        if (strncmp(line, "server.", 7) == 0 && survey->server_count < SURVEY_SERVERS_MAX)
+            survey->servers[survey->server_count++] = (struct listed_server){
+                strtoll(line + 7, NULL, 10), strstr(line, ":observer") == NULL};
     }
 }
 
@@ -121,6 +124,8 @@ static void take_reserved(struct survey *survey, const struct znode *node)
 
     if (node->name_length == strlen(config) && begins_with(path_of(node), config))
         take_config(survey, text);
+    else if (!path_is_within(node->name, node->name_length, quotas, start))
+        take_odd(survey, NULL, path_of(node));
     else if (begins_with(path_of(node), quotas) && end > start &&
              node->name_length - end == strlen(limits) &&
              memcmp(node->name + end, limits, strlen(limits)) == 0)
@@ -155,7 +160,7 @@ static bool visit(void *context, const struct znode *node)
     struct note note;
 
     if (draft_note(node, &note, &path))
-        take_note(context, &note, path);
+        take_odd(context, &note, path);
     else if (digest_omits(path_of(node)))
         take_reserved(context, node);
     else if (!begins_with(path_of(node), DRAFT_NOTES))

@@ -4,15 +4,21 @@
 
 #include "server/adopt/draft.h"
 
-enum { SURVEY_VOTERS_MAX = 255 };
+enum { SURVEY_SERVERS_MAX = 255 };
+
+struct listed_server {
+    int64_t number;
+    bool votes;
+};
 
 struct survey {
     uint64_t odd;         // znodes that cannot be kept as they are
     struct buffer faults; // the first of them, each on a line with its reason
     struct buffer quotas; // as commands, one per line
     // From /zookeeper/config, which 3.5 and later fill:
-    size_t voter_count; // 0: not known
-    int64_t voters[SURVEY_VOTERS_MAX];
+    // It is as old as the snapshot, because a change of zoo.cfg is not logged.
+    size_t server_count; // 0: not known
+    struct listed_server servers[SURVEY_SERVERS_MAX];
     bool has_groups; // a majority of the voters may be no quorum
     // Of a whole survey:
     uint64_t znodes;     // without the root and /zookeeper

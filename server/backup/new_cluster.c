@@ -54,9 +54,9 @@ enum error new_cluster_require_complete(struct disk *disk, struct failure *failu
     if (error != ERROR_OK)
         return failure_set(failure, error, "the file \"%s\" could not be looked for", marker);
     if (there)
-        return failure_set(failure, ERROR_CORRUPT,
+        return failure_set(failure, ERROR_FOREIGN,
                            "curlewd restore or curlewd adopt in this data directory was only "
-                           "prepared or was broken off: run it again, or give a blank directory");
+                           "prepared or was broken off: run it again, without --prepare");
     return ERROR_OK;
 }
 

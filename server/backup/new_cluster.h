@@ -26,7 +26,7 @@ struct new_cluster {
     char *traces[NEW_CLUSTER_TRACES]; // directories and files that this process has made
 };
 
-// Refuses a directory that is not complete. Errors: CORRUPT, IO with a sentence.
+// Refuses a directory that is not complete. Errors: FOREIGN, IO with a sentence.
 enum error new_cluster_require_complete(struct disk *disk, struct failure *failure);
 
 // The only voter: the number that a node with these options expects in its directory.

@@ -24,11 +24,11 @@ struct recovery_result {
     bool damaged; // something was damaged that is there twice: another checkpoint is due
 };
 
-// Loads `state`. What it holds is kept only if that is the checkpoint. Refuses rather than forgets: a damaged checkpoint is passed
-// over only while an older one and the journal together lose nothing, and a damaged part of the journal where the
-// checkpoint holds the same. Errors: CORRUPT, FOREIGN, IO,
-// DISK_FULL with a sentence that names the file. At the first start it notes in the identity that
-// the journal was made. Ownership: the caller closes journal and paxos.
+// Loads `state`, and keeps what it holds only if that is the checkpoint. Refuses rather than
+// forgets: a damaged checkpoint is passed over only while an older one and the journal together lose
+// nothing, and a damaged part of the journal where the checkpoint holds the same. Errors: CORRUPT,
+// FOREIGN, IO, DISK_FULL with a sentence that names the file. At the first start it notes in the
+// identity that the journal was made. Ownership: the caller closes journal and paxos.
 enum error recovery_run(struct disk *disk, struct identity *identity,
                         const struct recovery_settings *settings, struct state *state,
                         struct recovery_result *result, struct failure *failure);

@@ -45,10 +45,9 @@ enum error checkpoint_finish(struct checkpoint_draft *draft, struct checkpoint_i
 enum error checkpoint_write(struct disk *disk, const struct identity *identity, struct view *view,
                             bool (*go_on)(void *context, uint64_t bytes), void *context,
                             struct checkpoint_info *info);
-// Verifies every checksum of the file of that slot and loads it into an empty state. Errors:
-// MISSING, CORRUPT, FOREIGN (format version, cluster, state version) with a sentence that names the
-// file and what is wrong. A state that is at the checkpoint's position already stays as it is, and only
-// the header is read.
+// Verifies every checksum of the file of that slot and loads it into the state. If the state is at
+// the checkpoint's position already, only the header is read. Errors: MISSING, CORRUPT, FOREIGN
+// (format version, cluster, state version) with a sentence that names the file and what is wrong.
 enum error checkpoint_load(struct disk *disk, const struct identity *identity, paxos_slot slot,
                            struct state *state, struct checkpoint_info *info,
                            struct failure *failure);

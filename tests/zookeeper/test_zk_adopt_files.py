@@ -143,7 +143,7 @@ def test_changes_of_zookeepers_own_znodes_count_in_the_digest_and_are_not_kept(s
     server.create('/zookeeper/late')
     server.paths_at_close = False
     server.close_session(session)
-    assert_adopts(server, target)
+    assert_adopts(server, target, server.directory, '--leave-out')
 
 
 def test_timeouts_are_brought_into_curlews_range(server, target):
@@ -272,16 +272,16 @@ def test_a_restart_and_a_backup_keep_the_tree(server, target, tmp_path):
         assert_same_tree({path: shown.data for path, shown in shown_tree(node.port).items()}, wanted)
 
 
-def test_only_the_first_start_does_without_the_checkpoint(server, target):
-    """The checkpoint is cut for that start, which would otherwise refuse it."""
+def test_the_first_start_does_without_the_checkpoint_and_writes_another(server, target):
+    """The checkpoint is cut, so a start that loaded it would refuse."""
     History(server, 1).run(100)
     assert adopt(server.directory, '--data-dir', target).status == 0
     checkpoint, = (target / 'checkpoint').iterdir()
-    whole = checkpoint.read_bytes()
-    checkpoint.write_bytes(whole[:-100])
-    assert_holds(target, server)
+    checkpoint.write_bytes(checkpoint.read_bytes()[:-100])
+    with running(target) as node:
+        assert_same_tree(shown_tree(node.port), model_tree(server))
+        wait_until(lambda: {*(target / 'checkpoint').glob('?' * 16)} - {checkpoint}, what='another checkpoint')
     assert not (target / 'live' / 'first.mdb').exists()
-    checkpoint.write_bytes(whole)
     assert_holds(target, server)
 
 
@@ -407,6 +407,20 @@ def test_a_preparation_starts_again_after_the_server_caught_up_by_a_snapshot(tmp
     catch_up_by_snapshot(server)
     if election:
         server.new_epoch(2)
+    server.create('/later')
+    assert AGAIN in assert_adopts(server, target, server.directory, '--stopped-last').text
+
+
+def test_a_preparation_misses_no_session_that_only_a_snapshot_has(tmp_path, target):
+    """The digest does not cover sessions."""
+    server = Server(tmp_path / 'zookeeper', voters=3)
+    server.create('/prepared')
+    prepare(server, target)
+    server.log = None
+    server.open_session(LONG_TIMEOUT_MS)
+    server.log.unlink()
+    server.new_epoch(2)
+    server.snapshot()
     server.create('/later')
     assert AGAIN in assert_adopts(server, target, server.directory, '--stopped-last').text
 

@@ -2,6 +2,7 @@
 """`curlewd adopt` gives the right tree or a sentence, never a wrong tree. A refusal changes no file."""
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -9,8 +10,8 @@ import threading
 
 import pytest
 import raw
-from adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_refuses, catch_up_by_snapshot, contents, running,
-                          shown_kinds, shown_tree)
+from adopt_checks import (LONG_TIMEOUT_MS, History, access_list, adopt, assert_adopts, assert_holds, assert_refuses, catch_up_by_snapshot, contents,
+                          running, shown_kinds, shown_tree)
 from client import Client, expect
 from daemon import binary, environment
 
@@ -210,6 +211,25 @@ def test_an_earlier_digest_must_do_after_a_write_to_the_root(server, target, wri
     server.digest += 1
     server.create('/b')
     assert "the tree had ZooKeeper's own digest at 0x2;" in assert_adopts(server, target).text
+
+
+def test_a_write_to_the_root_does_not_excuse_a_lost_log(tmp_path, target):
+    server = Server(tmp_path / 'zookeeper', voters=3)
+    server.set('/', b'new')
+    three_logs(server)[-1].unlink()
+    server.new_epoch(2)
+    server.log = None
+    server.create('/later')
+    assert_refuses(DAMAGED, 'another digest', target, server.directory, '--stopped-last')
+
+
+def test_an_old_write_to_the_root_excuses_nothing(server, target):
+    server.set('/', b'new')
+    for _ in range(10000):
+        server.fail()
+    server.digest += 1
+    server.create('/a')
+    assert_refuses(DAMAGED, 'another digest', target, server.directory)
 
 
 def test_a_write_to_the_root_does_not_excuse_all_digests(server, target):
@@ -457,6 +477,41 @@ def test_observers_do_not_count(tmp_path, target):
     assert_adopts(servers[0], target, *directories(*servers[:2]))
 
 
+def test_an_observer_has_not_led(tmp_path, target):
+    assert_refuses(REFUSED, 'directory of an observer', target, members(tmp_path, 3, observers=1)[3].directory, '--stopped-last')
+
+
+def test_the_size_that_was_assumed_is_printed(tmp_path):
+    """A change of zoo.cfg reaches the files only with the next snapshot."""
+    servers = members(tmp_path, 3)
+    assert 'the ensemble had 3 voters at its last snapshot' in adopt(*directories(*servers[:2]), '--dry-run').text
+    (servers[1].directory / 'myid').write_text('5')
+    assert 'the number of voters is not known' in adopt(*directories(*servers[:2]), '--dry-run').text
+    done = adopt(servers[1].directory, '--stopped-last', '--data-dir', tmp_path / 'curlew')
+    assert done.status == 0 and 'do not adopt on the other hosts' in done.text
+    assert int(re.search(r'its last transaction is (\d+) s old', done.text)[1]) > 10**6
+
+
+def test_the_data_log_dir_is_not_taken_for_a_server_that_was_alone(tmp_path, target):
+    server = Server(tmp_path / 'data', tmp_path / 'logs', voters=3)
+    server.create('/a')
+    assert_refuses(DAMAGED, 'has no whole snapshot.*name the dataDir', target, tmp_path / 'logs')
+
+
+def test_a_server_that_only_got_a_snapshot_in_the_new_epoch_is_not_chosen(tmp_path, target):
+    leader, other, late = members(tmp_path, 3)
+    for server in (leader, other):
+        server.create('/missed')
+    late.log = None
+    late.create('/missed')
+    late.log.unlink()
+    for server in (leader, other, late):
+        server.new_epoch(2)
+    late.snapshot()
+    assert 'server 2, at zxid 0x100000003' in adopt(*directories(late, other), '--data-dir', target).text
+    assert_holds(target, other)
+
+
 def test_the_size_of_the_ensemble_is_that_of_the_last_reconfig(tmp_path, target):
     servers = members(tmp_path, 3)
     for server in servers:
@@ -553,3 +608,19 @@ def test_a_wrapped_counter(tmp_path, target):
     with running(target) as node:
         assert shown_kinds(node.port)['/queue'][2] == 2**31 - 1
         assert '/queue/child' in shown_tree(node.port)
+
+
+def test_znodes_that_a_client_has_made_below_zookeeper(server, target):
+    server.create('/zookeeper/app')
+    server.create('/zookeeper/quota/app')
+    assert_refuses(REFUSED, r'1 znode cannot be kept:\s+/zookeeper/app \(it is below /zookeeper\)', target, server.directory)
+    assert_adopts(server, target, server.directory, '--leave-out')
+
+
+@pytest.mark.skipif(subprocess.run(['unshare', '--mount', 'true'], capture_output=True, check=False).returncode != 0, reason='no namespace for mounts')
+def test_a_preparation_finds_that_the_final_run_will_lack_room(server, target):
+    server.create('/a')
+    target.mkdir()
+    script = 'mount -t tmpfs -o size=20m none "$2" && exec "$0" adopt "$1" --prepare --data-dir "$2"'
+    done = subprocess.run(['unshare', '--mount', 'sh', '-c', script, binary(), server.directory, target], capture_output=True, text=True, check=False)
+    assert done.returncode == REFUSED and f'{target} needs 49 MiB for the checkpoint and the journal' in done.stderr
