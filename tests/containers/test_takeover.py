@@ -131,6 +131,8 @@ def test_the_takeover_and_the_return(site, names):
 
     reader.type(*switch)
     site.await_servers('curlewd')
+    reader.type(switch[0], ['Curlew runs on a.example'])  # a second time changes nothing
+    site.await_servers('curlewd')
     site.check_program('switched')
     reader.follow(GUIDE, '5. Check the cluster')
     reader.type(f'curlew sessions | grep {site.owner:x}', ['...adopted...'])
