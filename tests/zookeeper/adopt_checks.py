@@ -107,7 +107,7 @@ class Fields:
 
 
 def shown_tree(port):
-    """All znodes except /zookeeper. Their lists must give everybody `read` and `admin`."""
+    """All znodes except /zookeeper. Their lists must give all clients `read` and `admin`."""
     tree, paths = {}, ['/']
     with contextlib.closing(raw.Raw(port)) as connection:
         assert connection.hello(timeout_ms=LONG_TIMEOUT_MS)

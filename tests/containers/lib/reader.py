@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A reader of the manual, who types its `bash` examples on a workstation."""
+"""Types the manual's `bash` examples on a workstation."""
 import engine
 from client import wait_until
 from daemon import environment
