@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sessions in the replicated state: who owns which ephemeral znodes, and what may end one.
 //
-// A session is named by its id, the zxid that made it, and proves itself with a secret of which the log
-// and the state hold only the SHA-256. Time runs outside of the state: the leader says
+// A session's id is the zxid that made it, or ZooKeeper's id if it was adopted. A session proves itself
+// with a secret of which the log and the state hold only the SHA-256. Time runs outside of the state: the leader says
 // that a session has expired, with a command that has no effect if the session was bound again since
 // (`generation`). Closing a session removes it and all its ephemerals as one change of one zxid
 // in the order of their creation, however it comes about.

@@ -3,7 +3,8 @@
 // the function that executes decided entries on it.
 //
 // The environment is volatile: it is emptied at every start and rebuilt from a checkpoint and the
-// journal, so it is opened without syncing and durability is no concern of this module.
+// journal, so it is opened without syncing and durability is no concern of this module. The only
+// exception is state_save (adopt.h).
 // Thread: one writer (state_begin .. state_commit on the same thread); any number of readers, each
 // through a view.
 #pragma once

@@ -417,6 +417,27 @@ def test_an_early_run_says_what_the_final_one_needs(tmp_path, target, mode):
     assert 'final run' not in adopt(*arguments, '--stopped-last').text
 
 
+@pytest.mark.parametrize('more, sentence', [
+    (['--prepare', '--dry-run'], 'not both'), (['--log-dir'], '--log-dir takes'), (['--log-dir', 'a', '--log-dir', 'b'], 'one --log-dir for each')])
+def test_options_that_do_not_fit(server, target, more, sentence):
+    server.create('/a')
+    assert_refuses(USAGE, sentence, target, server.directory, *more)
+
+
+def test_a_tree_that_does_not_fit_into_the_map(server, target):
+    for number in range(20):
+        server.create(f'/{number}', bytes(1 << 20))
+    done = subprocess.run([binary(), 'adopt', server.directory, '--map-size', '16MiB', '--data-dir', target], capture_output=True, text=True, check=False)
+    assert done.returncode == REFUSED and done.stderr.endswith('or raise --map-size\n') and not target.exists(), done
+
+
+def test_a_directory_that_belongs_to_a_node(server, target):
+    server.create('/a')
+    with running(target):
+        pass
+    assert_refuses(REFUSED, 'belongs to a node already.*would serve an empty tree', target, server.directory)
+
+
 def test_a_target_that_the_node_would_not_use(server, target, monkeypatch):
     server.create('/a')
     monkeypatch.chdir(server.directory)
