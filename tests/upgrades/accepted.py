@@ -48,6 +48,8 @@ ACCEPTED = {
 # These tests expect the parser of libmicrohttpd 0.9. With 1.0 they fail for the released programs too, so they are skipped there.
 OLD_PARSER = {'test_ambiguous_requests_are_refused', 'test_an_empty_header_name_does_not_end_the_head', 'test_broken_request_lines_are_refused',
               'test_chunk_extensions_and_trailers_are_allowed', 'test_a_nul_byte_does_not_end_the_target'}
+# It runs for a fixed time, so on a busy machine it may end before it reaches the difference, and pass.
+TIMED = {'zookeeper/test_zk_judge.py::test_scripts_by_chance'}
 
 
 def pytest_collection_modifyitems(items):
@@ -57,7 +59,7 @@ def pytest_collection_modifyitems(items):
         if new_parser and item.originalname in OLD_PARSER:
             item.add_marker(pytest.mark.skip(reason='this released test needs libmicrohttpd 0.9'))
         if item.nodeid in ACCEPTED:
-            item.add_marker(pytest.mark.xfail(reason=ACCEPTED[item.nodeid], strict=True))
+            item.add_marker(pytest.mark.xfail(reason=ACCEPTED[item.nodeid], strict=item.nodeid not in TIMED))
 
 
 @pytest.hookimpl(optionalhook=True)
