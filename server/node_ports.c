@@ -137,8 +137,10 @@ static void on_applied(void *context, paxos_slot slot, uint64_t zxid)
     hub_changed(node->lobby->hub, zxid);
     zookeeper_applied(node->zookeeper, zxid);
     core_loop_applied(node->loop, slot);
-    if (atomic_load(&node->left))
+    if (atomic_load(&node->left)) {
         replica_retire(node->replica);
+        sessions_retire(node->sessions);
+    }
 }
 
 static void tell_session(struct node *node, uint64_t session)
@@ -464,7 +466,8 @@ struct succession_ports node_succession_ports(struct node *node)
 static void on_tick(void *context)
 {
     struct node *node = context;
-    uint64_t now_ns = atomic_load(&node->draining) ? UINT64_MAX : clock_monotonic_ns();
+    bool in_vain = atomic_load(&node->draining) || atomic_load(&node->left);
+    uint64_t now_ns = in_vain ? UINT64_MAX : clock_monotonic_ns();
     struct paxos_status status;
 
     core_loop_look(node->loop, &status);

@@ -736,7 +736,7 @@ void replica_tick(struct replica *replica, struct replica_time now)
         read_queue_ask_again(&replica->reads);
     sift_waiting(replica, late_ns);
     answer_expired(replica, late_ns, retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN);
-    read_queue_expire(&replica->reads, now.monotonic_ns);
+    read_queue_expire(&replica->reads, late_ns);
     if (replica->drain_ns != 0 && now.monotonic_ns >= replica->drain_ns)
         answer_all(replica);
     replica_run(replica, now);

@@ -36,6 +36,7 @@ struct session_keeper {
     struct session_clock *clock;
     atomic_bool leading; // the clock runs here
     atomic_bool draining;
+    atomic_bool retired;
 
     pthread_mutex_t lock;    // of these three
     struct map heard;        // ids for the leader
@@ -166,6 +167,11 @@ void session_keeper_drain(struct session_keeper *keeper)
 {
     atomic_store(&keeper->draining, true);
     keeper->ports.wake(keeper->ports.context);
+}
+
+void session_keeper_retire(struct session_keeper *keeper)
+{
+    atomic_store(&keeper->retired, true);
 }
 
 // ---- Renewals ------------------------------------------------------------------------------------
@@ -474,7 +480,8 @@ void session_keeper_tick(struct session_keeper *keeper, uint64_t now_ns)
     follow_role(keeper, &status, now_ns);
     pass_on_heard(keeper, &status);
     renewals_rewind(&keeper->renewals, now_ns > ASK_AGAIN_NS ? now_ns - ASK_AGAIN_NS : 0);
-    renewals_expire(&keeper->renewals, now_ns, &expired);
+    renewals_expire(&keeper->renewals, atomic_load(&keeper->retired) ? UINT64_MAX : now_ns,
+                    &expired);
     answer_all(&expired, ERROR_NO_LEADER);
 }
 

@@ -62,6 +62,9 @@ bool session_keeper_touch(struct session_keeper *keeper, uint64_t id, const uint
 void session_keeper_renew(struct session_keeper *keeper, struct read_wait *wait);
 // The node is about to end: nothing is proposed any more, renewals are answered.
 void session_keeper_drain(struct session_keeper *keeper);
+// The node has left the cluster. Each tick answers all renewals with NO_LEADER, so that their
+// clients still have time to renew at another node.
+void session_keeper_retire(struct session_keeper *keeper);
 
 // ---- Of the core loop ----------------------------------------------------------------------------
 

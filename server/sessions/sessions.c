@@ -134,6 +134,11 @@ void sessions_drain(struct sessions *sessions)
     departures_drain(sessions->departures);
 }
 
+void sessions_retire(struct sessions *sessions)
+{
+    session_keeper_retire(sessions->keeper);
+}
+
 void sessions_free(struct sessions *sessions)
 {
     if (sessions == NULL)

@@ -22,6 +22,8 @@ struct sessions *sessions_start(struct core_loop *loop, struct live *live,
                                 const struct sessions_settings *settings);
 // Nothing is proposed any more, renewals are answered. Then the loop may drain. NULL is allowed.
 void sessions_drain(struct sessions *sessions);
+// See session_keeper_retire.
+void sessions_retire(struct sessions *sessions);
 // Requires that the loop is gone. NULL is allowed.
 void sessions_free(struct sessions *sessions);
 

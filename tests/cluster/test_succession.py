@@ -167,6 +167,28 @@ def test_members_come_and_go_without_end(make_cluster, seed):
 
 # ---- What may be noticed, and heals ----
 
+def test_a_removed_node_holds_no_request(make_cluster):
+    """A session would expire while its renewal waits there. Each request may wait longer than `ask` does."""
+    cluster = make_cluster(2, founders=1)
+    first, = start_founders(cluster)
+    spare, = join(cluster, first, 2)
+    session = spare.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': 600_000}).encode()).json
+    remove(first, spare)
+    cluster.wait(lambda: 'removed from the cluster' in why(spare) and spare.status()['leader'] is None,
+                 'it knows that it was removed, and the leader no longer answers it')
+
+    holder = {'Curlew-Session': session['credential']}
+    for method, target, headers, problem in (
+            ('PUT', f'/v1/sessions/{session["id"]}', holder, 'no-leader'),
+            ('GET', '/v1/znodes', {}, 'no-leader'),
+            ('GET', '/v1/znodes?consistency=local&min_zxid=1000', {}, 'behind'),
+            ('PUT', '/v1/znodes/a', {}, 'no-leader')):
+        reply = spare.ask(method, target, None, {'Prefer': 'wait=60', **headers})
+        assert reply is not None, f'{method} {target} was held'
+        assert (reply.status, reply.json['type']) == (503, f'/problems/{problem}'), reply
+    assert first.ask('PUT', f'/v1/sessions/{session["id"]}', None, holder).status == 200
+
+
 @pytest.mark.long
 def test_who_asks_a_node_that_is_removed_is_told_the_truth(make_cluster, seed):
     """Its clients are not warned: what they get no answer to may have happened, what it refuses has not."""
@@ -183,6 +205,7 @@ def test_who_asks_a_node_that_is_removed_is_told_the_truth(make_cluster, seed):
         shutil.rmtree(spare.directory)
         join(cluster, founders[0], 4)
     crowd.finish()
+
 
 def test_only_the_side_with_a_majority_changes_who_votes(make_cluster, seed):
     cluster = make_cluster(4, founders=3)

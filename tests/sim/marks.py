@@ -78,6 +78,7 @@ FUNCTIONS = {
     'paxos_claim': 'only a restore from several directories asks; test_choice',
     'replica_fitness': 'for people; test_node_status',
     'replica_retire': 'nobody leaves the simulated cluster; test_replica',
+    'session_keeper_retire': 'likewise; test_session_keeper',
     'replica_blocked': 'only the loop of the daemon asks',
     'session_clock_count': 'only the metrics of the daemon ask',
     'transfer_receiving': 'only the status of the daemon asks',

@@ -703,6 +703,21 @@ static void late_answer_to_a_question_that_was_repeated_counts(void **state)
     assert_int_equal(late.answers, 1);
 }
 
+static void removed_node_refuses_reads_at_the_next_tick(void **state)
+{
+    struct fixture *fixture = *state;
+    struct test_read test = {.read = {.complete = complete_read, .deadline_ns = UINT64_MAX - 1}};
+
+    follow(fixture);
+    replica_read(fixture->replica, &test.read);
+    replica_tick(fixture->replica, fixture->now);
+    assert_int_equal(test.answers, 0);
+    replica_retire(fixture->replica);
+    replica_tick(fixture->replica, fixture->now);
+    assert_int_equal(test.answers, 1);
+    assert_int_equal(test.error, ERROR_NO_LEADER);
+}
+
 static void queue_is_bounded(void **state)
 {
     enum { MANY = 20000 };
@@ -749,6 +764,7 @@ int main(void)
         TEST(full_disk_takes_only_what_shrinks),
         TEST(reads_of_a_burst_share_the_question_of_the_turn),
         TEST(late_answer_to_a_question_that_was_repeated_counts),
+        TEST(removed_node_refuses_reads_at_the_next_tick),
         TEST(queue_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -615,6 +615,22 @@ static void renewal_without_a_leader_is_given_up_in_time(void **state)
     assert_int_equal(asked.error, ERROR_NO_LEADER);
 }
 
+static void removed_node_refuses_renewals_at_the_next_tick(void **state)
+{
+    struct stage *stage = *state;
+    struct client asked, late;
+    uint64_t id = open_one(stage);
+
+    renew(stage, &asked, id);
+    session_keeper_retire(stage->keeper);
+    renew(stage, &late, id);
+    pass(stage, STEP_MS);
+    assert_int_equal(asked.answers, 1);
+    assert_int_equal(late.answers, 1);
+    assert_int_equal(asked.error, ERROR_NO_LEADER);
+    assert_int_equal(late.error, ERROR_NO_LEADER);
+}
+
 static void many_renewals_go_in_frames_that_fit(void **state)
 {
     struct client *clients = memory_zalloc((TOUCH_IDS_MAX + 1) * sizeof *clients);
@@ -659,6 +675,7 @@ int main(void)
         TEST(renewal_noted_by_one_leader_is_not_proven_by_another),
         TEST(renewal_that_was_asked_is_asked_of_the_next_leader_at_once),
         TEST(renewal_without_a_leader_is_given_up_in_time),
+        TEST(removed_node_refuses_renewals_at_the_next_tick),
         TEST(many_renewals_go_in_frames_that_fit),
     };
 
