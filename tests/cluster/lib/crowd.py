@@ -7,7 +7,7 @@ import threading
 
 from http_client import znode
 from pace import leisure, patience
-from promise import promised
+from promise import BrokenPromise, promised
 from watchers import Watcher, check_story, difference, finish, whole_story
 from workload import Workload
 
@@ -25,7 +25,8 @@ class Holder(threading.Thread):
         self.workload, self.chance = workload, random.Random(f'holder/{seed}')
         self.stopping = threading.Event()
         self.failures = []
-        node, timeout_ms = workload.through[0], round(leisure(SESSION_MS))
+        node = workload.through[0]
+        timeout_ms = max(round(leisure(SESSION_MS)), 2 * 1000 * workload.hold_s)  # a busy machine lengthens `hold_s` more
         opened = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms})).json
         self.session = f'/v1/sessions/{opened["id"]}'
         self.headers = {'Curlew-Session': opened['credential'], 'Prefer': f'wait={workload.hold_s}'}
@@ -40,12 +41,15 @@ class Holder(threading.Thread):
             if failed:
                 self.failures.append((str(node), reply))
 
+    def check(self, node):
+        found = node.ask('GET', znode(LOCK, view='stat'))
+        assert found is not None and found.status == 200 and found.json['stat']['czxid'] == self.lock['czxid'], \
+            f'the lock was lost: {found}, {self.failures}'
+
     def finish(self, node):
         self.stopping.set()
         self.join(patience(20))
-        found = node.ask('GET', znode(LOCK, view='stat'))
-        assert found.status == 200 and found.json['stat']['czxid'] == self.lock['czxid'], \
-            f'the lock was lost: {found}, {self.failures}'
+        self.check(node)
 
 
 class Crowd:
@@ -71,7 +75,12 @@ class Crowd:
 
     def finish(self):
         """The verdict: what was acknowledged is there, everything was seen once, and the lock is held."""
-        self.workload.finish()
+        try:
+            self.workload.finish()
+        except BrokenPromise:
+            with promised():  # to the workload, a lost lock is only a change that no client has made
+                self.holder.check(self.workload.through[0])
+            raise
         last, node = self.workload.last_zxid, self.workload.through[0]
         finish(self.watchers, self.cluster, last)
         story = whole_story(node, self.workload.first_zxid, last)
