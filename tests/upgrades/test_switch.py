@@ -212,6 +212,13 @@ def test_the_old_release_restores_a_backup_from_before_the_switch(start):
     assert node.ask('GET', znode('/before')).json['data'] == '1'
 
 
+def wait_reported(nodes):
+    """Each node has sent a new report on return. A node tells callers of a new format only from its next report on."""
+    zxid = nodes[0].ask('PUT', znode('/reported'), b'').zxid
+    for node in nodes:
+        node.cluster.wait(lambda: all(member['zxid'] >= zxid for member in node.status()['members']), f'{node} has new reports')
+
+
 def test_an_empty_node_joins_a_switched_cluster_only_with_the_new_release(start):
     cluster = start(new(), new(), new(), old(), founders=3)
     cluster[1].switch_format()
@@ -221,6 +228,7 @@ def test_an_empty_node_joins_a_switched_cluster_only_with_the_new_release(start)
         node.expected_faults = REFUSALS
     for node in cluster.others(joiner):
         wait_upgrade(node, 'finished')
+    wait_reported(cluster.others(joiner))
     joiner.spawn()
     wait_logged(joiner, 'a new node runs a release that does not know format 19')
     assert len(cluster[1].status()['members']) == 3
