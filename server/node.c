@@ -128,8 +128,7 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
         state_close(state);
         return error;
     }
-    // Nothing has verified that state or the checkpoint. Writing the next checkpoint checks the rows.
-    recovered->damaged |= resumed;
+    recovered->unverified = resumed;
     node->journal = recovered->journal;
     node->live = live_new(state);
     return ERROR_OK;
@@ -153,7 +152,8 @@ static void start_keeper(struct node *node, const struct recovery_result *recove
     struct keeper_settings settings = {.checkpoint_journal_bytes =
                                            node->options->checkpoint_journal_bytes,
                                        .disk_reserve_bytes = node->options->disk_reserve_bytes,
-                                       .tree_on_disk = tree_is_on_disk(node->options)};
+                                       .tree_on_disk = tree_is_on_disk(node->options),
+                                       .unverified = recovered->unverified};
     struct keeper_ports ports = {.disk = node->disk,
                                  .identity = node->identity,
                                  .journal = node->journal,

@@ -666,6 +666,7 @@ struct keeper *keeper_start(const struct keeper_settings *settings,
     keeper->settings = *settings;
     keeper->ports = *ports;
     keeper->retention = (struct retention){.newest = *newest, .older = older};
+    keeper->renewed = settings->unverified ? newest->position.applied + 1 : 0;
     tell_newest(keeper);
     pthread_mutex_init(&keeper->lock, NULL);
     pthread_mutex_init(&keeper->files, NULL);

@@ -16,6 +16,9 @@ struct keeper_settings {
     uint64_t disk_reserve_bytes;       // free space that is never used, beside what is known to be
                                        // needed; for the live tree at most a quarter of its room
     bool tree_on_disk;                 // the live tree lies on the file system of the checkpoints
+    // Nothing has verified the live tree or the newest checkpoint. Another checkpoint is written soon,
+    // which checks the rows.
+    bool unverified;
 };
 
 struct keeper_ports {

@@ -21,7 +21,8 @@ struct recovery_result {
     struct paxos *paxos;               // recovered, not started
     struct checkpoint_info checkpoint; // that was loaded; slot 0 if none
     paxos_slot older_checkpoint;       // the one before it, 0 if none
-    bool damaged; // something was damaged that is there twice: another checkpoint is due
+    bool damaged;    // something was damaged that is there twice: another checkpoint is due
+    bool unverified; // set by the caller: the state is the one that adopt has left
 };
 
 // Loads `state`, and keeps what it holds only if that is the checkpoint. Refuses rather than

@@ -285,6 +285,13 @@ def test_the_first_start_does_without_the_checkpoint_and_writes_another(server, 
     assert_holds(target, server)
 
 
+def test_the_first_start_warns_of_nothing(server, target):
+    server.create('/a')
+    assert adopt(server.directory, '--data-dir', target).status == 0
+    with running(target) as node, contextlib.closing(Client(node.port)) as api:
+        assert expect(api.request('GET', '/v1/cluster'), 200).json['warnings'] == []
+
+
 def test_another_directory_ignores_the_database_for_the_first_start(server, target, tmp_path):
     server.create('/old')
     assert adopt(server.directory, '--data-dir', tmp_path / 'other').status == 0
