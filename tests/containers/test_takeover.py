@@ -131,7 +131,11 @@ def test_the_takeover_and_the_return(site, names):
 
     reader.type(*switch)
     site.await_servers('curlewd')
-    reader.type(switch[0], ['Curlew runs on a.example'])  # a second time changes nothing
+    reader.type(switch[0], ['a.example has switched'])  # a second time changes nothing
+    site.await_servers('curlewd')
+    reader.type('for host in $hosts; do on $host systemctl stop curlewd; done')
+    reader.type(switch[0], ['a.example has switched'])  # even while Curlew is down
+    reader.type('for host in $hosts; do on $host systemctl start curlewd; done')
     site.await_servers('curlewd')
     site.check_program('switched')
     reader.follow(GUIDE, '5. Check the cluster')
