@@ -107,7 +107,11 @@ def test_a_second_node_with_the_address_of_a_spare_throws_nobody_out(make_cluste
         node.expected_faults = 'accept'
     fourth.spawn()
     name = let_in(cluster, founders[0], fourth)
-    invite(founders[0], fourth)  # and whoever else says that he is there
+    fourth.kill()  # the address of a ready spare cannot be invited
+    cluster.wait(lambda: founders[0].ask('POST', MEMBERS, json.dumps({'peer': fourth.peer}).encode()).status == 201,
+                 'another node is invited at its address')
+    fourth.spawn()
+    cluster.wait(lambda: all(node.ask('GET', name).json['state'] == 'level' for node in founders), 'the others hear it again')
     fifth.place = fourth.peer
     fifth.space.ip([f'address add {cluster.network.peer_address(4)}/32 dev lo'])  # where it listens in vain
     fifth.spawn()
