@@ -8,21 +8,6 @@
 
 #define TOP "/", 1
 
-bool user_name_valid(const char *name, size_t length)
-{
-    static const char letters[] = "abcdefghijklmnopqrstuvwxyz0123456789";
-
-    if (length == 0 || length > USER_NAME_MAX ||
-        memchr(letters, name[0], sizeof letters - 1) == NULL)
-        return false;
-    for (size_t i = 1; i < length; i++) {
-        if (memchr(letters, name[i], sizeof letters - 1) == NULL &&
-            memchr("._-", name[i], 3) == NULL)
-            return false;
-    }
-    return length != strlen(USER_ROOT) || memcmp(name, USER_ROOT, length) != 0;
-}
-
 // ---- Who he is ---------------------------------------------------------------------------------
 
 static enum error read_user(struct transaction *transaction, struct principal *principal)
