@@ -17,6 +17,7 @@ import time
 
 import access
 import adopt
+import against
 import beside_zookeeper
 import locks
 import nodes
@@ -265,6 +266,7 @@ def main():
                         help="ZooKeeper's clients at three nodes of Curlew, and at three ZooKeepers")
     parser.add_argument("--adopt", action="store_true", help="the silence while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
+    parser.add_argument("--against", metavar="CURLEWD", help="reads, writes and connections, beside another daemon")
     parser.add_argument("--only", choices=["small", "connections", "live", "undo", "checkpoints", "million", *nodes.PARTS,
                                            *watch.PARTS, *access.PARTS, *locks.PARTS])
     arguments = parser.parse_args()
@@ -272,10 +274,13 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     directory = tempfile.mkdtemp(prefix="bench-", dir=ROOT / "build")
     memory = tempfile.mkdtemp(prefix="curlew-bench-", dir="/dev/shm")
-    print(f"{'':46} {'curlewd':>12} {'':8} {'ZooKeeper' if arguments.zookeeper else 'limit':>12} {'ratio':>6}  aim")
+    beside = "ZooKeeper" if arguments.zookeeper else "other" if arguments.against else "limit"
+    print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {'pairs' if arguments.against else 'aim'}")
     try:
         if arguments.zookeeper:
             beside_zookeeper.table(directory)
+        elif arguments.against:
+            against.table(directory, arguments.against)
         elif arguments.adopt:
             adopt.table(directory, arguments.znodes)
         elif arguments.watch:

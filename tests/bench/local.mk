@@ -7,4 +7,4 @@ tests_bench_zk_load_SOURCES = tests/bench/zk_load.c tests/bench/figures.c tests/
 CLEANFILES += $(EXTRA_PROGRAMS)
 .PHONY: bench
 bench: curlewd tests/bench/baseline tests/bench/load tests/bench/streams tests/bench/callers tests/bench/zk_load
-EXTRA_DIST += $(wildcard $(srcdir)/tests/bench/*.py)
+EXTRA_DIST += tests/bench/entered.c $(wildcard $(srcdir)/tests/bench/*.py)

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import threading
 import time
+import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
@@ -71,9 +72,14 @@ def processor_s(process):
     return (int(fields[11]) + int(fields[12])) / TICKS
 
 
+def program():
+    """The daemon to measure. CURLEWD names another one, such as that of an earlier commit."""
+    return os.environ.get("CURLEWD", BUILD / "curlewd")
+
+
 def curlewd(data, *options):
     started = time.monotonic()
-    server = Server([BUILD / "curlewd", "--data-dir", data, "--listen", "127.0.0.1:0", *options],
+    server = Server([program(), "--data-dir", data, "--listen", "127.0.0.1:0", *options],
                     r"listening.*?:(\d+)").wait()
     server.start_seconds = time.monotonic() - started
     return server
@@ -86,13 +92,9 @@ def baseline(size, file, workers=2, tls=()):
 
 @contextlib.contextmanager
 def setting(**variables):
-    """What load takes from the environment, for the loads inside."""
-    os.environ.update({name: str(value) for name, value in variables.items()})
-    try:
+    """Environment variables for the loads and servers that start inside."""
+    with unittest.mock.patch.dict(os.environ, {name: str(value) for name, value in variables.items()}):
         yield
-    finally:
-        for name in variables:
-            del os.environ[name]
 
 
 def addresses(ports):

@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 
-from measure import BUILD, ROOT, ROUNDS, SECONDS, START_S, Server, baseline, compare, curlewd, load, request, row
+from measure import ROOT, ROUNDS, SECONDS, START_S, Server, baseline, compare, curlewd, load, program, request, row
 
 PARTS = ["writes", "reads", "catch_up", "failover", "links"]
 MISSED_S = 8  # of writes that the node which catches up was away for
@@ -33,7 +33,7 @@ class Cluster:
 
     def __init__(self, directory, count, *options):
         peers = ",".join(f"{i}=127.0.0.1:{port}" for i, port in enumerate(free_ports(count), 1))
-        self.nodes = [Server([BUILD / "curlewd", "--id", str(i), "--peers", peers, "--listen", "127.0.0.1:0",
+        self.nodes = [Server([program(), "--id", str(i), "--peers", peers, "--listen", "127.0.0.1:0",
                               "--data-dir", f"{directory}/node{i}", *options], r"listening.*?:(\d+)")
                       for i in range(1, count + 1)]
         try:
