@@ -349,8 +349,7 @@ void access_explain(struct request *request, struct problem *problem)
         access_refuse(request, path, length, LEVEL_WRITE, problem);
 }
 
-// Whether others may know better than this node.
-static bool is_final(const struct request *request, enum error error)
+bool access_is_final(const struct request *request, enum error error)
 {
     const struct backend *backend = &request->service->backend;
 
@@ -430,7 +429,7 @@ enum error access_check(struct request *request, struct problem *problem)
     enum error error = look(request, problem);
     if (error == ERROR_OK)
         return keep_pace(request, problem);
-    return is_final(request, error) ? error : postpone(request, problem);
+    return access_is_final(request, error) ? error : postpone(request, problem);
 }
 
 // Reads are decided once more in the view that they look at, writes when they are executed.
@@ -463,7 +462,7 @@ bool access_admit(struct request *request)
         request->access = ACCESS_GIVEN;
         return true;
     }
-    if (error != ERROR_STARTING && !is_final(request, error)) {
+    if (error != ERROR_STARTING && !access_is_final(request, error)) {
         wait_for_barrier(request);
     } else {
         reply_problem(request, &problem);
@@ -473,7 +472,7 @@ bool access_admit(struct request *request)
 
 bool access_ask(struct request *request)
 {
-    if (is_final(request, ERROR_NO_AUTH))
+    if (access_is_final(request, ERROR_NO_AUTH))
         return false;
     wait_for_barrier(request);
     return true;

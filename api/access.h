@@ -16,6 +16,8 @@ enum {
 enum error access_check(struct request *request, struct problem *problem);
 // Before the handler. False: the reply is a problem, or the request is parked and dispatch_run comes again.
 bool access_admit(struct request *request);
+// Whether a refusal with this error stands, because no other node can know better.
+bool access_is_final(const struct request *request, enum error error);
 // Whether it still holds in this view, which then reads for who asks. Errors: as above.
 enum error access_renew(struct request *request, struct view *view, struct problem *problem);
 // Who asks; NULL if nobody has found that out, or he has shown a wrong credential.

@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "storage/state/session.h"
 
-enum { NS_PER_MS = 1000000, AT_ITS_END_NS = 100 * NS_PER_MS };
+enum { NS_PER_MS = 1000000 };
 
 static bool is_local(const struct request *request)
 {
@@ -56,23 +56,13 @@ static void complete(struct read_wait *wait, enum error error)
     request->service->unpark(request);
 }
 
-// A leader that was waited for in vain is waited for again while the request has time: a fail-over may
-// take longer than others would be held.
-static bool may_try_again(const struct request *request)
-{
-    uint64_t now_ns = clock_monotonic_ns();
-
-    return request->outcome == ERROR_NO_LEADER && now_ns < request->hold_until_ns &&
-           now_ns + AT_ITS_END_NS >= request->read.deadline_ns;
-}
-
 // BEHIND is told by the handler, which knows where this node is.
 static void finish(struct request *request)
 {
     struct problem problem = {.error = request->outcome};
 
-    request->read_waited = !may_try_again(request);
-    if (!request->read_waited || request->outcome == ERROR_OK || request->outcome == ERROR_BEHIND)
+    request->read_waited = true;
+    if (request->outcome == ERROR_OK || request->outcome == ERROR_BEHIND)
         dispatch_run(request);
     else
         reply_problem(request, &problem);
@@ -88,8 +78,7 @@ static void finish_first(struct request *request)
         reply_problem(request, &problem);
 }
 
-static void park_until(struct request *request, struct read_wait wait,
-                       void (*then)(struct request *request))
+void read_park(struct request *request, struct read_wait wait, request_step then)
 {
     struct service *service = request->service;
     struct problem problem = {0};
@@ -114,12 +103,12 @@ static void park_until(struct request *request, struct read_wait wait,
 
 static void park(struct request *request, struct read_wait wait)
 {
-    park_until(request, wait, finish);
+    read_park(request, wait, finish);
 }
 
 void read_first(struct request *request)
 {
-    park_until(request, (struct read_wait){.barrier = true}, finish_first);
+    read_park(request, (struct read_wait){.barrier = true}, finish_first);
 }
 
 void read_renewed(struct request *request, uint64_t session)
@@ -151,11 +140,16 @@ bool read_has_paused(const struct request *request)
 
 // ---- Looking -----------------------------------------------------------------------------------
 
-static bool must_wait_for_barrier(const struct request *request)
+bool read_needs_barrier(const struct request *request)
 {
     const struct backend *backend = &request->service->backend;
 
-    return !is_local(request) && !request->read_waited && !backend->read_at_once(backend->context);
+    return !is_local(request) && !backend->read_at_once(backend->context);
+}
+
+static bool must_wait_for_barrier(const struct request *request)
+{
+    return !request->read_waited && read_needs_barrier(request);
 }
 
 static void note_staleness(struct request *request)
@@ -291,4 +285,174 @@ bool read_begin(struct request *request, struct live_view *view)
 void read_end(struct request *request, struct live_view *view)
 {
     live_release(request->service->live, view);
+}
+
+// ---- Steps that get a view ---------------------------------------------------------------------
+
+// Whether the wait has ended in a way that the next step handles; else the reply is a problem.
+// BEHIND is left to that step, which can tell where this node is.
+static bool has_waited(struct request *request)
+{
+    return request->outcome == ERROR_OK || request->outcome == ERROR_BEHIND ||
+           refuse(request, request->outcome);
+}
+
+// Only a view after a barrier tells of a session: a node that is behind may not know it yet.
+static enum error session_error(const struct request *request, struct view *view)
+{
+    const struct credential *session = &request->session;
+    struct session_info info;
+
+    if (session->id == 0 || is_local(request))
+        return ERROR_OK;
+    enum error error = view_session(view, session->id, &info);
+    if (error == ERROR_OK && (!session_belongs(&info, &request->asker.principal) ||
+                              memcmp(info.proof, session->proof, sizeof info.proof) != 0))
+        return ERROR_SESSION_DENIED;
+    return error;
+}
+
+static void look_after_wait(struct request *request);
+
+static void answer_from(struct request *request, struct view *view, bool may_wait)
+{
+    uint64_t zxid = view_position(view)->zxid;
+    uint32_t changes = request->asker.changes;
+    struct problem problem = {0};
+
+    reply_set_zxid(request, zxid);
+    if (access_renew(request, view, &problem) != ERROR_OK) {
+        reply_problem(request, &problem);
+        return;
+    }
+    if (changes != request->asker.changes && request->may != NULL && !request->may(request))
+        return;
+    if (wanted_zxid(request) <= zxid) {
+        problem.error = session_error(request, view);
+    } else if (may_wait && is_local(request) && !is_alone(request)) {
+        read_park(request, (struct read_wait){.min_zxid = wanted_zxid(request)}, look_after_wait);
+        return;
+    } else {
+        refuse_position(request, zxid, &problem);
+    }
+    if (problem.error == ERROR_OK)
+        request->answer(request, view);
+    else
+        reply_problem(request, &problem);
+}
+
+// The age is asked for first, so that the view is not older.
+static void look(struct request *request, bool may_wait)
+{
+    struct live *live = request->service->live;
+    struct live_view view;
+
+    note_staleness(request);
+    enum error error = live_acquire(live, &view);
+    if (error != ERROR_OK) {
+        refuse(request, error);
+        return;
+    }
+    answer_from(request, view.view, may_wait);
+    live_release(live, &view);
+}
+
+static void look_after_wait(struct request *request)
+{
+    if (has_waited(request))
+        look(request, false);
+}
+
+void read_then(struct request *request, read_answer answer)
+{
+    request->answer = answer;
+    if (read_needs_barrier(request))
+        read_park(request, (struct read_wait){.barrier = true}, look_after_wait);
+    else
+        look(request, true);
+}
+
+void read_if(struct request *request, bool (*may)(struct request *request), read_answer answer)
+{
+    request->may = may;
+    if (may(request))
+        read_then(request, answer);
+}
+
+void read_again(struct request *request, read_answer answer)
+{
+    request->answer = answer;
+    look(request, false);
+}
+
+void read_after_renewal(struct request *request, uint64_t session, read_answer answer)
+{
+    request->answer = answer;
+    read_park(request, (struct read_wait){.barrier = true, .renew = session}, look_after_wait);
+}
+
+// ---- Steps without a view ----------------------------------------------------------------------
+
+static void go_on_if_session_lives(struct request *request)
+{
+    struct live *live = request->service->live;
+    struct live_view view;
+    enum error error = ERROR_OK;
+
+    if (request->session.id != 0 && (error = live_acquire(live, &view)) == ERROR_OK) {
+        error = session_error(request, view.view);
+        live_release(live, &view);
+    }
+    if (error == ERROR_OK)
+        request->next(request);
+    else
+        refuse(request, error);
+}
+
+static void go_on_after_wait(struct request *request)
+{
+    if (has_waited(request))
+        go_on_if_session_lives(request);
+}
+
+void read_await(struct request *request, struct read_wait wait, request_step next)
+{
+    request->next = next;
+    read_park(request, wait, go_on_after_wait);
+}
+
+// No node ever reaches this zxid.
+void read_sleep(struct request *request, uint64_t ms, request_step next)
+{
+    uint64_t deadline_ns = clock_monotonic_ns() + ms * NS_PER_MS;
+
+    read_await(request, (struct read_wait){.min_zxid = UINT64_MAX, .deadline_ns = deadline_ns},
+               next);
+}
+
+// A session that this node knows needs no barrier. An unknown one may be newer than this node.
+void read_check_session(struct request *request, request_step next)
+{
+    request->next = next;
+    if (request->session.id != 0 && !request->session_known && read_needs_barrier(request))
+        read_await(request, (struct read_wait){.barrier = true}, next);
+    else
+        go_on_if_session_lives(request);
+}
+
+static void go_on_if_admitted(struct request *request)
+{
+    if (has_waited(request) && access_admit(request))
+        request->next(request);
+}
+
+bool read_ask_rights(struct request *request, request_step next)
+{
+    if (access_is_final(request, ERROR_NO_AUTH))
+        return false;
+    request->access = ACCESS_ASKED;
+    request->access_asked = true;
+    request->next = next;
+    read_park(request, (struct read_wait){.barrier = true}, go_on_if_admitted);
+    return true;
 }

@@ -8,7 +8,9 @@
 
 #include "api/decimal.h"
 #include "api/precondition.h"
+#include "base/assert.h"
 #include "base/clock.h"
+#include "base/memory.h"
 
 enum { KEPT_CAPACITY = 2048, MULTI_SPARE_BYTES = 64 << 10, NS_PER_MS = 1000000 };
 
@@ -18,6 +20,22 @@ static void recycle(struct buffer *buffer)
         buffer_deinit(buffer);
     else
         buffer_clear(buffer);
+}
+
+void *request_keep(struct request *request, size_t size, void (*deinit)(void *kept))
+{
+    ASSERT(request->kept == NULL);
+    request->kept = memory_zalloc(size);
+    request->deinit_kept = deinit;
+    return request->kept;
+}
+
+static void free_kept(struct request *request)
+{
+    if (request->kept != NULL && request->deinit_kept != NULL)
+        request->deinit_kept(request->kept);
+    free(request->kept);
+    request->kept = NULL;
 }
 
 void request_forget_submission(struct request *request)
@@ -73,11 +91,12 @@ void request_reset(struct request *request)
     request->trailing_slash = false;
     request->has_body = false;
     request->finish = request->gone = NULL;
+    request->may = NULL;
+    free_kept(request);
     request->read_waited = false;
     request->partly_done = 0;
     request->session.id = 0;
     request->session_heard = request->session_known = request->for_event_source = false;
-    request->hold_until_ns = 0;
     request->deadline_ns = 0;
     free(request->early);
     request->early = NULL;

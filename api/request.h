@@ -24,6 +24,10 @@ enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };
 
 struct request;
 
+// The steps of a handler after a wait (read.h).
+typedef void (*request_step)(struct request *request);
+typedef void (*read_answer)(struct request *request, struct view *view);
+
 // What all requests of an api share. Immutable once the api runs, but for the atomics and what is set
 // before `open`.
 struct service {
@@ -137,10 +141,14 @@ struct request {
     // While parked:
     struct submission submission;
     struct read_wait read;
+    request_step next;                    // after that wait, or:
+    read_answer answer;                   // with a view
+    bool (*may)(struct request *request); // of read_if; NULL usually
+    void *kept;                           // see request_keep; owned
+    void (*deinit_kept)(void *kept);
     struct loan_wait borrowing;
-    bool read_waited;       // and it has been completed
-    uint64_t partly_done;   // how much the earlier commands of this request have changed
-    uint64_t hold_until_ns; // before this a missing leader is waited for; 0: no longer than others
+    bool read_waited;     // and it has been completed
+    uint64_t partly_done; // how much the earlier commands of this request have changed
     uint64_t
         deadline_ns; // of all that it waits for, if it came before the node served or may have to try
                      // again; else 0
@@ -160,6 +168,9 @@ static inline const char *request_path(const struct request *request)
 {
     return (const char *)request->path.data;
 }
+// Returns zeroed memory for what a handler passes on to its later steps, which find it in
+// request->kept. It is freed when the request ends, after `deinit` (NULL: none). Once per request.
+void *request_keep(struct request *request, size_t size, void (*deinit)(void *kept));
 // Before another submission: forgets the last one and what came of it.
 void request_forget_submission(struct request *request);
 // Gives the request its id.

@@ -320,20 +320,22 @@ static enum error list(struct history_page *page, struct view *view)
     return error;
 }
 
-void history_get(struct request *request)
+static void answer(struct request *request, struct view *view)
 {
-    struct history_page page = {.request = request};
-    struct problem problem = {0};
-    struct live_view view;
+    struct problem problem = {.error = list(request->kept, view)};
 
-    if (page_of(&page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    problem.error = list(&page, view.view);
-    read_end(request, &view);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
+}
+
+void history_get(struct request *request)
+{
+    struct history_page *page = request_keep(request, sizeof *page, NULL);
+    struct problem problem = {0};
+
+    page->request = request;
+    if (page_of(page, &problem) != ERROR_OK)
+        reply_problem(request, &problem);
+    else
+        read_then(request, answer);
 }

@@ -76,7 +76,7 @@ static enum error write_result(const struct request *request, struct json_writer
     return error;
 }
 
-static void read_all(struct request *request, struct view *view, const struct multi *multi)
+void multi_read_all(struct request *request, struct view *view, const struct multi *multi)
 {
     struct problem problem = {0};
     struct json_writer json = reply_json(request, 200);
@@ -107,6 +107,6 @@ void multi_read(struct request *request, const struct multi *multi)
 
     if (!read_begin(request, &view))
         return;
-    read_all(request, view.view, multi);
+    multi_read_all(request, view.view, multi);
     read_end(request, &view);
 }

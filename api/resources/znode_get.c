@@ -166,7 +166,6 @@ void znode_get(struct request *request)
 {
     enum view_kind kind = (enum view_kind)request->query.value[QUERY_VIEW];
     struct problem problem = {0};
-    struct live_view view;
 
     if (check_fits(request, kind, &problem) != ERROR_OK ||
         check_poll(request, kind, &problem) != ERROR_OK) {
@@ -174,14 +173,12 @@ void znode_get(struct request *request)
         return;
     }
     bool list = kind == VIEW_CHILDREN || kind == VIEW_TREE;
-    if (poll_wanted(request)) {
-        poll_get(request, list ? POLL_CHILDREN : POLL_NODE, list ? znode_list_children : answer);
-    } else if (znode_export_wanted(request)) {
+    if (!list)
+        poll_get(request, POLL_NODE, answer);
+    else if (poll_wanted(request))
+        poll_get(request, POLL_CHILDREN, znode_list_children);
+    else if (znode_export_wanted(request))
         znode_export(request);
-    } else if (list) {
+    else
         znode_list(request, kind);
-    } else if (read_begin(request, &view)) {
-        answer(request, view.view);
-        read_end(request, &view);
-    }
 }

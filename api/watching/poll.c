@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "api/dispatch.h"
 #include "api/read.h"
 #include "api/reply.h"
 #include "base/clock.h"
@@ -16,13 +15,14 @@
 #include "storage/state/path.h"
 
 enum { ROWS_OF_A_LOOK = 10000 }; // of the history, so that others have their turn
+enum { AT_ITS_END_NS = 100 * 1000000 };
 
 struct poll {
     struct hub_wait wait;
     struct hub_key keys[2];
     struct request *request;
     enum poll_subject subject;
-    poll_answer answer;
+    read_answer answer;
     bool has_since; // else the first look sets it
     uint64_t since;
     uint64_t looked; // nothing has come between `since` and here
@@ -115,6 +115,34 @@ static void gone(struct request *request)
     hub_end(request->service->lobby->hub, &request->poll->wait);
 }
 
+static void answer_or_wait(struct request *request, struct view *view);
+static void look_after_barrier(struct request *request);
+
+// A leader that was awaited in vain is awaited again while the poll has time: a failover may take
+// longer than other requests are held.
+static void finish_barrier(struct request *request)
+{
+    struct problem problem = {.error = request->outcome};
+    uint64_t now_ns = clock_monotonic_ns();
+    bool has_time = !request->poll->last_look && now_ns < request->poll->wait.deadline_ns;
+
+    if (problem.error == ERROR_OK)
+        read_again(request, answer_or_wait);
+    else if (problem.error == ERROR_NO_LEADER && has_time &&
+             now_ns + AT_ITS_END_NS >= request->read.deadline_ns)
+        look_after_barrier(request);
+    else
+        reply_problem(request, &problem);
+}
+
+static void look_after_barrier(struct request *request)
+{
+    if (read_needs_barrier(request))
+        read_park(request, (struct read_wait){.barrier = true}, finish_barrier);
+    else
+        read_then(request, answer_or_wait);
+}
+
 static void finish(struct request *request)
 {
     struct poll *poll = request->poll;
@@ -129,11 +157,10 @@ static void finish(struct request *request)
     }
     if ((reasons & (HUB_DEADLINE | HUB_DRAINING)) != 0) {
         poll->last_look = true;
-        request->read_waited = false;
+        look_after_barrier(request);
+    } else {
+        read_again(request, answer_or_wait);
     }
-    if ((reasons & HUB_DRAINING) != 0)
-        request->hold_until_ns = 0;
-    dispatch_run(request);
 }
 
 // Parks until the hub knows more. Parking comes first: the hub may wake at once. Where others write without a
@@ -169,7 +196,7 @@ static void add_key(struct poll *poll, enum hub_kind kind)
         .path = request_path(poll->request), .length = poll->request->path_length, .kind = kind};
 }
 
-static struct poll *begin(struct request *request, enum poll_subject subject, poll_answer answer)
+static void begin(struct request *request, enum poll_subject subject, read_answer answer)
 {
     uint64_t wait_ns = (uint64_t)request->query.value[QUERY_WAIT] * 1000000;
     struct poll *poll = memory_zalloc(sizeof *poll);
@@ -186,9 +213,7 @@ static struct poll *begin(struct request *request, enum poll_subject subject, po
         add_key(poll, HUB_CHILDREN);
     poll->wait.deadline_ns = clock_monotonic_ns() + wait_ns;
     poll->wait.wake = wake;
-    request->hold_until_ns = poll->wait.deadline_ns;
     request->poll = poll;
-    return poll;
 }
 
 // What the GET would say decides between 304 and 204.
@@ -207,9 +232,9 @@ static void answer_unchanged(struct poll *poll, struct view *view)
     buffer_clear(&reply->body);
 }
 
-// Returns false when there is nothing to say yet.
-static bool look_and_answer(struct poll *poll, struct view *view)
+static void answer_or_wait(struct request *request, struct view *view)
 {
+    struct poll *poll = request->poll;
     struct problem problem = {0};
     bool differs = false;
 
@@ -218,25 +243,21 @@ static bool look_and_answer(struct poll *poll, struct view *view)
     poll->has_since = true;
     problem.error = look(poll, view, &differs);
     if (problem.error != ERROR_OK)
-        reply_problem(poll->request, &problem);
+        reply_problem(request, &problem);
     else if (differs)
-        poll->answer(poll->request, view);
+        poll->answer(request, view);
     else if (poll->last_look && !poll->behind)
         answer_unchanged(poll, view);
-    return poll->request->reply.status != STATUS_NONE;
+    else
+        wait(poll);
 }
 
-void poll_get(struct request *request, enum poll_subject subject, poll_answer answer)
+void poll_get(struct request *request, enum poll_subject subject, read_answer answer)
 {
-    struct poll *poll = request->poll;
-    struct live_view live;
-
-    if (poll == NULL)
-        poll = begin(request, subject, answer);
-    if (!read_begin(request, &live))
-        return;
-    bool answered = look_and_answer(poll, live.view);
-    read_end(request, &live);
-    if (!answered)
-        wait(poll);
+    if (poll_wanted(request)) {
+        begin(request, subject, answer);
+        look_after_barrier(request);
+    } else {
+        read_then(request, answer);
+    }
 }

@@ -10,14 +10,12 @@ enum poll_subject {
     POLL_CHILDREN, // the list of children (pzxid), creation, deletion
 };
 
-// Makes the reply that the plain GET would make.
-typedef void (*poll_answer)(struct request *request, struct view *view);
-
 // Whether the request is one.
 static inline bool poll_wanted(const struct request *request)
 {
     return query_has(&request->query, QUERY_WAIT);
 }
 
-// Serves it: makes the reply, or parks the request, whose handler must come here again.
-void poll_get(struct request *request, enum poll_subject subject, poll_answer answer);
+// Serves a GET that may be one. `answer` makes the reply of the plain GET; without ?wait this is
+// read_then.
+void poll_get(struct request *request, enum poll_subject subject, read_answer answer);
