@@ -92,22 +92,17 @@ static void complete(struct loan_wait *wait, enum error error, struct loan *loan
     request->service->unpark(request);
 }
 
-void snapshot_get(struct request *request)
+static void borrow(struct request *request, struct view *view)
 {
     struct service *service = request->service;
     struct problem problem = {0};
-    struct live_view live;
     uint64_t deadline_ns;
 
-    if (!read_begin(request, &live))
-        return;
-    uint64_t applied = view_position(live.view)->applied;
-    read_end(request, &live);
     if (request_deadline(request, &deadline_ns, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
-    request->borrowing = (struct loan_wait){.applied = applied,
+    request->borrowing = (struct loan_wait){.applied = view_position(view)->applied,
                                             .tag = tag_of(request),
                                             .deadline_ns = deadline_ns,
                                             .complete = complete};
@@ -118,4 +113,9 @@ void snapshot_get(struct request *request)
     }
     problem_set(&problem, ERROR_DRAINING, "the server is shutting down");
     reply_problem(request, &problem);
+}
+
+void snapshot_get(struct request *request)
+{
+    read_then(request, borrow);
 }

@@ -11,23 +11,20 @@
 #include "storage/state/acl.h"
 #include "storage/state/path.h"
 
-// The one ?path=; NULL without.
-static enum error find_path(const struct request *request, const char **path,
-                            struct problem *problem)
+static enum error check_path(const struct request *request, struct problem *problem)
 {
     const struct query *query = &request->query;
+    const char *path = (const char *)query->paths.data;
     const char *reason;
 
-    *path = NULL;
     if (!query_has(query, QUERY_PATH))
         return ERROR_OK;
-    *path = (const char *)query->paths.data;
     if (query->value[QUERY_PATH] > 1)
         return problem_set(problem, ERROR_BAD_QUERY, "\"path\" is given more than once");
-    enum error error = path_validate(*path, strlen(*path), request_format(request), &reason);
+    enum error error = path_validate(path, strlen(path), request_format(request), &reason);
     return error == ERROR_OK
                ? error
-               : problem_set(problem, error, "the path \"%.200s\" is not valid: %s", *path, reason);
+               : problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path, reason);
 }
 
 // Whom ?user= names, as he is with a token that has no grants of its own.
@@ -96,9 +93,9 @@ static void write_permissions(const struct request *request, struct json_writer 
     buffer_deinit(&text);
 }
 
-static void reply_who(struct request *request, struct view *view, const struct principal *principal,
-                      const char *path)
+static void reply_who(struct request *request, struct view *view, const struct principal *principal)
 {
+    const char *path = (const char *)request->query.paths.data;
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
@@ -106,7 +103,7 @@ static void reply_who(struct request *request, struct view *view, const struct p
     write_token(&json, principal->who.token);
     json_key(&json, "access");
     json_string(&json, request->service->entry->closed ? "closed" : "open");
-    if (path != NULL) {
+    if (query_has(&request->query, QUERY_PATH)) {
         write_level(&json, principal, path);
         write_permissions(request, &json, view, principal, path);
     }
@@ -114,25 +111,26 @@ static void reply_who(struct request *request, struct view *view, const struct p
     json_end(&json);
 }
 
-void whoami_get(struct request *request)
+static void answer(struct request *request, struct view *view)
 {
     struct principal other = {0};
     struct problem problem = {0};
-    struct live_view view;
-    const char *path;
 
-    if (find_path(request, &path, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
     if (!query_has(&request->query, QUERY_USER))
-        reply_who(request, view.view, &request->asker.principal, path);
-    else if (find_user(request, view.view, &other, &problem) == ERROR_OK)
-        reply_who(request, view.view, &other, path);
+        reply_who(request, view, &request->asker.principal);
+    else if (find_user(request, view, &other, &problem) == ERROR_OK)
+        reply_who(request, view, &other);
     else
         reply_problem(request, &problem);
-    read_end(request, &view);
     principal_deinit(&other);
+}
+
+void whoami_get(struct request *request)
+{
+    struct problem problem = {0};
+
+    if (check_path(request, &problem) != ERROR_OK)
+        reply_problem(request, &problem);
+    else
+        read_then(request, answer);
 }

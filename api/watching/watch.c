@@ -466,7 +466,7 @@ void watch_get(struct request *request)
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"initial\" tells everything, and \"sample\" only some of what happens");
         reply_problem(request, &problem);
-    } else if (read_admit(request)) {
-        open_watch(request);
+    } else {
+        read_check_session(request, open_watch);
     }
 }
