@@ -303,7 +303,7 @@ static enum error session_error(const struct request *request, struct view *view
     const struct credential *session = &request->session;
     struct session_info info;
 
-    if (session->id == 0 || is_local(request))
+    if (session->id == 0 || is_local(request) || request->revises)
         return ERROR_OK;
     enum error error = view_session(view, session->id, &info);
     if (error == ERROR_OK && (!session_belongs(&info, &request->asker.principal) ||

@@ -92,6 +92,7 @@ void request_reset(struct request *request)
     request->has_body = false;
     request->finish = request->gone = NULL;
     request->may = NULL;
+    request->revises = false;
     free_kept(request);
     request->read_waited = false;
     request->partly_done = 0;

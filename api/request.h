@@ -126,11 +126,12 @@ struct request {
     bool trailing_slash;
     struct headers headers; // values belong to the HTTP library, valid while the request is
     struct query query;
-    struct credential session;   // of the header Curlew-Session
-    bool session_heard;          // and the backend was told
-    bool session_known;          // and it knew the session, and the secret was right
-    bool for_event_source;       // what will pass closes the connection instead of being answered
-    char secret[TOKEN_MADE_MAX]; // of a session that is opened, or a token that is made
+    struct credential session; // of the header Curlew-Session
+    bool session_heard;        // and the backend was told
+    bool session_known;        // and it knew the session, and the secret was right
+    bool revises;              // it reads in order to write, and only the write checks the session
+    bool for_event_source;     // what will pass closes the connection instead of being answered
+    char secret[TOKEN_MADE_MAX];       // of a session that is opened, or a token that is made
     uint8_t own_key[TOKEN_HASH_BYTES]; // what the log knows a user's Idempotency-Key by
     struct buffer body;                // owned
     uint64_t held;                     // part of the lobby's budget

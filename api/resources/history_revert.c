@@ -4,14 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/history.h"
 #include "api/resources/history_trail.h"
 #include "api/resources/revision.h"
 #include "api/result.h"
-#include "api/submit.h"
 #include "base/memory.h"
 #include "storage/state/access.h"
 #include "storage/state/path.h"
@@ -348,8 +346,8 @@ static void finish(struct request *request)
     else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS &&
              result.error != ERROR_NOT_EMPTY)
         refuse(request, &result);
-    else if (revision_again(request))
-        history_post(request);
+    else
+        revision_again(request);
 }
 
 // ---- The request -----------------------------------------------------------------------------------
@@ -377,21 +375,18 @@ static enum error check_grants(const struct request *request, struct problem *pr
 }
 
 // His grants are those of the view.
-static void go_back(struct request *request, struct live_view *view)
+static void go_back(struct request *request, struct view *view)
 {
     struct command command = {.multi = true, .tries = true};
-    struct plan plan = {.request = request, .view = view->view};
+    struct plan plan = {.request = request, .view = view};
     struct problem problem = {0};
 
     problem.error = check_grants(request, &problem);
     if (problem.error == ERROR_OK)
-        problem.error = submit_prepare(request, &command, &problem);
-    if (problem.error == ERROR_OK)
-        problem.error = revision_outcome(request, view->view, &command);
+        problem.error = revision_prepare(request, view, &command, &problem);
     bool known = problem.error == ERROR_OK;
     if (problem.error == ERROR_MISSING)
         problem.error = make_plan(&plan, &problem);
-    read_end(request, view);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     else if (known)
@@ -409,7 +404,6 @@ void history_post(struct request *request)
 {
     const struct query *query = &request->query;
     struct problem problem = {0};
-    struct live_view view;
 
     if (query_has(query, QUERY_AT) + query_has(query, QUERY_TIME) + query->value[QUERY_LAST] != 1)
         problem_set(&problem, ERROR_BAD_QUERY,
@@ -421,6 +415,6 @@ void history_post(struct request *request)
         problem_set(&problem, ERROR_BAD_PATH, "the path ends with a slash");
     if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
-    else if (revision_look(request, &view))
-        go_back(request, &view);
+    else
+        revision_look(request, go_back);
 }

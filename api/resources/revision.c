@@ -13,21 +13,19 @@ enum error revision_begin(struct request *request, struct problem *problem)
                                      : request_deadline(request, &request->deadline_ns, problem);
 }
 
-bool revision_look(struct request *request, struct live_view *view)
+void revision_look(struct request *request, read_answer answer)
 {
-    struct credential session = request->session;
-
-    request->session.id = 0;
-    bool may = read_begin(request, view);
-    request->session = session;
-    return may;
+    request->revises = true;
+    read_then(request, answer);
 }
 
-enum error revision_outcome(struct request *request, struct view *view,
-                            const struct command *command)
+enum error revision_prepare(struct request *request, struct view *view, struct command *command,
+                            struct problem *problem)
 {
     struct hash128 identity;
 
+    if (submit_prepare(request, command, problem) != ERROR_OK)
+        return problem->error;
     if (command->key == NULL)
         return ERROR_MISSING;
     enum error error =
@@ -40,8 +38,7 @@ enum error revision_outcome(struct request *request, struct view *view,
     return ERROR_KEY_REUSED;
 }
 
-void revision_submit(struct request *request, struct buffer *encoded,
-                     void (*finish)(struct request *request))
+void revision_submit(struct request *request, struct buffer *encoded, request_step finish)
 {
     struct buffer body = request->body;
 
@@ -50,17 +47,16 @@ void revision_submit(struct request *request, struct buffer *encoded,
     request->body = body;
 }
 
-bool revision_again(struct request *request)
+void revision_again(struct request *request)
 {
     struct problem problem = {0};
 
     if (clock_monotonic_ns() < request->deadline_ns) {
         request_forget_submission(request);
-        request->read_waited = true;
-        return true;
+        read_again(request, request->answer);
+        return;
     }
     problem_set(&problem, ERROR_OVERLOADED,
                 "others write there so often that nothing could be changed in time");
     reply_problem(request, &problem);
-    return false;
 }

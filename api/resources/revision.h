@@ -6,18 +6,17 @@
 #include "api/request.h"
 #include "storage/state/command.h"
 
-// To be called first, also when the handler runs again. Errors: BAD_HEADER.
+// Sets one deadline for all commands of the request. Errors: BAD_HEADER.
 enum error revision_begin(struct request *request, struct problem *problem);
-// As read_begin, but that the session is looked at when the write is executed: one that has ended may still ask what came of
-// a key.
-bool revision_look(struct request *request, struct live_view *view);
-// Who repeats the request with its key wants to know what came of it, whatever there is now: then the request has the
-// result. MISSING: nothing came of it yet. Errors: KEY_REUSED, CORRUPT.
-enum error revision_outcome(struct request *request, struct view *view,
-                            const struct command *command);
+// As read_then, but the session is checked only when the write is executed, because a client whose
+// session has ended may still ask for the outcome of a key.
+void revision_look(struct request *request, read_answer answer);
+// As submit_prepare, and looks up the Idempotency-Key. OK: the request is a repetition, and has the
+// stored result. MISSING: there is none yet. Errors: as submit_prepare; KEY_REUSED, CORRUPT.
+enum error revision_prepare(struct request *request, struct view *view, struct command *command,
+                            struct problem *problem);
 // As submit_command; the body stays, for the next time.
-void revision_submit(struct request *request, struct buffer *encoded,
-                     void (*finish)(struct request *request));
-// Somebody was faster: whether the handler may run again, which then sees what he has written. False: the time is over, and
-// the reply says so.
-bool revision_again(struct request *request);
+void revision_submit(struct request *request, struct buffer *encoded, request_step finish);
+// After another write came first: calls the `answer` of revision_look with a view that shows that
+// write. If the time is over, the reply says so instead.
+void revision_again(struct request *request);

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "api/precondition.h"
-#include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/json_merge.h"
@@ -100,28 +99,26 @@ static enum error prepare(const struct request *request, struct view *view, stru
 
 static void finish_merge(struct request *request);
 
-static void merge_into(struct request *request, struct live_view *view, struct op *op)
+// Each attempt starts from the operation as the request states it.
+static void merge(struct request *request, struct view *view)
 {
+    struct op op = *(const struct op *)request->kept;
     struct problem problem = {0};
     struct command command = {.tries = true};
     struct buffer merged = {0}, encoded = {0};
 
-    problem.error = submit_prepare(request, &command, &problem);
-    if (problem.error == ERROR_OK)
-        problem.error = revision_outcome(request, view->view, &command);
+    problem.error = revision_prepare(request, view, &command, &problem);
     bool known = problem.error == ERROR_OK;
     if (problem.error == ERROR_MISSING)
-        problem.error = prepare(request, view->view, op, &merged, &problem);
-    read_end(request, view);
+        problem.error = prepare(request, view, &op, &merged, &problem);
     if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
     } else if (known) {
-        request->outcome = ERROR_OK;
         znode_written(request);
     } else {
         command.op_count = 1;
         command_encode_begin(&encoded, &command);
-        command_encode_op(&encoded, op);
+        command_encode_op(&encoded, &op);
         revision_submit(request, &encoded, finish_merge);
         buffer_deinit(&encoded);
     }
@@ -147,10 +144,10 @@ static bool was_overtaken(const struct request *request)
 
 static void finish_merge(struct request *request)
 {
-    if (!was_overtaken(request))
+    if (was_overtaken(request))
+        revision_again(request);
+    else
         znode_written(request);
-    else if (revision_again(request))
-        znode_patch(request);
 }
 
 // ---- Both ----------------------------------------------------------------------------------------
@@ -170,17 +167,17 @@ static enum error check(struct request *request, struct op *op, struct problem *
 
 void znode_patch(struct request *request)
 {
-    struct op op = znode_op(request, OP_PUT);
+    struct op *op = request_keep(request, sizeof *op, NULL);
     struct problem problem = {0};
-    struct live_view view;
 
-    if (check(request, &op, &problem) != ERROR_OK) {
+    *op = znode_op(request, OP_PUT);
+    if (check(request, op, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
-    znode_take_query(&request->query, &op);
+    znode_take_query(&request->query, op);
     if (query_has(&request->query, QUERY_ADD))
-        add(request, &op);
-    else if (revision_look(request, &view))
-        merge_into(request, &view, &op);
+        add(request, op);
+    else
+        revision_look(request, merge);
 }
