@@ -74,10 +74,9 @@
       OPERATOR)                                                                                    \
     X(GET, "/v1/history", "root_history_get", history_get, QUERIES_HISTORY, false, READ)           \
     X(POST, "/v1/history", "root_history_post", history_post, QUERIES_REVERT, false, WRITE)        \
-    X(DELETE, "/v1/old-values/{path}", "old_values_delete", old_values_delete, QUERIES_NONE,       \
-      false, OPERATOR)                                                                             \
-    X(DELETE, "/v1/old-changes", "old_changes_delete", old_changes_delete, QUERIES_NONE, false,    \
+    X(DELETE, "/v1/old-values/{path}", "old_values_delete", old_delete, QUERIES_NONE, false,       \
       OPERATOR)                                                                                    \
+    X(DELETE, "/v1/old-changes", "old_changes_delete", old_delete, QUERIES_NONE, false, OPERATOR)  \
     X(GET, "/v1/acl/{path}", "acl_get", acl_get, QUERIES_STATE, false, READ)                       \
     X(PUT, "/v1/acl/{path}", "acl_put", acl_put, QUERY_BIT(VERSION), true, WRITE)                  \
     X(GET, "/v1/acl", "root_acl_get", acl_get, QUERIES_STATE, false, READ)                         \

@@ -21,19 +21,21 @@ static void reply_erased(struct request *request)
     json_end(&json);
 }
 
-// Returns true if the request needs another step. Otherwise the reply is complete.
-static bool needs_step(struct request *request)
+static void submit_step(struct request *request);
+
+static void finish_step(struct request *request)
 {
     struct problem problem = {0};
     struct op_result outcome;
 
     if (!result_open_single(request, &problem.error, &outcome))
-        return false;
+        return;
     bool more = problem.error == ERROR_OK && (outcome.flags & RESULT_MORE) != 0;
     request->partly_done += outcome.deleted;
     if (more && clock_monotonic_ns() < request->deadline_ns) {
         request_forget_submission(request);
-        return true;
+        submit_step(request);
+        return;
     }
     if (more)
         problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
@@ -42,18 +44,24 @@ static bool needs_step(struct request *request)
         reply_problem(request, &problem);
     else
         reply_erased(request);
-    return false;
 }
 
-static void submit_step(struct request *request, enum erase_kind kind, const char *path,
-                        size_t length, void (*finish)(struct request *))
+// Only the route for values has a path.
+static void submit_step(struct request *request)
 {
+    bool values = request->path_length > 0;
     const struct op op = {.type = OP_HISTORY_ERASE,
-                          .kind = (uint8_t)kind,
-                          .path = path,
-                          .path_length = length,
+                          .kind = values ? ERASE_VALUES : ERASE_CHANGES,
+                          .path = values ? request_path(request) : "/",
+                          .path_length = values ? request->path_length : 1,
                           .version = -1,
                           .limit = STEP_ROWS};
+
+    submit_op(request, &op, true, finish_step);
+}
+
+void old_delete(struct request *request)
+{
     struct problem problem = {0};
 
     if (request->trailing_slash)
@@ -61,27 +69,5 @@ static void submit_step(struct request *request, enum erase_kind kind, const cha
     if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, true, finish);
-}
-
-static void finish_values(struct request *request)
-{
-    if (needs_step(request))
-        old_values_delete(request);
-}
-
-void old_values_delete(struct request *request)
-{
-    submit_step(request, ERASE_VALUES, request_path(request), request->path_length, finish_values);
-}
-
-static void finish_changes(struct request *request)
-{
-    if (needs_step(request))
-        old_changes_delete(request);
-}
-
-void old_changes_delete(struct request *request)
-{
-    submit_step(request, ERASE_CHANGES, "/", 1, finish_changes);
+        submit_step(request);
 }

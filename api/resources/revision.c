@@ -9,8 +9,7 @@
 
 enum error revision_begin(struct request *request, struct problem *problem)
 {
-    return request->deadline_ns != 0 ? ERROR_OK
-                                     : request_deadline(request, &request->deadline_ns, problem);
+    return request_deadline(request, &request->deadline_ns, problem);
 }
 
 void revision_look(struct request *request, read_answer answer)
