@@ -4,14 +4,9 @@
 
 #include <string.h>
 
-#define BEHIND_ALL "/\xff" // not UTF-8
+#include "storage/state/path.h"
 
-static bool covers(const struct grant *grant, const char *path, size_t length)
-{
-    return grant->path_length <= length && memcmp(grant->path, path, grant->path_length) == 0 &&
-           (grant->path_length == length || grant->path_length == 1 ||
-            path[grant->path_length] == '/');
-}
+#define BEHIND_ALL "/\xff" // not UTF-8
 
 // The highest that hides it; false: none does.
 static bool find_hiding(const struct principal *principal, size_t top_length, const char *path,
@@ -23,7 +18,8 @@ static bool find_hiding(const struct principal *principal, size_t top_length, co
     *hiding = (struct grant){.path_length = SIZE_MAX};
     while (principal->who.kind == WHO_USER && grants_next(&rest, &grant)) {
         if (grant.level == LEVEL_NONE && grant.path_length > top_length &&
-            grant.path_length < hiding->path_length && covers(&grant, path, length) &&
+            grant.path_length < hiding->path_length &&
+            path_is_within(path, length, grant.path, grant.path_length) &&
             principal_level(principal, grant.path, grant.path_length, NULL) == LEVEL_NONE)
             *hiding = grant;
     }
@@ -66,19 +62,19 @@ static bool visit(void *context, const struct znode *node)
     return !hidden;
 }
 
-enum error visible_list(const struct visible_tree *tree, struct view *view, const char *after,
-                        size_t after_length, bool *more)
+enum error visible_list(const struct visible_tree *tree, struct view *view,
+                        const struct buffer *after, bool *more)
 {
     struct listing listing = {.tree = tree};
     struct buffer start = {0};
     struct grant hiding;
     enum error error;
 
-    if (after != NULL &&
-        find_hiding(tree->principal, tree->top_length, after, after_length, &hiding))
+    if (find_hiding(tree->principal, tree->top_length, (const char *)after->data, after->length,
+                    &hiding))
         jump(&start, hiding.path, hiding.path_length);
-    else if (after != NULL)
-        buffer_append(&start, after, after_length);
+    else
+        buffer_append(&start, after->data, after->length);
     do {
         buffer_clear(&listing.next);
         error = view_tree(view, tree->top, tree->top_length,

@@ -22,8 +22,9 @@ struct visible_tree {
     visible_visit visit;
     void *context;
 };
-enum error visible_list(const struct visible_tree *tree, struct view *view, const char *after,
-                        size_t after_length, bool *more);
+// Lists what follows the path in `after`, or everything if that is empty. The visitor may change it.
+enum error visible_list(const struct visible_tree *tree, struct view *view,
+                        const struct buffer *after, bool *more);
 
 // The zxid since which the client has the grants that it has now. Grants of earlier times are not
 // stored. For a token with fewer grants than its user, it is not before the token was made.

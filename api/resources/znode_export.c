@@ -96,15 +96,10 @@ static enum error next_piece(struct lines *lines)
                                       .with_data = true,
                                       .visit = write_line,
                                       .context = lines};
-    struct buffer after = lines->last;
 
-    lines->last = (struct buffer){0};
     buffer_clear(&lines->piece);
     view_read_for(lines->view.view, &lines->reader);
-    enum error error =
-        visible_list(&tree, lines->view.view, (const char *)after.data, after.length, &lines->more);
-    buffer_deinit(&after);
-    return error;
+    return visible_list(&tree, lines->view.view, &lines->last, &lines->more);
 }
 
 static enum error first_piece(struct lines *lines, const struct request *request)

@@ -6,16 +6,15 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/resources/cursor.h"
-#include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/glob.h"
+#include "api/resources/list_page.h"
+#include "api/read.h"
 #include "api/resources/znode_export.h"
 #include "api/visible.h"
 #include "storage/state/path.h"
 
 enum {
-    ITEMS_DEFAULT = 1000,
     EFFORT_MAX = 1 << 19,      // of one page, for names that do not match: some milliseconds
     VALUE_BYTES_PER_STEP = 32, // which were read in vain
     NO_BYTE_OF_A_NAME = 0xff,
@@ -27,12 +26,10 @@ struct page {
     struct json_writer names; // children: the names; tree: unused
     struct json_writer nodes; // the objects of `nodes`
     struct buffer details;    // what `nodes` writes to for children
-    struct buffer last; // name or path of the last item, or of the last one that did not match
-    struct buffer path; // of the item that is written
-    struct glob glob;   // `match`; an empty pattern: none
-    bool past;          // children: no name from here on matches
-    uint32_t items;
-    uint32_t items_max;
+    struct list_page list;    // its `last` may also be a name that did not match
+    struct buffer path;       // of the item that is written
+    struct glob glob;         // `match`; an empty pattern: none
+    bool past;                // children: no name from here on matches
     bool children;
     bool with_nodes;
     bool with_data;
@@ -42,34 +39,21 @@ static enum error page_begin(struct page *page, struct request *request, enum vi
                              struct problem *problem)
 {
     const struct query *query = &request->query;
-    uint32_t most = request->service->limits.list_items;
-    const char *cursor = (const char *)query->text.data;
 
     page->request = request;
     page->children = kind == VIEW_CHILDREN;
     page->with_nodes = !page->children || query->value[QUERY_DETAIL] != DETAIL_NONE;
     page->with_data = query->value[QUERY_DETAIL] == DETAIL_DATA;
-    page->items_max = most < ITEMS_DEFAULT ? most : ITEMS_DEFAULT;
-    if (query_has(query, QUERY_LIMIT)) {
-        page->items_max = (uint32_t)query->value[QUERY_LIMIT];
-        if (page->items_max > most)
-            return problem_set(problem, ERROR_BAD_QUERY, "\"limit\" is %u; it can be at most %u",
-                               page->items_max, most);
-    }
-    if (query_has(query, QUERY_CURSOR) &&
-        !cursor_decode(&page->last, cursor, query->text.length - 1))
-        return problem_set(problem, ERROR_BAD_QUERY,
-                           "\"cursor\" is not the \"next\" of a page of this list");
     if (query_has(query, QUERY_MATCH))
         page->glob = (struct glob){.pattern = (const char *)query->match.data,
                                    .length = query->match.length - 1};
-    return ERROR_OK;
+    return list_page_parse(request, &page->list, problem);
 }
 
 static void page_deinit(struct page *page)
 {
     buffer_deinit(&page->details);
-    buffer_deinit(&page->last);
+    list_page_deinit(&page->list);
     buffer_deinit(&page->path);
 }
 
@@ -93,14 +77,14 @@ static bool page_full(const struct page *page)
     const struct request *request = page->request;
     size_t bytes = request->reply.body.length + page->details.length;
 
-    return page->items == page->items_max ||
-           (page->items > 0 && bytes >= request->service->limits.page_bytes);
+    return page->list.count == page->list.most ||
+           (page->list.count > 0 && bytes >= request->service->limits.page_bytes);
 }
 
 static void note_last(struct page *page, const struct znode *node)
 {
-    buffer_clear(&page->last);
-    buffer_append(&page->last, node->name, node->name_length);
+    buffer_clear(&page->list.last);
+    buffer_append(&page->list.last, node->name, node->name_length);
 }
 
 static bool matches(struct page *page, const struct znode *node)
@@ -144,7 +128,7 @@ static void write_node(struct page *page, const struct znode *node, bool denied)
 // lie between the two.
 static bool end_before(struct page *page, const struct znode *next)
 {
-    struct buffer *last = &page->last;
+    struct buffer *last = &page->list.last;
     size_t same = 0;
 
     if (last->length <= CURSOR_WHOLE_BYTES)
@@ -163,7 +147,7 @@ static bool end_before(struct page *page, const struct znode *next)
 // One long name can use up the effort of a page. The page must still get past that name.
 static bool effort_spent(const struct page *page)
 {
-    return page->glob.effort > EFFORT_MAX && page->last.length > 0;
+    return page->glob.effort > EFFORT_MAX && page->list.last.length > 0;
 }
 
 // Refuses the node that does not fit any more, so that `next` is given only when there is more.
@@ -189,7 +173,7 @@ static bool visit(void *context, const struct znode *node, bool denied)
     if (page->with_nodes)
         write_node(page, node, denied);
     note_last(page, node);
-    page->items++;
+    page->list.count++;
     return true;
 }
 
@@ -220,11 +204,9 @@ static struct json_writer begin_document(struct page *page)
     return json;
 }
 
-static void end_document(struct page *page, struct json_writer *json, bool more,
+static void end_document(struct page *page, struct json_writer *json,
                          const struct stat_fields *stat)
 {
-    struct buffer next = {0};
-
     json_close(json, ']');
     if (page->children && page->with_nodes) {
         json_key(json, "nodes");
@@ -234,12 +216,7 @@ static void end_document(struct page *page, struct json_writer *json, bool more,
     }
     if (page->children)
         reply_write_stat(json, stat);
-    if (more) {
-        cursor_encode(&next, page->last.data, page->last.length);
-        json_key(json, "next");
-        json_text(json, next.data, next.length);
-        buffer_deinit(&next);
-    }
+    list_page_write_next(&page->list, json);
     json_close(json, '}');
     json_end(json);
 }
@@ -248,7 +225,7 @@ static void end_document(struct page *page, struct json_writer *json, bool more,
 // a smaller last byte.
 static void seek_prefix(const struct page *page, struct buffer *after)
 {
-    size_t length = page->children ? glob_prefix(&page->glob) : 0;
+    size_t length = glob_prefix(&page->glob);
 
     if (length == 0 || after->length > 0)
         return;
@@ -257,45 +234,37 @@ static void seek_prefix(const struct page *page, struct buffer *after)
     buffer_u8(after, NO_BYTE_OF_A_NAME);
 }
 
-// Who may not read the top is refused, as for the znode itself.
-static enum error walk_tree(const struct visible_tree *tree, struct view *view, const char *after,
-                            size_t after_length, bool *more)
+static enum error walk_children(struct page *page, struct view *view, struct znode *parent)
 {
-    struct znode top;
-    enum error error = view_get(view, tree->top, tree->top_length, false, &top);
+    const struct request *request = page->request;
+    struct buffer *after = &page->list.after;
 
-    return error != ERROR_OK ? error : visible_list(tree, view, after, after_length, more);
+    seek_prefix(page, after);
+    enum error error =
+        view_children(view, request_path(request), request->path_length,
+                      after->length > 0 ? (const char *)after->data : NULL, after->length,
+                      page->with_data, visit_child, page, parent, &page->list.more);
+    page->list.more = page->list.more && !page->past;
+    return error;
 }
 
-static enum error walk(struct page *page, struct view *view, struct znode *parent, bool *more)
+// A user that may not read the top is refused, as for the znode itself.
+static enum error walk_tree(struct page *page, struct view *view, struct znode *top)
 {
-    struct request *request = page->request;
+    const struct request *request = page->request;
     const struct query *query = &request->query;
-    const char *path = request_path(request);
-    struct buffer start = page->last;
-
-    seek_prefix(page, &start);
-    const char *after = start.length > 0 ? (const char *)start.data : NULL;
-    size_t after_length = start.length;
-
-    page->last = (struct buffer){0};
     const struct visible_tree tree = {
         .principal = &request->asker.principal,
-        .top = path,
+        .top = request_path(request),
         .top_length = request->path_length,
         .depth = query_has(query, QUERY_DEPTH) ? (uint32_t)query->value[QUERY_DEPTH] : UINT32_MAX,
         .with_data = page->with_data,
         .visit = visit,
         .context = page};
-    enum error error;
-    if (page->children)
-        error = view_children(view, path, request->path_length, after, after_length,
-                              page->with_data, visit_child, page, parent, more);
-    else
-        error = walk_tree(&tree, view, after, after_length, more);
-    buffer_deinit(&start);
-    *more = *more && !page->past;
-    return error;
+
+    enum error error = view_get(view, tree.top, tree.top_length, false, top);
+    return error != ERROR_OK ? error
+                             : visible_list(&tree, view, &page->list.after, &page->list.more);
 }
 
 static void list(struct page *page, struct view *view)
@@ -303,18 +272,18 @@ static void list(struct page *page, struct view *view)
     struct request *request = page->request;
     struct problem problem = {0};
     struct znode parent;
-    bool more = false;
 
     bool tagged = page->children && !page->with_nodes;
     struct json_writer json = begin_document(page);
-    problem.error = walk(page, view, &parent, &more);
+    problem.error =
+        page->children ? walk_children(page, view, &parent) : walk_tree(page, view, &parent);
     if (problem.error == ERROR_NO_NODE)
         problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
     if (problem.error != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
-    end_document(page, &json, more, &parent.stat);
+    end_document(page, &json, &parent.stat);
     if (tagged) {
         etag_children(request->reply.etag, &parent.stat);
         reply_check_unchanged(request);

@@ -391,14 +391,8 @@ static enum error list_tree(struct watch *watch, struct view *view, bool *more)
                                       .with_data = watch->with_data,
                                       .visit = visit_node,
                                       .context = watch};
-    struct buffer after = watch->cursor;
 
-    watch->cursor = (struct buffer){0};
-    buffer_append(&watch->cursor, after.data, after.length);
-    enum error error = visible_list(&tree, view, after.length > 0 ? (const char *)after.data : NULL,
-                                    after.length, more);
-    buffer_deinit(&after);
-    return error;
+    return visible_list(&tree, view, &watch->cursor, more);
 }
 
 static enum error list_node(struct watch *watch, struct view *view, bool *more)
