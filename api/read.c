@@ -353,8 +353,19 @@ static void look(struct request *request, bool may_wait)
         refuse(request, error);
         return;
     }
+    request->view = &view;
     answer_from(request, view.view, may_wait);
-    live_release(live, &view);
+    request->view = NULL;
+    if (view.view != NULL)
+        live_release(live, &view);
+}
+
+struct live_view read_take_view(struct request *request)
+{
+    struct live_view view = *request->view;
+
+    request->view->view = NULL;
+    return view;
 }
 
 static void look_after_wait(struct request *request)

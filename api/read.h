@@ -24,6 +24,8 @@ void read_again(struct request *request, read_answer answer);
 // As read_then, but always after a barrier, before which the leader has heard of the session (0: of
 // none). request->read.renew tells `answer` which session that was.
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer);
+// For an `answer` that needs its view for longer. The caller closes it, with live_release.
+struct live_view read_take_view(struct request *request);
 
 // ---- Steps without a view ------------------------------------------------------------------------
 

@@ -145,6 +145,7 @@ struct request {
     request_step next;                    // after that wait, or:
     read_answer answer;                   // with a view
     bool (*may)(struct request *request); // of read_if; NULL usually
+    struct live_view *view;               // while `answer` runs
     void *kept;                           // see request_keep; owned
     void (*deinit_kept)(void *kept);
     struct loan_wait borrowing;

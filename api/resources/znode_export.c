@@ -102,10 +102,9 @@ static enum error next_piece(struct lines *lines)
     return visible_list(&tree, lines->view.view, &lines->last, &lines->more);
 }
 
-static enum error first_piece(struct lines *lines, const struct request *request)
+static enum error first_piece(struct lines *lines, const struct request *request, struct view *view)
 {
     const struct query *query = &request->query;
-    struct view *view = lines->view.view;
     struct znode top;
 
     buffer_append(&lines->top, request_path(request), request->path_length);
@@ -252,16 +251,14 @@ static enum error begin_stream(struct request *request, const struct lines *line
     return error;
 }
 
-void znode_export(struct request *request)
+void znode_export(struct request *request, struct view *view)
 {
     struct problem problem = {0};
-    struct lines lines = {0};
+    struct lines lines = {.view = read_take_view(request)};
 
-    if (!read_begin(request, &lines.view))
-        return;
     request->reply.status = 200;
     request->reply.content_type = LINES;
-    problem.error = first_piece(&lines, request);
+    problem.error = first_piece(&lines, request, view);
     if (problem.error == ERROR_NO_NODE)
         problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
     if (problem.error == ERROR_OK && lines.more &&

@@ -178,7 +178,7 @@ void znode_get(struct request *request)
     else if (poll_wanted(request))
         poll_get(request, POLL_CHILDREN, znode_list_children);
     else if (znode_export_wanted(request))
-        znode_export(request);
+        read_then(request, znode_export);
     else
         znode_list(request, kind);
 }
