@@ -168,17 +168,12 @@ void znode_get(struct request *request)
     struct problem problem = {0};
 
     if (check_fits(request, kind, &problem) != ERROR_OK ||
-        check_poll(request, kind, &problem) != ERROR_OK) {
+        check_poll(request, kind, &problem) != ERROR_OK)
         reply_problem(request, &problem);
-        return;
-    }
-    bool list = kind == VIEW_CHILDREN || kind == VIEW_TREE;
-    if (!list)
+    else if (kind != VIEW_CHILDREN && kind != VIEW_TREE)
         poll_get(request, POLL_NODE, answer);
-    else if (poll_wanted(request))
-        poll_get(request, POLL_CHILDREN, znode_list_children);
     else if (znode_export_wanted(request))
         read_then(request, znode_export);
     else
-        znode_list(request, kind);
+        znode_list(request);
 }

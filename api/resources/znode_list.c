@@ -9,9 +9,9 @@
 #include "api/reply.h"
 #include "api/resources/glob.h"
 #include "api/resources/list_page.h"
-#include "api/read.h"
 #include "api/resources/znode_export.h"
 #include "api/visible.h"
+#include "api/watching/poll.h"
 #include "storage/state/path.h"
 
 enum {
@@ -35,13 +35,12 @@ struct page {
     bool with_data;
 };
 
-static enum error page_begin(struct page *page, struct request *request, enum view_kind kind,
-                             struct problem *problem)
+static enum error page_begin(struct page *page, struct request *request, struct problem *problem)
 {
     const struct query *query = &request->query;
 
     page->request = request;
-    page->children = kind == VIEW_CHILDREN;
+    page->children = query->value[QUERY_VIEW] == VIEW_CHILDREN;
     page->with_nodes = !page->children || query->value[QUERY_DETAIL] != DETAIL_NONE;
     page->with_data = query->value[QUERY_DETAIL] == DETAIL_DATA;
     if (query_has(query, QUERY_MATCH))
@@ -50,8 +49,10 @@ static enum error page_begin(struct page *page, struct request *request, enum vi
     return list_page_parse(request, &page->list, problem);
 }
 
-static void page_deinit(struct page *page)
+static void page_deinit(void *kept)
 {
+    struct page *page = kept;
+
     buffer_deinit(&page->details);
     list_page_deinit(&page->list);
     buffer_deinit(&page->path);
@@ -267,9 +268,9 @@ static enum error walk_tree(struct page *page, struct view *view, struct znode *
                              : visible_list(&tree, view, &page->list.after, &page->list.more);
 }
 
-static void list(struct page *page, struct view *view)
+static void answer(struct request *request, struct view *view)
 {
-    struct request *request = page->request;
+    struct page *page = request->kept;
     struct problem problem = {0};
     struct znode parent;
 
@@ -292,29 +293,13 @@ static void list(struct page *page, struct view *view)
         reply_set_curlew_stat(request, &parent.stat);
 }
 
-void znode_list_children(struct request *request, struct view *view)
+void znode_list(struct request *request)
 {
-    struct page page = {0};
+    struct page *page = request_keep(request, sizeof *page, page_deinit);
     struct problem problem = {0};
 
-    if (page_begin(&page, request, VIEW_CHILDREN, &problem) != ERROR_OK)
+    if (page_begin(page, request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        list(&page, view);
-    page_deinit(&page);
-}
-
-void znode_list(struct request *request, enum view_kind kind)
-{
-    struct page page = {0};
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (page_begin(&page, request, kind, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        list(&page, view.view);
-        read_end(request, &view);
-    }
-    page_deinit(&page);
+        poll_get(request, POLL_CHILDREN, answer);
 }

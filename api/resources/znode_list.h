@@ -4,7 +4,5 @@
 
 #include "api/request.h"
 
-// Answers view=children or view=tree.
-void znode_list(struct request *request, enum view_kind kind);
-// Makes the reply to view=children from a view that is open.
-void znode_list_children(struct request *request, struct view *view);
+// Answers view=children, also as a long poll, or view=tree.
+void znode_list(struct request *request);

@@ -73,6 +73,10 @@ def test_other_nodes_do_not_wake(api, daemon, top):
     assert expect(poll.result(), 200).zxid == last.zxid
 
 
+def test_a_limit_that_is_too_high_is_refused_before_the_wait(api, top):
+    expect(api.get(top, view='children', limit=1000000, wait='100ms'), 400)
+
+
 def test_children_are_woken_by_the_list_alone(api, daemon, top):
     poll = Poll(daemon.port, top, view='children', since=position(api, top))
     api.put(top, 'data')
