@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// What has changed at and below a znode, newest first. The history is read from old to new, so a page is put together from
-// windows of zxids, each looked at twice: to count, and to write what there is room for.
+// GET /v1/history/{path}: what has changed at and below a znode, newest first. Histories are stored
+// from old to new, so a page cannot be written in the order in which it is read.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/read.h"
 #include "api/reply.h"
-#include "api/resources/cursor.h"
 #include "api/resources/handlers.h"
 #include "api/resources/history.h"
+#include "api/resources/list_page.h"
 #include "api/visible.h"
+#include "api/watching/event.h"
 #include "base/clock.h"
 #include "storage/state/history.h"
 #include "storage/state/path.h"
@@ -21,9 +22,69 @@ enum {
     LOOKED_MAX = 50000, // changes, behind which the page ends
     ITEM_BYTES = 100,   // about, without the path
     CURSOR_MAX = 40,
+    PLACE_BYTES = 12,
 };
 
-// Changes of one window, from old to new.
+// A change: its zxid, and its index among those of the zxid.
+struct history_place {
+    uint64_t zxid;
+    uint32_t index;
+};
+
+struct history_page {
+    struct request *request;
+    struct list_page list;
+    struct history_place before; // only what stands before this
+    uint64_t first;              // no change up to here
+    uint64_t since_ms;           // nor one before that time
+    uint32_t looked;
+    bool complete; // whatever was asked for is still known
+};
+
+static bool is_before(const struct history_place *place, uint64_t zxid, uint32_t index)
+{
+    return zxid < place->zxid || (zxid == place->zxid && index < place->index);
+}
+
+static bool is_shown(const struct request *request, const char *path, size_t length)
+{
+    return path_is_within(path, length, request_path(request), request->path_length) &&
+           !visible_is_hidden(&request->asker.principal, request->path_length, path, length);
+}
+
+static bool is_full(const struct history_page *page)
+{
+    const struct request *request = page->request;
+
+    return page->list.more || page->list.count == page->list.most || page->looked >= LOOKED_MAX ||
+           (page->list.count > 0 &&
+            request->reply.body.length >= request->service->limits.page_bytes);
+}
+
+// Opens an object with what every change tells.
+static void open_item(struct json_writer *json, const struct change *change)
+{
+    json_open(json, '{');
+    json_key(json, "zxid");
+    json_number(json, change->zxid);
+    json_key(json, "time");
+    json_number(json, change->time_ms);
+    if (change->user_length > 0) {
+        json_key(json, "user");
+        json_text(json, change->user, change->user_length);
+    }
+    json_key(json, "event");
+    json_string(json, event_name(change->kind));
+    json_key(json, "path");
+    json_text(json, change->path, change->path_length);
+    json_key(json, "version");
+    json_integer(json, change->stat.version);
+}
+
+// ---- The history of the watchers -----------------------------------------------------------------
+
+// A page is put together from windows of zxids. Each is read twice, from old to new: to count its
+// changes, and to write those that there is room for.
 struct window {
     const struct history_page *page;
     uint64_t zxid; // of the change before
@@ -37,67 +98,25 @@ struct window {
     struct history_place oldest; // written
 };
 
-const char *history_event(uint8_t kind)
-{
-    static const char *const kinds[] = {
-        [CHANGE_CREATED] = "created", [CHANGE_CHANGED] = "changed", [CHANGE_DELETED] = "deleted"};
-
-    return kinds[kind];
-}
-
-void history_open_item(struct json_writer *json, const struct history_item *item)
-{
-    json_open(json, '{');
-    json_key(json, "zxid");
-    json_number(json, item->zxid);
-    json_key(json, "time");
-    json_number(json, item->time_ms);
-    if (item->user_length > 0) {
-        json_key(json, "user");
-        json_text(json, item->user, item->user_length);
-    }
-    json_key(json, "event");
-    json_string(json, history_event(item->kind));
-    json_key(json, "path");
-    json_text(json, item->path, item->path_length);
-    json_key(json, "version");
-    json_integer(json, item->version);
-}
-
 static void write_change(struct window *window, const struct change *change)
 {
     struct json_writer json = {.into = window->items};
-    const struct history_item item = {.zxid = change->zxid,
-                                      .time_ms = change->time_ms,
-                                      .user = change->user,
-                                      .user_length = change->user_length,
-                                      .kind = change->kind,
-                                      .path = change->path,
-                                      .path_length = change->path_length,
-                                      .version = change->stat.version};
 
     buffer_u64(&window->offsets, window->items->length);
-    history_open_item(&json, &item);
+    open_item(&json, change);
     json_close(&json, '}');
 }
 
 static bool visit(void *context, const struct change *change)
 {
     struct window *window = context;
-    const struct request *request = window->page->request;
-    const struct history_place *before = &window->page->before;
 
     window->index = change->zxid == window->zxid ? window->index + 1 : 0;
     window->zxid = change->zxid;
-    if (change->zxid > before->zxid ||
-        (change->zxid == before->zxid && window->index >= before->index))
+    if (!is_before(&window->page->before, change->zxid, window->index))
         return false;
     window->looked++;
-    if (change->hidden ||
-        !path_is_within(change->path, change->path_length, request_path(request),
-                        request->path_length) ||
-        visible_is_hidden(&request->asker.principal, request->path_length, change->path,
-                          change->path_length))
+    if (change->hidden || !is_shown(window->page->request, change->path, change->path_length))
         return true;
     if (window->items == NULL)
         buffer_u32(&window->lengths, (uint32_t)change->path_length);
@@ -117,7 +136,7 @@ static void append_newest_first(struct history_page *page, const struct window *
 
     for (size_t at = window->offsets.length; at > 0; at -= 8) {
         size_t start = bytes_get_u64(window->offsets.data + at - 8);
-        if (page->count++ > 0)
+        if (page->list.count++ > 0)
             buffer_u8(body, ',');
         buffer_append(body, window->items->data + start, end - start);
         end = start;
@@ -129,7 +148,7 @@ static uint32_t count_fitting(const struct history_page *page, const struct wind
 {
     size_t most_bytes = page->request->service->limits.page_bytes;
     size_t bytes = page->request->reply.body.length;
-    uint32_t room = page->most - page->count, count = 0;
+    uint32_t room = page->list.most - page->list.count, count = 0;
 
     while (count < room && count < window->matches && (count == 0 || bytes < most_bytes)) {
         count++;
@@ -150,23 +169,15 @@ static enum error take_window(struct history_page *page, struct view *view, uint
     uint32_t skipped = window.matches - count_fitting(page, &window);
     buffer_deinit(&window.lengths);
     if (error == ERROR_OK && window.matches > 0) {
-        page->more = skipped > 0;
+        page->list.more = skipped > 0;
         window = (struct window){.page = page, .items = &items, .skipped = skipped};
         error = view_changes(view, start, visit, &window);
         append_newest_first(page, &window);
     }
-    page->before = page->more ? window.oldest : (struct history_place){.zxid = start + 1};
+    page->before = page->list.more ? window.oldest : (struct history_place){.zxid = start + 1};
     buffer_deinit(&window.offsets);
     buffer_deinit(&items);
     return error;
-}
-
-static bool is_full(const struct history_page *page)
-{
-    const struct request *request = page->request;
-
-    return page->more || page->count == page->most || page->looked >= LOOKED_MAX ||
-           request->reply.body.length >= request->service->limits.page_bytes;
 }
 
 // The last zxid of which something is still to be looked at.
@@ -189,49 +200,151 @@ static enum error take_windows(struct history_page *page, struct view *view)
         else
             page->before = (struct history_place){.zxid = page->first + 1};
     }
-    page->more = last_zxid(page) > page->first;
+    page->list.more = last_zxid(page) > page->first;
     return error;
+}
+
+// ---- Kept histories ------------------------------------------------------------------------------
+
+// The places of all changes that match are collected first. Values are read only for those that the
+// page has room for.
+struct collection {
+    const struct history_page *page;
+    struct buffer places;
+    bool reaches_back; // there is a change from before the time that was asked for
+};
+
+static bool collect(void *context, const struct past_change *change)
+{
+    struct collection *collection = context;
+    const struct history_page *page = collection->page;
+
+    if (!is_before(&page->before, change->zxid, change->index))
+        return false;
+    collection->reaches_back |= change->time_ms < page->since_ms;
+    if (change->hidden || change->time_ms < page->since_ms ||
+        !is_shown(page->request, change->path, change->path_length))
+        return true;
+    buffer_u64(&collection->places, change->zxid);
+    buffer_u32(&collection->places, change->index);
+    return true;
+}
+
+// Versions wrap and leave out -1.
+static int32_t version_behind(const struct past_change *change)
+{
+    int32_t version = change->before.stat.version;
+
+    if (change->kind == CHANGE_DELETED)
+        return version;
+    if (change->kind == CHANGE_CREATED)
+        return 0;
+    return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
+}
+
+static void write_kept(struct history_page *page, const struct past_change *change)
+{
+    struct json_writer json = {.into = &page->request->reply.body, .comma = page->list.count++ > 0};
+    const struct change item = {.zxid = change->zxid,
+                                .time_ms = change->time_ms,
+                                .user = change->user,
+                                .user_length = change->user_length,
+                                .kind = change->kind,
+                                .path = change->path,
+                                .path_length = change->path_length,
+                                .stat.version = version_behind(change)};
+
+    open_item(&json, &item);
+    if (change->erased) {
+        json_key(&json, "data_omitted");
+        json_boolean(&json, true);
+    } else if (change->kind != CHANGE_CREATED) {
+        reply_write_data(&json, &change->before, ENCODING_AUTO);
+    }
+    json_close(&json, '}');
+}
+
+static enum error take_kept(struct history_page *page, struct view *view,
+                            const struct kept_history *history)
+{
+    struct collection collection = {.page = page};
+    struct past_change change;
+
+    enum error error = view_past_changes(view, history->id, page->first, collect, &collection);
+    size_t at = collection.places.length;
+    while (error == ERROR_OK && at > 0 && !is_full(page)) {
+        const uint8_t *place = collection.places.data + (at -= PLACE_BYTES);
+        page->before =
+            (struct history_place){.zxid = bytes_get_u64(place), .index = bytes_get_u32(place + 8)};
+        error = view_past_change(view, history->id, page->before.zxid, page->before.index, &change);
+        if (error == ERROR_OK)
+            write_kept(page, &change);
+    }
+    page->list.more = at > 0;
+    page->complete |= collection.reaches_back;
+    buffer_deinit(&collection.places);
+    return error;
+}
+
+enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
+                            struct problem *problem)
+{
+    uint64_t start = visible_past_start(&request->asker.principal, view);
+
+    if (at >= start)
+        return ERROR_OK;
+    return problem_set(problem, ERROR_HISTORY_GONE,
+                       "your grants were set at zxid %" PRIu64 "; older values need admin on /",
+                       start);
+}
+
+enum error history_explain_gone(const char *path, size_t length, struct problem *problem)
+{
+    return problem_set(
+        problem, ERROR_HISTORY_GONE,
+        "the old value of %.*s is not kept, or was erased; PUT /v1/history/PATH keeps "
+        "the old values of a subtree longer",
+        (int)(length < 300 ? length : 300), path);
 }
 
 // ---- The request ---------------------------------------------------------------------------------
 
-static bool read_cursor(const struct query *query, struct history_place *before)
+static bool read_cursor(struct buffer *text, struct history_place *before)
 {
-    struct buffer text = {0};
     int end = 0;
 
-    bool right = cursor_decode(&text, (const char *)query->text.data, query->text.length - 1) &&
-                 text.length < CURSOR_MAX;
-    buffer_u8(&text, '\0');
-    right = right &&
-            sscanf((const char *)text.data, "%" SCNu64 ".%" SCNu32 "%n", &before->zxid,
-                   &before->index, &end) == 2 &&
-            (size_t)end == text.length - 1 && before->zxid > 0;
-    buffer_deinit(&text);
-    return right;
+    buffer_u8(text, '\0');
+    return text->length <= CURSOR_MAX &&
+           sscanf((const char *)text->data, "%" SCNu64 ".%" SCNu32 "%n", &before->zxid,
+                  &before->index, &end) == 2 &&
+           (size_t)end == text->length - 1 && before->zxid > 0;
 }
 
 static enum error page_of(struct history_page *page, struct problem *problem)
 {
     const struct request *request = page->request;
     const struct query *query = &request->query;
-    uint32_t most = request->service->limits.list_items;
 
-    page->most = most < ITEMS_DEFAULT ? most : ITEMS_DEFAULT;
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
     if (query->since.has_tag && query->since.tag != request->service->cluster_tag)
         return problem_set(problem, ERROR_FUTURE_POSITION,
                            "\"since\" is a position of another cluster");
-    if (query_has(query, QUERY_LIMIT))
-        page->most = (uint32_t)query->value[QUERY_LIMIT];
-    if (page->most > most)
-        return problem_set(problem, ERROR_BAD_QUERY, "\"limit\" is %u; it can be at most %u",
-                           page->most, most);
-    if (query_has(query, QUERY_CURSOR) && !read_cursor(query, &page->before))
+    if (list_page_parse(request, &page->list, problem) != ERROR_OK)
+        return problem->error;
+    if (!query_has(query, QUERY_LIMIT) && page->list.most > ITEMS_DEFAULT)
+        page->list.most = ITEMS_DEFAULT;
+    if (query_has(query, QUERY_CURSOR) && !read_cursor(&page->list.after, &page->before))
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"cursor\" is not the \"next\" of a page of this list");
     return ERROR_OK;
+}
+
+static void page_deinit(void *kept)
+{
+    struct history_page *page = kept;
+
+    list_page_deinit(&page->list);
 }
 
 // How far back the page may go.
@@ -257,18 +370,6 @@ static enum error find_first(struct history_page *page, struct view *view,
     return error;
 }
 
-static void write_next(struct json_writer *json, const struct history_place *before)
-{
-    struct buffer next = {0};
-    char text[CURSOR_MAX];
-
-    int length = snprintf(text, sizeof text, "%" PRIu64 ".%" PRIu32, before->zxid, before->index);
-    cursor_encode(&next, text, (size_t)length);
-    json_key(json, "next");
-    json_text(json, next.data, next.length);
-    buffer_deinit(&next);
-}
-
 // The first of three histories that has the changes just before `end`: the chosen one, that of the
 // watchers (id 0), or the default one.
 static enum error choose(const struct request *request, struct view *view, uint64_t end,
@@ -284,9 +385,9 @@ static enum error choose(const struct request *request, struct view *view, uint6
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-static enum error list(struct history_page *page, struct view *view)
+static void answer(struct request *request, struct view *view)
 {
-    struct request *request = page->request;
+    struct history_page *page = request->kept;
     uint64_t end = view_position(view)->zxid, at = (uint64_t)request->query.value[QUERY_AT];
     struct kept_history kept = {0};
 
@@ -309,28 +410,21 @@ static enum error list(struct history_page *page, struct view *view)
     json_key(&json, "changes");
     json_open(&json, '[');
     if (error == ERROR_OK)
-        error = kept.id != 0 ? history_list_kept(page, view, &kept) : take_windows(page, view);
+        error = kept.id != 0 ? take_kept(page, view, &kept) : take_windows(page, view);
     json_close(&json, ']');
     json_key(&json, "complete");
     json_boolean(&json, page->complete);
-    if (page->more)
-        write_next(&json, &page->before);
+    buffer_printf(&page->list.last, "%" PRIu64 ".%" PRIu32, page->before.zxid, page->before.index);
+    list_page_write_next(&page->list, &json);
     json_close(&json, '}');
     json_end(&json);
-    return error;
-}
-
-static void answer(struct request *request, struct view *view)
-{
-    struct problem problem = {.error = list(request->kept, view)};
-
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (error != ERROR_OK)
+        reply_problem(request, &(struct problem){.error = error});
 }
 
 void history_get(struct request *request)
 {
-    struct history_page *page = request_keep(request, sizeof *page, NULL);
+    struct history_page *page = request_keep(request, sizeof *page, page_deinit);
     struct problem problem = {0};
 
     page->request = request;

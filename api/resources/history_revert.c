@@ -10,6 +10,7 @@
 #include "api/resources/history_trail.h"
 #include "api/resources/revision.h"
 #include "api/result.h"
+#include "api/watching/event.h"
 #include "base/memory.h"
 #include "storage/state/access.h"
 #include "storage/state/path.h"
@@ -266,7 +267,7 @@ static void write_list(const struct plan *plan, struct json_writer *json, bool p
         if (plan->actions[i].kind != 0 && paths)
             json_text(json, trail_path(&plan->trail, step), step->path_length);
         else if (plan->actions[i].kind != 0)
-            json_string(json, history_event(plan->actions[i].kind));
+            json_string(json, event_name(plan->actions[i].kind));
     }
     json_close(json, ']');
 }

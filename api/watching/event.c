@@ -5,6 +5,14 @@
 #include "api/problem.h"
 #include "api/reply.h"
 
+const char *event_name(uint8_t kind)
+{
+    static const char *const names[] = {
+        [CHANGE_CREATED] = "created", [CHANGE_CHANGED] = "changed", [CHANGE_DELETED] = "deleted"};
+
+    return names[kind];
+}
+
 void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
                 uint64_t zxid)
 {

@@ -19,6 +19,8 @@ struct event_writer {
     uint64_t zxid; // of it
 };
 
+// The name of an enum change_kind.
+const char *event_name(uint8_t kind);
 // Begins an event, about a path unless that is NULL; more members may follow. One that was open is
 // closed without an id.
 void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,

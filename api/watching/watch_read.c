@@ -202,11 +202,9 @@ static void write_left_out(struct reading *reading, const struct change *change)
 
 static void write_node(struct reading *reading, const struct change *change)
 {
-    static const char *const kinds[] = {
-        [CHANGE_CREATED] = "created", [CHANGE_CHANGED] = "changed", [CHANGE_DELETED] = "deleted"};
     struct watch *watch = reading->watch;
 
-    event_open(&watch->writer, kinds[change->kind], change->path, change->path_length,
+    event_open(&watch->writer, event_name(change->kind), change->path, change->path_length,
                change->zxid);
     event_origin(&watch->writer, change);
     event_stat(&watch->writer, &change->stat);
