@@ -7,47 +7,31 @@
 #include <string.h>
 
 #include "base/memory.h"
-
-static int rank(char byte)
-{
-    return byte == '/' ? -1 : (unsigned char)byte;
-}
-
-int filter_order(const char *a, size_t a_length, const char *b, size_t b_length)
-{
-    size_t both = a_length < b_length ? a_length : b_length;
-    size_t at = 0;
-
-    while (at < both && a[at] == b[at])
-        at++;
-    if (at == both)
-        return a_length < b_length ? -1 : a_length > b_length;
-    return rank(a[at]) - rank(b[at]);
-}
+#include "storage/state/path.h"
 
 static int compare(const void *a, const void *b)
 {
     const struct filter_path *first = a;
     const struct filter_path *second = b;
 
-    return filter_order(first->path, first->length, second->path, second->length);
+    return path_order(first->path, first->length, second->path, second->length);
 }
 
 static bool covers(const struct filter_path *above, const char *path, size_t length, bool recursive)
 {
-    if (length < above->length || memcmp(above->path, path, above->length) != 0)
-        return false;
-    return length == above->length ||
-           (recursive && (above->length == 1 || path[above->length] == '/'));
+    return (recursive || length == above->length) &&
+           path_is_within(path, length, above->path, above->length);
 }
 
-void filter_init(struct filter *filter, const struct filter_path *paths, size_t count,
-                 bool recursive)
+void filter_init(struct filter *filter, const char *names, size_t count, bool recursive)
 {
-    struct filter_path *kept = memory_alloc((count + 1) * sizeof *kept);
+    struct filter_path *kept = memory_alloc(count * sizeof *kept);
     size_t kept_count = 0;
 
-    memcpy(kept, paths, count * sizeof *kept);
+    for (size_t i = 0; i < count; i++) {
+        kept[i] = (struct filter_path){.path = names, .length = strlen(names)};
+        names += kept[i].length + 1;
+    }
     qsort(kept, count, sizeof *kept, compare);
     for (size_t i = 0; i < count; i++) {
         bool covered = kept_count > 0 &&
@@ -71,7 +55,7 @@ long filter_find(const struct filter *filter, const char *path, size_t length)
     while (low < high) {
         size_t middle = low + (high - low) / 2;
         const struct filter_path *at = &filter->paths[middle];
-        if (filter_order(at->path, at->length, path, length) <= 0)
+        if (path_order(at->path, at->length, path, length) <= 0)
             low = middle + 1;
         else
             high = middle;

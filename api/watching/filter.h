@@ -19,11 +19,9 @@ struct filter {
 
 enum { FILTER_NONE = -1 };
 
-// Orders two paths as a tree listing does: < 0, 0, > 0.
-int filter_order(const char *a, size_t a_length, const char *b, size_t b_length);
-// Takes legal paths in any order. Ownership: filter_deinit.
-void filter_init(struct filter *filter, const struct filter_path *paths, size_t count,
-                 bool recursive);
+// Borrows `count` legal paths, at least one, which follow each other in any order and each end with
+// NUL. Ownership: filter_deinit.
+void filter_init(struct filter *filter, const char *names, size_t count, bool recursive);
 void filter_deinit(struct filter *filter);
 // The index of the path that covers this one; FILTER_NONE when none does.
 long filter_find(const struct filter *filter, const char *path, size_t length);

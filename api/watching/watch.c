@@ -299,55 +299,36 @@ static const struct stream_source line_stream = {
 
 // ---- The request -------------------------------------------------------------------------------
 
-static enum error add_path(struct watch *watch, const char *path, uint32_t format,
-                           struct problem *problem)
+// The filter borrows from `names`, which is a copy because the hub reads it on another thread.
+static enum error make_filter(struct watch *watch, struct problem *problem)
 {
-    const char *reason;
-
-    enum error error = path_validate(path, strlen(path), format, &reason);
-    if (error != ERROR_OK)
-        return problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path, reason);
-    buffer_append(&watch->names, path, strlen(path) + 1);
-    return ERROR_OK;
-}
-
-static enum error take_paths(struct watch *watch, const struct request *request,
-                             struct problem *problem)
-{
+    const struct request *request = watch->request;
     const struct query *query = &request->query;
-    const char *at = (const char *)query->paths.data;
+    const char *path = request->path_length > 0 ? request_path(request) : "/";
     uint32_t format = request_format(request);
-    enum error error = ERROR_OK;
+    size_t count = 1;
+    const char *reason;
 
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
-    if (!query_has(query, QUERY_PATH))
-        return add_path(watch, request->path_length > 0 ? request_path(request) : "/", format,
-                        problem);
-    if (query->value[QUERY_PATH] > PATHS_MAX)
+    if (query_has(query, QUERY_PATH)) {
+        path = (const char *)query->paths.data;
+        count = (size_t)query->value[QUERY_PATH];
+    }
+    if (count > PATHS_MAX)
         return problem_set(problem, ERROR_BAD_QUERY, "\"path\" is given more than %d times",
                            PATHS_MAX);
-    for (int64_t i = 0; i < query->value[QUERY_PATH] && error == ERROR_OK; i++) {
-        error = add_path(watch, at, format, problem);
-        at += strlen(at) + 1;
+    for (size_t i = 0; i < count; i++) {
+        enum error error = path_validate(path, strlen(path), format, &reason);
+        if (error != ERROR_OK)
+            return problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path,
+                               reason);
+        buffer_append(&watch->names, path, strlen(path) + 1);
+        path += strlen(path) + 1;
     }
-    return error;
-}
-
-// `names` stays as it is from now on.
-static void make_filter(struct watch *watch, bool recursive)
-{
-    struct filter_path *paths = memory_alloc(watch->names.length * sizeof *paths);
-    const char *at = (const char *)watch->names.data;
-    const char *end = at + watch->names.length;
-    size_t count = 0;
-
-    while (at < end) {
-        paths[count++] = (struct filter_path){.path = at, .length = strlen(at)};
-        at += strlen(at) + 1;
-    }
-    filter_init(&watch->filter, paths, count, recursive);
-    free(paths);
+    filter_init(&watch->filter, (const char *)watch->names.data, count,
+                query->value[QUERY_RECURSIVE] != 0);
+    return ERROR_OK;
 }
 
 static void make_keys(struct watch *watch)
@@ -434,9 +415,8 @@ static void open_watch(struct request *request)
     const struct stream_source *source = watch->writer.lines ? &line_stream : &event_stream;
     struct problem problem = {0};
 
-    enum error error = take_paths(watch, request, &problem);
+    enum error error = make_filter(watch, &problem);
     if (error == ERROR_OK && request->method != METHOD_HEAD) {
-        make_filter(watch, request->query.value[QUERY_RECURSIVE] != 0);
         make_keys(watch);
         error = hold_paths(watch, &problem);
     }

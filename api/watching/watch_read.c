@@ -184,7 +184,7 @@ static bool is_due(const struct watch *watch, const char *path, size_t length)
     if ((size_t)root != watch->root)
         return (size_t)root < watch->root;
     return cursor->length > 0 &&
-           filter_order(path, length, (const char *)cursor->data, cursor->length) <= 0;
+           path_order(path, length, (const char *)cursor->data, cursor->length) <= 0;
 }
 
 // A value that the history left out is the node's, as long as nobody has written another.

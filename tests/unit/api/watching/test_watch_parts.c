@@ -8,13 +8,9 @@
 #include "edge/deadlines.h"
 #include "api/watching/event.h"
 #include "api/watching/filter.h"
+#include "storage/state/path.h"
 
 // ---- Tree order and filters --------------------------------------------------------------------
-
-static struct filter_path path_of(const char *text)
-{
-    return (struct filter_path){.path = text, .length = strlen(text)};
-}
 
 static void filter_order_is_that_of_a_listing(void **state)
 {
@@ -25,7 +21,7 @@ static void filter_order_is_that_of_a_listing(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(listed); i++) {
         for (size_t j = 0; j < COUNT_OF(listed); j++) {
-            int order = filter_order(listed[i], strlen(listed[i]), listed[j], strlen(listed[j]));
+            int order = path_order(listed[i], strlen(listed[i]), listed[j], strlen(listed[j]));
             assert_int_equal((order > 0) - (order < 0), (i > j) - (i < j));
         }
     }
@@ -38,11 +34,10 @@ static long find(const struct filter *filter, const char *path)
 
 static void filter_of_single_nodes_finds_those_alone(void **state)
 {
-    struct filter_path paths[] = {path_of("/b"), path_of("/a"), path_of("/a/b"), path_of("/a")};
     struct filter filter;
 
     (void)state;
-    filter_init(&filter, paths, COUNT_OF(paths), false);
+    filter_init(&filter, "/b\0/a\0/a/b\0/a", 4, false);
     assert_int_equal(filter.count, 3);
     assert_int_equal(find(&filter, "/a"), 0);
     assert_int_equal(find(&filter, "/a/b"), 1);
@@ -55,12 +50,10 @@ static void filter_of_single_nodes_finds_those_alone(void **state)
 
 static void filter_of_trees_drops_what_is_covered(void **state)
 {
-    struct filter_path paths[] = {path_of("/a/b/c"), path_of("/a-"), path_of("/a"), path_of("/a/z"),
-                                  path_of("/c/d")};
     struct filter filter;
 
     (void)state;
-    filter_init(&filter, paths, COUNT_OF(paths), true);
+    filter_init(&filter, "/a/b/c\0/a-\0/a\0/a/z\0/c/d", 5, true);
     assert_int_equal(filter.count, 3);
     assert_int_equal(find(&filter, "/a"), 0);
     assert_int_equal(find(&filter, "/a/zz/y"), 0);
@@ -75,11 +68,10 @@ static void filter_of_trees_drops_what_is_covered(void **state)
 
 static void filter_of_the_root_covers_everything(void **state)
 {
-    struct filter_path paths[] = {path_of("/x"), path_of("/")};
     struct filter filter;
 
     (void)state;
-    filter_init(&filter, paths, COUNT_OF(paths), true);
+    filter_init(&filter, "/x\0/", 2, true);
     assert_int_equal(filter.count, 1);
     assert_int_equal(find(&filter, "/"), 0);
     assert_int_equal(find(&filter, "/any/where"), 0);
