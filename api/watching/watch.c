@@ -3,11 +3,9 @@
 // any status but 200, so whatever will pass is waited for inside the stream, or closes the connection.
 #include "api/watching/watch.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/access.h"
 #include "api/http/accept.h"
 #include "api/resources/handlers.h"
 #include "api/read.h"
@@ -153,14 +151,8 @@ static enum stream_step begin_fresh(struct watch *watch, struct view *view)
     return STREAM_MORE;
 }
 
-// Who asks was found out before, perhaps in an older state.
 static enum stream_step begin_in(struct watch *watch, struct view *view)
 {
-    struct problem problem = {0};
-
-    enum error error = access_renew(watch->request, view, &problem);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
     if (watch->since_ms != 0)
         return begin_at_time(watch, view);
     return watch->has_since ? begin_resumed(watch, view) : begin_fresh(watch, view);
@@ -183,19 +175,13 @@ static bool is_reached(const struct watch *watch)
 static enum stream_step begin(struct watch *watch, bool tick)
 {
     const struct service *service = watch->service;
-    struct live_view view;
 
     if (!atomic_load(&service->open))
         return STREAM_IDLE;
     watch->writer.tag = service->cluster_tag;
     if (!is_reached(watch) && !pass_barrier(watch, tick))
         return STREAM_IDLE;
-    enum error error = live_acquire(service->live, &view);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
-    enum stream_step step = begin_in(watch, view.view);
-    live_release(service->live, &view);
-    return step;
+    return watch_look(watch, begin_in);
 }
 
 // ---- The stream --------------------------------------------------------------------------------
@@ -216,35 +202,18 @@ static bool greet(struct watch *watch)
     return watch->waiting;
 }
 
-// Where nothing changes nobody looks at the state: a token's end is noticed with the next bookmark.
-static enum stream_step follow(struct watch *watch, bool tick)
-{
-    enum stream_step step = STREAM_IDLE;
-    struct live_view view;
-
-    if (tick && watch->request->asker.principal.who.kind != WHO_OPEN) {
-        enum error error = live_acquire(watch->service->live, &view);
-        if (error != ERROR_OK)
-            return watch_fail(watch, error, NULL);
-        step = watch_look_who(watch, view.view);
-        live_release(watch->service->live, &view);
-    }
-    return step == STREAM_IDLE ? watch_follow(watch) : step;
-}
-
+// An idle stream opens no view, so it notices the end of its token with the next bookmark.
 static enum stream_step advance(struct watch *watch, bool tick)
 {
-    switch (watch->phase) {
-    case WATCH_START:
+    enum stream_step step = STREAM_IDLE;
+
+    if (watch->phase == WATCH_START)
         return begin(watch, tick);
-    case WATCH_SNAPSHOT:
+    if (watch->phase == WATCH_SNAPSHOT)
         return watch_snapshot(watch);
-    case WATCH_FOLLOW:
-        return follow(watch, tick);
-    case WATCH_FAILED:
-        break;
-    }
-    return STREAM_END;
+    if (tick && watch->request->asker.principal.who.kind != WHO_OPEN)
+        step = watch_look(watch, NULL);
+    return step == STREAM_IDLE ? watch_follow(watch) : step;
 }
 
 // A bookmark says that nothing else has happened, so it needs contact.
@@ -399,7 +368,6 @@ static struct watch *watch_new(struct request *request)
     watch->request = request;
     atomic_init(&watch->references, 1);
     pthread_mutex_init(&watch->lock, NULL);
-    snprintf(watch->request_id, sizeof watch->request_id, "%s", request->id);
     watch->initial = query->value[QUERY_INITIAL] != 0;
     watch->with_data = query->value[QUERY_DATA] != 0;
     watch->sample.most = (uint32_t)query->value[QUERY_SAMPLE];

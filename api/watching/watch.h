@@ -28,7 +28,6 @@ enum watch_phase {
     WATCH_START,    // nothing was written yet
     WATCH_SNAPSHOT, // what exists is being listed
     WATCH_FOLLOW,   // changes are written as they come
-    WATCH_FAILED,   // nothing more follows
 };
 
 struct watch {
@@ -39,7 +38,6 @@ struct watch {
     bool waiting;         // `wait` was added
     atomic_uint reasons;  // why the hub woke it
     atomic_int references;
-    char request_id[REQUEST_ID_MAX];
     // What was asked for.
     struct buffer names; // the filter's paths
     uint64_t held;       // of the lobby's budget, for them
@@ -83,8 +81,9 @@ void watch_begin_piece(struct watch *watch);
 enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t zxid);
 // Something that does not pass. The detail may be NULL.
 enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail);
-// Whether who watches still may, in this view. STREAM_IDLE: as before; else what fill does: his token has ended, or he may see
-// other things than before and begins anew.
-enum stream_step watch_look_who(struct watch *watch, struct view *view);
+// Opens a view and calls `look` (NULL: nothing), unless the user's token has ended or its rights
+// have changed. Returns what fill does.
+typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
+enum stream_step watch_look(struct watch *watch, watch_step look);
 // A bookmark at the position.
 void watch_bookmark(struct watch *watch);

@@ -126,8 +126,7 @@ void watch_bookmark(struct watch *watch)
 enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail)
 {
     event_problem(&watch->writer, error, detail != NULL ? detail : error_entry(error)->title,
-                  watch->position, watch->request_id);
-    watch->phase = WATCH_FAILED;
+                  watch->position, watch->request->id);
     return STREAM_END;
 }
 
@@ -147,17 +146,28 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
     return STREAM_MORE;
 }
 
-enum stream_step watch_look_who(struct watch *watch, struct view *view)
+// A stream that has begun starts again when its user may see other things than before.
+enum stream_step watch_look(struct watch *watch, watch_step look)
 {
     const struct asker *asker = &watch->request->asker;
-    struct problem problem = {0};
     uint32_t changes = asker->changes;
+    enum stream_step step = STREAM_IDLE;
+    struct problem problem = {0};
+    struct live_view live;
 
-    enum error error = access_renew(watch->request, view, &problem);
+    enum error error = live_acquire(watch->service->live, &live);
     if (error != ERROR_OK)
-        return watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
-    return changes == asker->changes ? STREAM_IDLE
-                                     : watch_reset(watch, "access", view_position(view)->zxid);
+        return watch_fail(watch, error, NULL);
+    struct view *view = live.view;
+    error = access_renew(watch->request, view, &problem);
+    if (error != ERROR_OK)
+        step = watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
+    else if (watch->phase != WATCH_START && changes != asker->changes)
+        step = watch_reset(watch, "access", view_position(view)->zxid);
+    else if (look != NULL)
+        step = look(watch, view);
+    live_release(watch->service->live, &live);
+    return step;
 }
 
 // ---- Changes -----------------------------------------------------------------------------------
@@ -291,58 +301,6 @@ static enum error read_changes(struct watch *watch, struct view *view, bool *ful
     return error;
 }
 
-// Behind an empty piece the next one would follow in the same turn.
-static enum stream_step go_on_later(struct watch *watch)
-{
-    if (watch->writer.into->length == 0)
-        event_comment(&watch->writer);
-    return STREAM_MORE;
-}
-
-static enum stream_step follow(struct watch *watch, struct view *view)
-{
-    enum stream_step step = watch_look_who(watch, view);
-    bool full = false;
-
-    if (step != STREAM_IDLE)
-        return step;
-    if (view_history_start(view) > watch->position)
-        return watch_reset(watch, "history", view_position(view)->zxid);
-    enum error error = read_changes(watch, view, &full);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
-    watch->behind = full;
-    return full ? go_on_later(watch) : STREAM_IDLE;
-}
-
-// Between two changes that concern a stream there can be many that do not, and many streams: none of
-// them reads what is between.
-static bool take_range(struct watch *watch)
-{
-    struct hub_range range;
-
-    if (!hub_take(watch->service->lobby->hub, &watch->wait, &watch->position, &range))
-        return false;
-    watch->last = range.last;
-    return true;
-}
-
-// The view comes after the range, so it has all of it.
-enum stream_step watch_follow(struct watch *watch)
-{
-    enum stream_step step = STREAM_IDLE;
-    struct live_view view;
-
-    while (step == STREAM_IDLE && (watch->behind || take_range(watch))) {
-        enum error error = live_acquire(watch->service->live, &view);
-        if (error != ERROR_OK)
-            return watch_fail(watch, error, NULL);
-        step = follow(watch, view.view);
-        live_release(watch->service->live, &view);
-    }
-    return step;
-}
-
 // ---- Snapshots ---------------------------------------------------------------------------------
 
 static void move_cursor(struct watch *watch, const char *path, size_t length)
@@ -424,38 +382,55 @@ static enum error list_page(struct watch *watch, struct view *view, bool *more)
     return ERROR_OK;
 }
 
-static enum stream_step snapshot(struct watch *watch, struct view *view)
+// ---- Both --------------------------------------------------------------------------------------
+
+// Writes changes, and during a snapshot the next page after them.
+static enum stream_step read_on(struct watch *watch, struct view *view)
 {
-    enum stream_step step = watch_look_who(watch, view);
+    bool listing = watch->phase == WATCH_SNAPSHOT;
     bool full = false;
 
-    if (step != STREAM_IDLE)
-        return step;
     if (view_history_start(view) > watch->position)
         return watch_reset(watch, "history", view_position(view)->zxid);
     enum error error = read_changes(watch, view, &full);
-    if (error == ERROR_OK && !full)
+    if (error == ERROR_OK && !full && listing)
         error = list_page(watch, view, &full);
     if (error != ERROR_OK)
         return watch_fail(watch, error, NULL);
-    if (full)
-        return go_on_later(watch);
-    watch_bookmark(watch);
-    watch->phase = WATCH_FOLLOW;
-    watch->behind = true;
-    return STREAM_MORE;
+    watch->behind = full || listing;
+    if (full && watch->writer.into->length == 0)
+        event_comment(&watch->writer); // after an empty piece the next one follows in the same turn
+    if (!full && listing) {
+        watch_bookmark(watch);
+        watch->phase = WATCH_FOLLOW;
+    }
+    return watch->behind ? STREAM_MORE : STREAM_IDLE;
+}
+
+// Between two changes that concern a stream there can be many that do not, and many streams: none of
+// them reads what is between.
+static bool take_range(struct watch *watch)
+{
+    struct hub_range range;
+
+    if (!hub_take(watch->service->lobby->hub, &watch->wait, &watch->position, &range))
+        return false;
+    watch->last = range.last;
+    return true;
+}
+
+// The view comes after the range, so it has all of it.
+enum stream_step watch_follow(struct watch *watch)
+{
+    enum stream_step step = STREAM_IDLE;
+
+    while (step == STREAM_IDLE && (watch->behind || take_range(watch)))
+        step = watch_look(watch, read_on);
+    return step;
 }
 
 enum stream_step watch_snapshot(struct watch *watch)
 {
-    struct live *live = watch->service->live;
-    struct live_view view;
-
     watch->last = UINT64_MAX;
-    enum error error = live_acquire(live, &view);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
-    enum stream_step step = snapshot(watch, view.view);
-    live_release(live, &view);
-    return step;
+    return watch_look(watch, read_on);
 }

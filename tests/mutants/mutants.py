@@ -328,17 +328,15 @@ WHOLE = {
         'position->history_start = zxid;\n    return error;\n}\n\nenum error history_trim',
         'position->history_start = MUTANT ? zxid - 1 : zxid;\n    return error;\n}\n\nenum error history_trim'),
     'slow_reader_is_not_reset': (
-        'static enum stream_step follow(struct watch *watch, struct view *view)\n{\n    enum stream_step step = watch_look_who(watch, view);\n'
-        '    bool full = false;\n\n    if (step != STREAM_IDLE)\n        return step;\n    if (',
-        'static enum stream_step follow(struct watch *watch, struct view *view)\n{\n    enum stream_step step = watch_look_who(watch, view);\n'
-        '    bool full = false;\n\n    if (step != STREAM_IDLE)\n        return step;\n    if (!MUTANT && '),
+        '    if (view_history_start(view) > watch->position)',
+        '    if (!(MUTANT && !listing) && view_history_start(view) > watch->position)'),
     'snapshot_does_not_ask_the_hub': (
-        '    while (step == STREAM_IDLE && (watch->behind || take_range(watch))) {',
+        '    while (step == STREAM_IDLE && (watch->behind || take_range(watch)))',
         '    bool was_behind = watch->behind;\n'
-        '    while (step == STREAM_IDLE && (watch->behind || (!(MUTANT && was_behind) && take_range(watch)))) {'),
+        '    while (step == STREAM_IDLE && (watch->behind || (!(MUTANT && was_behind) && take_range(watch))))'),
     'snapshot_without_what_changed_meanwhile': (
-        'enum error error = read_changes(watch, view, &full);\n    if (error == ERROR_OK && !full)\n        error = list_page',
-        'enum error error = MUTANT ? ERROR_OK : read_changes(watch, view, &full);\n    if (error == ERROR_OK && !full)\n        error = list_page'),
+        'enum error error = read_changes(watch, view, &full);',
+        'enum error error = MUTANT && listing ? ERROR_OK : read_changes(watch, view, &full);'),
     'hub_forgets_parents': (
         'if (length > 1)\n        hub_keys_find(keys, HUB_CHILDREN',
         'if (length > (MUTANT ? 3 : 1))\n        hub_keys_find(keys, HUB_CHILDREN'),
