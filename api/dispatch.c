@@ -14,14 +14,8 @@
 #include "api/reply.h"
 #include "api/routes.h"
 
-typedef void (*handler)(struct request *request);
-
-static const struct {
-    const char *operation;
-    handler handler;
-} handlers[] = {
-#define HANDLER_ROW(method_, pattern_, operation_, handler_, queries_, body_, needs_)              \
-    {.operation = operation_, .handler = handler_},
+static const request_step handlers[] = {
+#define HANDLER_ROW(method_, pattern_, operation_, handler_, queries_, body_, needs_) handler_,
     ROUTE_TABLE(HANDLER_ROW)
 #undef HANDLER_ROW
 };
@@ -212,6 +206,5 @@ void dispatch_run(struct request *request)
     if (!access_admit(request))
         return;
     dispatch_hear(request);
-    size_t row = (size_t)(request->route - route_at(0));
-    handlers[row].handler(request);
+    handlers[request->route - route_at(0)](request);
 }

@@ -97,11 +97,8 @@ void route_find(enum method method, const char *path, size_t length, struct rout
         match->route = route;
         match->rest = found.rest;
         match->rest_length = found.rest_length;
-        match->znode = strstr(route->pattern, "{path}") != NULL ||
-                       strncmp(route->pattern, "/v1/znodes", 10) == 0 ||
-                       strncmp(route->pattern, "/v1/watch", 9) == 0 ||
-                       strcmp(route->pattern, "/v1/history") == 0 ||
-                       strcmp(route->pattern, "/v1/acl") == 0;
+        match->znode = route->needs == NEEDS_READ || route->needs == NEEDS_WRITE ||
+                       strstr(route->pattern, "{path}") != NULL;
         if (route->method == method)
             return;
     }
