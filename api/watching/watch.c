@@ -53,9 +53,7 @@ static void complete_barrier(struct read_wait *wait, enum error error)
     struct watch *watch = CONTAINER_OF(wait, struct watch, barrier);
 
     pthread_mutex_lock(&watch->lock);
-    watch->barrier_pending = false;
-    watch->barrier_passed = error == ERROR_OK;
-    watch->barrier_failed = error != ERROR_OK;
+    atomic_store(&watch->barrier_state, error == ERROR_OK ? BARRIER_PASSED : BARRIER_NONE);
     if (watch->stream != NULL)
         stream_wake(watch->stream);
     pthread_mutex_unlock(&watch->lock);
@@ -71,7 +69,7 @@ static void begin_barrier(struct watch *watch)
     watch->barrier = (struct read_wait){.barrier = true,
                                         .deadline_ns = clock_monotonic_ns() + wait_ns,
                                         .complete = complete_barrier};
-    watch->barrier_pending = true;
+    atomic_store(&watch->barrier_state, BARRIER_PENDING);
     backend->read(backend->context, &watch->barrier);
 }
 
@@ -79,17 +77,14 @@ static void begin_barrier(struct watch *watch)
 static bool pass_barrier(struct watch *watch, bool tick)
 {
     const struct backend *backend = &watch->service->backend;
+    enum barrier_state state = atomic_load(&watch->barrier_state);
 
-    pthread_mutex_lock(&watch->lock);
-    bool passed = watch->barrier_passed;
-    bool pending = watch->barrier_pending;
-    uint64_t held_until_ns = watch->barrier.deadline_ns;
-    bool held = clock_monotonic_ns() + BARRIER_HELD_MS * ns_per_ms >= held_until_ns;
-    bool again = !watch->barrier_failed || held || tick;
-    pthread_mutex_unlock(&watch->lock);
-    if (passed || (!pending && backend->read_at_once(backend->context)))
+    if (state == BARRIER_PENDING)
+        return false;
+    if (state == BARRIER_PASSED || backend->read_at_once(backend->context))
         return true;
-    if (!pending && again)
+    bool held = clock_monotonic_ns() + BARRIER_HELD_MS * ns_per_ms >= watch->barrier.deadline_ns;
+    if (held || tick)
         begin_barrier(watch);
     return false;
 }

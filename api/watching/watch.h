@@ -30,6 +30,8 @@ enum watch_phase {
     WATCH_FOLLOW,   // changes are written as they come
 };
 
+enum barrier_state { BARRIER_NONE, BARRIER_PENDING, BARRIER_PASSED };
+
 struct watch {
     struct service *service; // not to be used once `stream` is NULL
     struct request *request; // that the stream answers, and that outlives it
@@ -63,12 +65,10 @@ struct watch {
     bool owes;            // a bookmark, or a comment
     size_t piece_bytes;   // behind which the piece ends
     // The barrier before the first look.
-    pthread_mutex_t lock;  // of the rest
-    struct stream *stream; // NULL once closed
-    struct read_wait barrier;
-    bool barrier_pending;
-    bool barrier_passed;
-    bool barrier_failed; // to be tried again
+    pthread_mutex_t lock;     // of `stream`
+    struct stream *stream;    // NULL once closed
+    struct read_wait barrier; // its deadline is 0 before the first one
+    _Atomic enum barrier_state barrier_state;
 };
 
 // Each looks at the state and writes what it finds. Returns what fill does.
