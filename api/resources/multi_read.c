@@ -24,33 +24,26 @@ static bool visit(void *context, const struct znode *node)
     return !is_full(listing->request);
 }
 
-static enum error write_get(struct json_writer *json, struct view *view, const struct op *op)
+static enum error write_znode(const struct request *request, struct json_writer *json,
+                              struct view *view, const struct multi_op *multi_op)
 {
-    struct znode node;
-
-    enum error error = view_get(view, op->path, op->path_length, true, &node);
-    if (error != ERROR_OK)
-        return error;
-    reply_write_data(json, &node, ENCODING_AUTO);
-    reply_write_stat(json, &node.stat);
-    return ERROR_OK;
-}
-
-static enum error write_children(const struct request *request, struct json_writer *json,
-                                 struct view *view, const struct op *op)
-{
+    const struct op *op = &multi_op->op;
     struct listing listing = {.json = json, .request = request};
+    bool with_data = multi_op->type == MULTI_GET, more = false;
     struct znode node;
-    bool more = false;
 
-    enum error error = view_get(view, op->path, op->path_length, false, &node);
+    enum error error = view_get(view, op->path, op->path_length, with_data, &node);
     if (error != ERROR_OK)
         return error;
-    json_key(json, "children");
-    json_open(json, '[');
-    error = view_children(view, op->path, op->path_length, NULL, 0, false, visit, &listing, &node,
-                          &more);
-    json_close(json, ']');
+    if (with_data) {
+        reply_write_data(json, &node, ENCODING_AUTO);
+    } else {
+        json_key(json, "children");
+        json_open(json, '[');
+        error = view_children(view, op->path, op->path_length, NULL, 0, false, visit, &listing,
+                              &node, &more);
+        json_close(json, ']');
+    }
     reply_write_stat(json, &node.stat);
     return error;
 }
@@ -65,8 +58,7 @@ static enum error write_result(const struct request *request, struct json_writer
     json_string(json, multi_op_name(multi_op->type));
     json_key(json, "path");
     json_text(json, op->path, op->path_length);
-    enum error error = multi_op->type == MULTI_GET ? write_get(json, view, op)
-                                                   : write_children(request, json, view, op);
+    enum error error = write_znode(request, json, view, multi_op);
     if (error == ERROR_NO_NODE || error == ERROR_NO_AUTH) {
         json_key(json, "code");
         json_string(json, error_entry(error)->code);

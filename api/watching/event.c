@@ -13,8 +13,7 @@ const char *event_name(uint8_t kind)
     return names[kind];
 }
 
-void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
-                uint64_t zxid)
+static void begin(struct event_writer *writer, const char *kind)
 {
     event_close(writer, false);
     if (!writer->lines)
@@ -22,6 +21,13 @@ void event_open(struct event_writer *writer, const char *kind, const char *path,
     writer->json = (struct json_writer){.into = writer->into};
     json_open(&writer->json, '{');
     event_text(writer, "event", kind);
+    writer->open = true;
+}
+
+void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
+                uint64_t zxid)
+{
+    begin(writer, kind);
     if (path != NULL) {
         json_key(&writer->json, "path");
         json_text(&writer->json, path, length);
@@ -29,7 +35,6 @@ void event_open(struct event_writer *writer, const char *kind, const char *path,
     json_key(&writer->json, "zxid");
     json_number(&writer->json, zxid);
     writer->zxid = zxid;
-    writer->open = true;
 }
 
 void event_stat(struct event_writer *writer, const struct stat_fields *stat)
@@ -110,13 +115,7 @@ void event_problem(struct event_writer *writer, enum error error, const char *de
     struct problem problem = {0};
 
     problem_set(&problem, error, "%s", detail);
-    event_close(writer, false);
-    if (!writer->lines)
-        buffer_text(writer->into, "event: problem\ndata: ");
-    writer->json = (struct json_writer){.into = writer->into};
-    json_open(&writer->json, '{');
-    event_text(writer, "event", "problem");
+    begin(writer, "problem");
     problem_write(&writer->json, &problem, zxid, request_id);
-    writer->open = true;
     event_close(writer, false);
 }
