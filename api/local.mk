@@ -78,6 +78,7 @@ api_libapi_a_SOURCES = \
 	api/resources/service.c \
 	api/resources/session.c api/resources/session.h \
 	api/resources/session_stream.c \
+	api/resources/tether.c api/resources/tether.h \
 	api/resources/snapshot.c \
 	api/resources/tokens.c \
 	api/resources/users.c \

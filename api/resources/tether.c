@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+// The state records which stream a session is bound to, so a connection that ends late ends nothing
+// once another stream has taken over.
+//
+// Only a client that leaves ends its session: it closes or resets the connection, or the kernel
+// does when its process dies. When the node ends the stream, or the network is silent, the timeout
+// runs. The session is renewed while the client's host acknowledges what it is sent. A program that
+// never reads is sent no more than its host takes; then the kernel asks whether the host is there.
+#include "api/resources/tether.h"
+
+#include <string.h>
+
+#include "api/access.h"
+#include "api/http/accept.h"
+#include "base/clock.h"
+#include "base/fifo.h"
+#include "base/random.h"
+#include "storage/state/session.h"
+
+enum {
+    BEATS_PER_S = 1000,   // of all sessions of this node together, if that is enough
+    RETRY_LEAST_MS = 250, // as of other streams
+    RETRY_SPREAD_MS = 1750,
+};
+
+static const uint64_t ns_per_ms = 1000000;
+
+const char *tether_event_type(const struct request *request)
+{
+    bool lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
+
+    return lines ? "application/x-ndjson" : "text/event-stream";
+}
+
+void tether_open(struct tether *tether, const struct stream_source *source)
+{
+    struct request *request = tether->request;
+
+    tether->writer.lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
+    tether->stream = stream_new(source, tether);
+    request->service->set_patience(request, atomic_load(&tether->timeout_ms));
+    request->reply.status = 200;
+    request->reply.content_type =
+        tether->text ? "text/plain; charset=utf-8" : tether_event_type(request);
+    request->reply.stream = tether->stream;
+}
+
+void tether_touch(struct tether *tether)
+{
+    const struct backend *backend = &tether->request->service->backend;
+
+    if (atomic_load(&tether->proof_known))
+        backend->touch(backend->context, tether->session, tether->proof);
+}
+
+// At each heartbeat: renews the session if the previous heartbeat has arrived, or on a long link
+// anything recently; otherwise the network may be down. This is not done in `fill`, which can run
+// too late while many watchers are sent a large value. No test: that takes a gigabyte.
+static void wake(struct hub_wait *wait, unsigned reasons)
+{
+    struct tether *tether = CONTAINER_OF(wait, struct tether, wait);
+    struct request *request = tether->request;
+
+    if ((reasons & HUB_DEADLINE) != 0 &&
+        request->service->is_answered(request, atomic_load(&tether->timeout_ms) / 3))
+        tether->renew(tether);
+    atomic_fetch_or(&tether->reasons, reasons);
+    stream_wake(tether->stream);
+}
+
+// One second, because some proxies notice that their client has left only when a write fails.
+// Longer if the node has thousands of sessions.
+static uint64_t beat_ns(const struct tether *tether, struct hub *hub)
+{
+    uint64_t longest_ns = atomic_load(&tether->timeout_ms) * ns_per_ms / tether->beats;
+    struct hub_counts counts;
+
+    hub_count(hub, &counts);
+    uint64_t period_ns = (1 + counts.sessions / BEATS_PER_S) * 1000 * ns_per_ms;
+    return period_ns < longest_ns ? period_ns : longest_ns;
+}
+
+static bool start(struct tether *tether, struct hub *hub)
+{
+    uint64_t period_ns = beat_ns(tether, hub);
+
+    tether->key = (struct hub_key){.path = (const char *)&tether->session,
+                                   .length = sizeof tether->session,
+                                   .kind = HUB_SESSION};
+    tether->wait = (struct hub_wait){.keys = &tether->key,
+                                     .key_count = 1,
+                                     .lasting = true,
+                                     .deadline_ns = clock_monotonic_ns() + period_ns,
+                                     .period_ns = period_ns,
+                                     .wake = wake};
+    tether->started = hub_add_lasting(hub, &tether->wait);
+    if (tether->started && !tether->text)
+        event_retry(&tether->writer, RETRY_LEAST_MS + (unsigned)(random_u64() % RETRY_SPREAD_MS));
+    return tether->started;
+}
+
+bool tether_resume(struct tether *tether, struct buffer *into)
+{
+    struct hub *hub = tether->request->service->lobby->hub;
+    unsigned reasons = atomic_exchange(&tether->reasons, 0);
+    struct hub_range range;
+    uint64_t looked = 0;
+
+    tether->writer.into = into;
+    tether->beat_due = (reasons & HUB_DEADLINE) != 0;
+    if ((reasons & HUB_DRAINING) != 0 || (!tether->started && !start(tether, hub)))
+        return false;
+    while (hub_take(hub, &tether->wait, &looked, &range))
+        continue;
+    return true;
+}
+
+// Renewing a lock by PUT binds its session to no stream, with a counter of 0. That replaces none.
+static bool is_replaced(const struct session_binding *own, const struct session_binding *now)
+{
+    return now->counter != 0 &&
+           (now->node != own->node || now->boot != own->boot || now->counter != own->counter);
+}
+
+enum error tether_look(struct tether *tether, struct view *view, struct problem *problem)
+{
+    struct session_info session;
+
+    tether->zxid = view_position(view)->zxid;
+    enum error error = access_renew(tether->request, view, problem);
+    if (error == ERROR_OK)
+        error = view_session(view, tether->session, &session);
+    if (error == ERROR_SESSION_EXPIRED) {
+        tether->ended = "expired";
+        return ERROR_OK;
+    }
+    if (error != ERROR_OK)
+        return error;
+    if (is_replaced(&tether->binding, &session.binding))
+        tether->ended = "replaced";
+    tether->current = session.binding;
+    atomic_store(&tether->timeout_ms, session.timeout_ms);
+    if (!atomic_load(&tether->proof_known))
+        memcpy(tether->proof, session.proof, sizeof tether->proof);
+    atomic_store(&tether->proof_known, true);
+    return ERROR_OK;
+}
+
+// A reset that is noticed only because a write fails ends the stream without this call.
+void tether_gone(struct tether *tether, bool left, bool departs)
+{
+    struct service *service = tether->request->service;
+
+    if (!left || atomic_load(&service->lobby->draining))
+        return;
+    if (tether->grace_ms > 0)
+        tether_touch(tether);
+    if (departs)
+        service->backend.depart(service->backend.context, tether->session, &tether->binding,
+                                tether->grace_ms);
+}
+
+void tether_close(struct tether *tether)
+{
+    hub_remove(tether->request->service->lobby->hub, &tether->wait);
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+// A tether ties a session to the connection of a stream. It wakes the stream for each heartbeat,
+// renews the session, notices when another stream has taken over, and reports that the client has
+// left. The streams of sessions, locks and groups are built on it.
+#pragma once
+
+#include <stdatomic.h>
+
+#include "api/request.h"
+#include "api/watching/event.h"
+
+struct tether {
+    // Set before tether_open; all other fields start as zero.
+    struct request *request; // that the stream answers, and that outlives it
+    uint64_t session;
+    struct session_binding binding; // of this stream
+    uint32_t grace_ms;
+    atomic_uint timeout_ms; // of the session; tether_look updates it
+    unsigned beats;         // per timeout, at least
+    bool text;              // the reply is plain text instead of events
+    uint64_t zxid; // of the binding; tether_look updates it
+    // Called at each heartbeat while the client's host answers. Thread: the hub's.
+    void (*renew)(struct tether *tether);
+
+    // Results of tether_look:
+    const char *ended;              // why the stream must end; NULL: it continues
+    struct session_binding current; // that the session has
+    uint8_t proof[SESSION_PROOF_BYTES];
+    atomic_bool proof_known;
+
+    // Results of tether_resume:
+    struct event_writer writer;
+    bool started;  // `wait` was added
+    bool beat_due; // a heartbeat has woken the stream
+
+    struct stream *stream;
+    struct hub_key key;
+    struct hub_wait wait;
+    atomic_uint reasons; // why the hub woke it
+};
+
+// The type of the events that the client prefers: JSON lines or Server-Sent Events.
+const char *tether_event_type(const struct request *request);
+// Makes the reply a stream. The source's functions get the tether as their context.
+void tether_open(struct tether *tether, const struct stream_source *source);
+// The first step of the source's `fill`. Returns false if the node is stopping.
+bool tether_resume(struct tether *tether, struct buffer *into);
+// Reads the session, and sets `ended` to "expired" or "replaced" if this stream has lost it.
+// Errors: those of access_renew.
+enum error tether_look(struct tether *tether, struct view *view, struct problem *problem);
+// Renews the session without a confirmation. Thread: any.
+void tether_touch(struct tether *tether);
+// For the source's `gone`. If the client has left and `departs` is set, the session ends after the
+// grace. Otherwise its timeout runs.
+void tether_gone(struct tether *tether, bool left, bool departs);
+// For the source's `close`. After this, `renew` is not called.
+void tether_close(struct tether *tether);
