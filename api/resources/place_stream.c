@@ -1,626 +1,488 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is first in his line holds, and stays first; but his session may have ended meanwhile, and another one holds. So a
-// token is written only after a renewal that a majority has confirmed behind the look that found him first, and from
-// then on only while renewals go on: a node that gets none confirmed for two thirds of the timeout cuts the connection,
-// before anybody else can hold.
+// The stream of an entry in a lock's queue or in a group. It is in one of four states:
 //
-// A connection is cut, so that the client sees it, when the place lives on: he may come back to it. It ends properly when
-// the place has ended.
+//   WAITING  Other entries are ahead. The session has a timeout of at most PLACE_WAITING_MS.
+//   FIRST    No entry is ahead. The stream raises the timeout to the one that the client asked for.
+//   PROVING  The session has that timeout. The stream waits until a majority confirms a renewal,
+//            because the session may have ended without this node knowing it. A raised timeout
+//            counts as such a renewal.
+//   HOLDING  The token was written. If no renewal is confirmed for two thirds of the timeout, the
+//            stream is cut, before another client can get the lock.
 //
-// The stream belongs to its connection's thread. Errands, a renewal or another timeout, come back on others, perhaps
-// after its end: hence references, and the lock.
+// Each look at the state chooses one of the first three, and a confirmation leads from PROVING to
+// HOLDING, which is final. In every state the stream ends normally if the entry has ended or
+// another stream has taken over. It is cut if the entry may still exist, so the client can return.
+//
+// The stream belongs to its connection's thread. A renewal completes on another thread, perhaps
+// after the stream was closed. The later of the two frees the memory.
 #include "api/resources/place_stream.h"
 
 #include <inttypes.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/access.h"
 #include "api/http/accept.h"
-#include "api/watching/event.h"
+#include "api/resources/tether.h"
 #include "base/clock.h"
 #include "base/fifo.h"
 #include "base/memory.h"
-#include "base/random.h"
 #include "storage/state/places.h"
-#include "storage/state/session.h"
 
 enum {
-    BEATS = 6,            // per timeout, at least
-    RENEWALS = 4,         // likewise, of a place that holds
-    BEATS_PER_S = 1000,   // of all sessions of this node together, if that is enough
-    SILENCE_MS = 5000,    // while it waits
-    HEARD_MS = 8000,      // more than that and a beat
-    PROOF_MS = 5000,      // that who is first has beyond the time for which he waits
-    RETRY_LEAST_MS = 250, // as of other streams
-    RETRY_SPREAD_MS = 1750,
+    BEATS = 6,         // per timeout, at least
+    RENEWALS = 4,      // likewise, of a place that holds
+    SILENCE_MS = 5000, // while it waits
+    HEARD_MS = 8000,   // more than that and a beat
+    PROOF_MS = 5000,   // that the states FIRST and PROVING may last beyond the client's `wait`
     AHEAD_TOLD_MAX = 1000,
-    REASON_ARMED = 1 << 16, // beside those of the hub: the wait for changes is over
 };
 
 static const uint64_t ns_per_ms = 1000000;
+static const char freed[] = "freed";
+
+enum place_state { WAITING, FIRST, PROVING, HOLDING };
 
 struct place {
-    struct request *request; // that the stream answers, and that outlives it
-    struct service *service;
+    struct tether tether;
     struct place_settings settings;
-    struct session_binding bound; // that the session had when this last looked
-    enum place_form form;
-    uint8_t proof[SESSION_PROOF_BYTES]; // once it is known
-    atomic_bool known;
-    struct event_writer writer;
-    uint64_t spoke_ns;
-    uint32_t told_ahead;
-    atomic_uint granted_ms; // the timeout that the session has
-    atomic_bool holds;      // and the token was written
+    _Atomic enum place_state state;
+    struct buffer path;     // of the entry, from the first look on
+    struct place_name name; // the last component of that path
+    uint64_t heartbeat_ns;  // when the last one was written
+    uint32_t written_ahead; // in the last event `waiting`
 
-    struct hub_key session; // of `beats`
-    struct hub_wait beats;
-    bool beating; // it was added
-    struct buffer path;
-    struct buffer ahead; // path of what has to change before this one holds; empty: nothing
+    struct buffer blocker; // path that must change before this entry holds; empty: none
     struct hub_key keys[2];
     struct hub_wait changes;
-    bool armed;          // it was added, and has not woken
-    atomic_uint reasons; // why the hub woke it
+    atomic_bool watching; // `changes` was added, and has not woken
 
-    atomic_int references;
-    pthread_mutex_t lock;  // of these:
-    struct stream *stream; // NULL: closed
-    bool busy;             // with one of the errands
     struct read_wait renewal;
     struct submission extension;
-    uint64_t began_ns;   // the newest renewal that has not failed
-    uint64_t renewed_ns; // the newest that was confirmed began then; 0: none
+    uint64_t sent_ns;                  // when the renewal in flight began
+    atomic_uint_fast64_t confirmed_ns; // when the newest confirmed renewal began; 0: none
+    pthread_mutex_t lock;              // of these:
+    bool in_flight;                    // `renewal` or `extension`
+    bool closed;
 };
 
-static void place_unref(struct place *place)
+static struct place *place_of(struct tether *tether)
 {
-    if (atomic_fetch_sub(&place->references, 1) > 1)
-        return;
+    return CONTAINER_OF(tether, struct place, tether);
+}
+
+static void place_free(struct place *place)
+{
     buffer_deinit(&place->path);
-    buffer_deinit(&place->ahead);
+    buffer_deinit(&place->blocker);
     pthread_mutex_destroy(&place->lock);
     free(place);
 }
 
-// ---- Errands -------------------------------------------------------------------------------------
-
-// One at a time, and a renewal not before `after_ns` has passed since the last.
-static bool set_out(struct place *place, uint64_t after_ns)
+static uint64_t timeout_ns(const struct place *place)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-
-    pthread_mutex_lock(&place->lock);
-    bool goes = !place->busy && now_ns - place->began_ns >= after_ns;
-    if (goes) {
-        place->busy = true;
-        place->began_ns = now_ns;
-    }
-    pthread_mutex_unlock(&place->lock);
-    if (goes)
-        atomic_fetch_add(&place->references, 1);
-    return goes;
+    return atomic_load(&place->tether.timeout_ms) * ns_per_ms;
 }
 
-// Who does not hold yet goes on with what it has brought. What has failed is tried again at the next beat.
-static void come_back(struct place *place, bool done)
+// ---- Confirmed renewals --------------------------------------------------------------------------
+
+// Returns false if another renewal is in flight.
+static bool begin_renewal(struct place *place)
 {
     pthread_mutex_lock(&place->lock);
-    place->busy = false;
-    if (done)
-        place->renewed_ns = place->began_ns;
-    else
-        // Retry at the next heartbeat, or the holder can lose the lock although the majority is
-        // back in time. No test: it needs a long timeout and an outage of over a quarter of it.
-        place->began_ns = place->renewed_ns;
-    if (place->stream != NULL && done && !atomic_load(&place->holds))
-        stream_wake(place->stream);
+    bool idle = !place->in_flight;
+    place->in_flight = true;
     pthread_mutex_unlock(&place->lock);
-    place_unref(place);
+    if (idle)
+        place->sent_ns = clock_monotonic_ns();
+    return idle;
+}
+
+// A failed renewal is retried at the next heartbeat. Otherwise the holder can lose the lock although
+// the majority is back in time. No test: it needs a long timeout and an outage of a quarter of it.
+static void end_renewal(struct place *place, enum error error)
+{
+    pthread_mutex_lock(&place->lock);
+    bool closed = place->closed;
+    place->in_flight = false;
+    if (error == ERROR_OK && !closed) {
+        atomic_store(&place->confirmed_ns, place->sent_ns);
+        if (atomic_load(&place->state) != HOLDING)
+            stream_wake(place->tether.stream);
+    }
+    pthread_mutex_unlock(&place->lock);
+    if (closed)
+        place_free(place);
 }
 
 static void renewed(struct read_wait *wait, enum error error)
 {
-    come_back(CONTAINER_OF(wait, struct place, renewal), error == ERROR_OK);
+    end_renewal(CONTAINER_OF(wait, struct place, renewal), error);
 }
 
-static void renew(struct place *place, uint64_t after_ns)
+static void renew(struct place *place)
 {
-    const struct backend *backend = &place->service->backend;
+    const struct backend *backend = &place->tether.request->service->backend;
+    uint64_t within_ns = timeout_ns(place);
 
-    if (!set_out(place, after_ns))
+    if (!begin_renewal(place))
         return;
-    uint32_t granted_ms = atomic_load(&place->granted_ms);
-    uint64_t within_ns =
-        (granted_ms < PLACE_WAITING_MS ? granted_ms : PLACE_WAITING_MS) * ns_per_ms / 3;
+    if (within_ns > PLACE_WAITING_MS * ns_per_ms)
+        within_ns = PLACE_WAITING_MS * ns_per_ms;
     place->renewal = (struct read_wait){.barrier = true,
                                         .renew = place->settings.token,
-                                        .deadline_ns = place->began_ns + within_ns,
+                                        .deadline_ns = place->sent_ns + within_ns / 3,
                                         .complete = renewed};
     backend->read(backend->context, &place->renewal);
 }
 
-// Whether there was a session to extend the next look tells. If so it has its full time from then on, as after a renewal.
+// The next look shows whether the session still existed. If so, it has its full timeout again.
 static void extended(struct submission *submission, enum error error, struct blob *result)
 {
     blob_unref(result);
     blob_unref(submission->command);
-    come_back(CONTAINER_OF(submission, struct place, extension), error == ERROR_OK);
+    end_renewal(CONTAINER_OF(submission, struct place, extension), error);
 }
 
 static void extend(struct place *place)
 {
-    const struct backend *backend = &place->service->backend;
+    const struct backend *backend = &place->tether.request->service->backend;
     const struct command command = {.op_count = 1};
     const struct op op = {.type = OP_SESSION_EXTEND,
                           .session = {.id = place->settings.token,
-                                      .binding = place->bound,
+                                      .binding = place->tether.current,
                                       .timeout_ms = place->settings.timeout_ms}};
     struct buffer encoded = {0};
 
-    if (!set_out(place, 0))
+    if (!begin_renewal(place))
         return;
     command_encode_begin(&encoded, &command);
     command_encode_op(&encoded, &op);
     place->extension =
         (struct submission){.command = blob_copy(encoded.data, encoded.length),
-                            .received_ns = place->began_ns,
-                            .deadline_ns = place->began_ns + PLACE_WAITING_MS * ns_per_ms / 3,
+                            .received_ns = place->sent_ns,
+                            .deadline_ns = place->sent_ns + PLACE_WAITING_MS * ns_per_ms / 3,
                             .shrinks = true, // it takes no room
                             .complete = extended};
     buffer_deinit(&encoded);
     backend->submit(backend->context, &place->extension);
 }
 
-// ---- What the client is told ---------------------------------------------------------------------
-
-static void open_event(struct place *place, const char *kind, uint64_t zxid)
+// Only a holder needs its renewals confirmed.
+static void keep_alive(struct tether *tether)
 {
+    struct place *place = place_of(tether);
+    uint64_t due_ns = atomic_load(&place->confirmed_ns) + timeout_ns(place) / RENEWALS;
+
+    if (atomic_load(&place->state) != HOLDING)
+        tether_touch(tether);
+    else if (clock_monotonic_ns() >= due_ns)
+        renew(place);
+}
+
+// Whether a recent renewal was confirmed. None begins in the state WAITING.
+static bool has_proof(const struct place *place)
+{
+    uint64_t confirmed_ns = atomic_load(&place->confirmed_ns);
+
+    return confirmed_ns > 0 && clock_monotonic_ns() < confirmed_ns + timeout_ns(place) / 3;
+}
+
+static uint64_t renewed_until_ns(const struct place *place)
+{
+    return atomic_load(&place->confirmed_ns) + timeout_ns(place) * 2 / 3;
+}
+
+// ---- Writing to the client -----------------------------------------------------------------------
+
+static void write_event(struct place *place, const char *kind, const char *key, uint64_t number)
+{
+    struct event_writer *writer = &place->tether.writer;
     const char *path = (const char *)place->path.data;
 
-    event_open(&place->writer, kind, path, path_parent_length(path, place->path.length), zxid);
+    event_open(writer, kind, path, path_parent_length(path, place->path.length),
+               place->tether.zxid);
+    event_number(writer, key, number);
+    event_close(writer, false);
 }
 
-static void tell_number(struct place *place, const char *kind, const char *key, uint64_t number,
-                        uint64_t zxid)
+static void write_token(struct place *place)
 {
-    open_event(place, kind, zxid);
-    json_key(&place->writer.json, key);
-    json_number(&place->writer.json, number);
-    event_close(&place->writer, false);
-}
-
-static void tell_token(struct place *place, uint64_t zxid)
-{
-    uint64_t token = place->settings.token;
-
-    if (place->form == PLACE_TEXT)
-        buffer_printf(place->writer.into, "%" PRIu64 "\n", token);
+    if (place->tether.text)
+        buffer_printf(place->tether.writer.into, "%" PRIu64 "\n", place->settings.token);
     else
-        tell_number(place, "held", "token", token, zxid);
+        write_event(place, "held", "token", place->settings.token);
 }
 
-static void tell_ahead(struct place *place, uint32_t ahead, uint64_t zxid)
+static void write_ahead(struct place *place, uint32_t ahead)
 {
-    if (place->form == PLACE_TEXT || place->told_ahead == ahead)
+    if (place->tether.text || place->written_ahead == ahead)
         return;
-    place->told_ahead = ahead;
-    tell_number(place, "waiting", "ahead", ahead, zxid);
+    place->written_ahead = ahead;
+    write_event(place, "waiting", "ahead", ahead);
 }
 
-// What is sent again and again, so that whoever is between learns that the client has left.
-static void beat(struct place *place)
+static void write_lost(struct tether *tether)
 {
+    if (tether->text)
+        return;
+    event_open(&tether->writer, "lost", NULL, 0, tether->zxid);
+    event_text(&tether->writer, "reason", tether->ended);
+    event_close(&tether->writer, false);
+}
+
+static void write_heartbeat(struct place *place)
+{
+    struct tether *tether = &place->tether;
     uint64_t now_ns = clock_monotonic_ns();
-    bool holds = atomic_load(&place->holds);
+    bool holds = atomic_load(&place->state) == HOLDING;
 
-    if ((!holds && now_ns - place->spoke_ns < SILENCE_MS * ns_per_ms) ||
-        !place->service->has_room(place->request))
+    if ((!holds && now_ns - place->heartbeat_ns < SILENCE_MS * ns_per_ms) ||
+        !tether->request->service->has_room(tether->request))
         return;
-    place->spoke_ns = now_ns;
-    if (place->form == PLACE_TEXT)
-        buffer_text(place->writer.into, holds ? "\n" : " ");
+    place->heartbeat_ns = now_ns;
+    if (tether->text)
+        buffer_text(tether->writer.into, holds ? "\n" : " ");
     else
-        event_comment(&place->writer);
+        event_comment(&tether->writer);
 }
 
-// ---- Looking -------------------------------------------------------------------------------------
+// ---- Looking at the queue ------------------------------------------------------------------------
 
-static const char freed[] = "freed";
-
-struct sight {
-    uint64_t zxid;
-    const char *lost; // why the place is lost; NULL: it is not
-    bool first;
-    bool counts; // it waits for any of its line, not for one
-    struct place_ahead ahead;
-};
-
-// A renewal by PUT binds the session to no stream, which a counter of 0 says: that ends none.
-static bool is_replaced(const struct place *place, const struct session_binding *now)
+static enum error find_entry(struct place *place, struct view *view)
 {
-    const struct session_binding *own = &place->settings.binding;
-
-    return now->counter != 0 &&
-           (now->node != own->node || now->boot != own->boot || now->counter != own->counter);
-}
-
-static enum error look_ahead(struct place *place, struct view *view, struct sight *sight)
-{
-    const char *path = (const char *)place->path.data;
-    const char *name = (const char *)memrchr(path, '/', place->path.length) + 1;
-    struct place_name own;
-
-    if (!place_name_read(name, place->path.length - (size_t)(name - path), &own))
-        return ERROR_CORRUPT;
-    uint32_t least = own.sort == PLACE_SLOT ? own.slots : 1;
-    uint32_t most = place->form == PLACE_TEXT ? least : AHEAD_TOLD_MAX;
-    enum error error = view_place_ahead(view, path, place->path.length, most, &sight->ahead);
-    sight->counts = own.sort == PLACE_SLOT;
-    sight->first = error == ERROR_OK && place_holds(&own, &sight->ahead);
-    return error;
-}
-
-static enum error examine(struct place *place, struct view *view, struct sight *sight)
-{
-    struct session_info session;
-    struct problem problem = {0}; // the cut tells it
     struct place_info info;
 
-    sight->zxid = view_position(view)->zxid;
-    enum error error = access_renew(place->request, view, &problem);
-    if (error != ERROR_OK)
+    enum error error = view_place(view, place->settings.token, &info);
+    if (error != ERROR_OK || place->path.length > 0)
         return error;
-    error = view_session(view, place->settings.token, &session);
-    if (error == ERROR_SESSION_EXPIRED)
-        sight->lost = "expired";
-    else if (error == ERROR_OK && is_replaced(place, &session.binding))
-        sight->lost = "replaced";
-    if (error != ERROR_OK || sight->lost != NULL)
-        return sight->lost != NULL ? ERROR_OK : error;
-    place->bound = session.binding;
-    atomic_store(&place->granted_ms, session.timeout_ms);
-    if (!atomic_load(&place->known))
-        memcpy(place->proof, session.proof, sizeof place->proof);
-    atomic_store(&place->known, true);
-    error = view_place(view, place->settings.token, &info);
-    if (error == ERROR_LOCK_LOST) {
-        sight->lost = freed;
-        return ERROR_OK;
-    }
-    if (error != ERROR_OK)
-        return error;
-    if (place->path.length == 0) // which is borrowed from then on, and never another
-        buffer_append(&place->path, info.path, info.path_length);
-    return atomic_load(&place->holds) ? ERROR_OK : look_ahead(place, view, sight);
+    buffer_append(&place->path, info.path, info.path_length);
+    size_t start = path_parent_length(info.path, info.path_length) + 1;
+    bool named = place_name_read(info.path + start, info.path_length - start, &place->name);
+    return named ? ERROR_OK : ERROR_CORRUPT;
 }
 
-static enum error look(struct place *place, struct sight *sight)
+static enum error choose_state(struct place *place, struct view *view, struct place_ahead *ahead)
 {
-    struct live *live = place->service->live;
+    uint32_t least = place->name.sort == PLACE_SLOT ? place->name.slots : 1;
+    uint32_t most = place->tether.text ? least : AHEAD_TOLD_MAX;
+
+    enum error error =
+        view_place_ahead(view, (const char *)place->path.data, place->path.length, most, ahead);
+    if (error != ERROR_OK)
+        return error;
+    if (!place_holds(&place->name, ahead))
+        atomic_store(&place->state, WAITING);
+    else if (atomic_load(&place->tether.timeout_ms) < place->settings.timeout_ms)
+        atomic_store(&place->state, FIRST);
+    else
+        atomic_store(&place->state, PROVING);
+    return ERROR_OK;
+}
+
+static enum error examine(struct place *place, struct view *view, struct place_ahead *ahead)
+{
+    struct problem problem = {0}; // not sent: the stream is cut
+
+    enum error error = tether_look(&place->tether, view, &problem);
+    if (error != ERROR_OK || place->tether.ended != NULL)
+        return error;
+    error = find_entry(place, view);
+    if (error == ERROR_LOCK_LOST) {
+        place->tether.ended = freed;
+        return ERROR_OK;
+    }
+    if (error != ERROR_OK || atomic_load(&place->state) == HOLDING)
+        return error;
+    return choose_state(place, view, ahead);
+}
+
+static enum error look(struct place *place, struct place_ahead *ahead)
+{
+    struct live *live = place->tether.request->service->live;
     struct live_view view;
 
     enum error error = live_acquire(live, &view);
     if (error != ERROR_OK)
         return error;
-    error = examine(place, view.view, sight);
+    error = examine(place, view.view, ahead);
     live_release(live, &view);
     return error;
 }
 
-// ---- Waiting -------------------------------------------------------------------------------------
+// ---- Waiting for changes -------------------------------------------------------------------------
 
-static uint64_t renewed_until_ns(struct place *place)
+static void changed(struct hub_wait *wait, unsigned reasons)
 {
-    pthread_mutex_lock(&place->lock);
-    uint64_t renewed_ns = place->renewed_ns;
-    pthread_mutex_unlock(&place->lock);
-    return renewed_ns + atomic_load(&place->granted_ms) * ns_per_ms * 2 / 3;
+    struct place *place = CONTAINER_OF(wait, struct place, changes);
+
+    (void)reasons;
+    atomic_store(&place->watching, false);
+    stream_wake(place->tether.stream);
 }
 
-static void wake(struct place *place, unsigned reasons)
-{
-    atomic_fetch_or(&place->reasons, reasons);
-    stream_wake(place->stream);
-}
-
-static void change(struct hub_wait *wait, unsigned reasons)
-{
-    wake(CONTAINER_OF(wait, struct place, changes),
-         (reasons & HUB_DRAINING) | (unsigned)REASON_ARMED);
-}
-
-// The path of what keeps it from holding: the next one in front, or all of the line.
-static void point_ahead(const struct place *place, const struct sight *sight, struct buffer *ahead)
+// The nearest entry ahead. For a semaphore it is the queue itself, because any entry frees a slot.
+static void find_blocker(const struct place *place, const struct place_ahead *ahead,
+                         struct buffer *blocker)
 {
     const char *path = (const char *)place->path.data;
 
-    if (sight->ahead.name_length == 0)
+    if (atomic_load(&place->state) == HOLDING)
         return;
-    buffer_append(ahead, path, path_parent_length(path, place->path.length));
-    if (sight->counts)
+    buffer_append(blocker, path, path_parent_length(path, place->path.length));
+    if (place->name.sort == PLACE_SLOT)
         return;
-    buffer_u8(ahead, '/');
-    buffer_append(ahead, sight->ahead.name, sight->ahead.name_length);
+    buffer_u8(blocker, '/');
+    buffer_append(blocker, ahead->name, ahead->name_length);
 }
 
-// Waits for the end of the place itself, of whoever is in front, or of the time.
-static enum stream_step await(struct place *place, const struct sight *sight, uint64_t until_ns)
+// Waits until the entry ends, its blocker changes, or the time is over.
+static enum stream_step await(struct place *place, const struct place_ahead *ahead,
+                              uint64_t until_ns)
 {
-    struct hub *hub = place->service->lobby->hub;
-    struct buffer ahead = {0};
+    struct hub *hub = place->tether.request->service->lobby->hub;
+    struct buffer blocker = {0};
 
-    point_ahead(place, sight, &ahead);
-    bool same = place->armed && buffer_equal(&ahead, &place->ahead);
-    if (same) {
-        buffer_deinit(&ahead);
+    find_blocker(place, ahead, &blocker);
+    if (atomic_load(&place->watching) && buffer_equal(&blocker, &place->blocker)) {
+        buffer_deinit(&blocker);
         return STREAM_IDLE;
     }
     hub_remove(hub, &place->changes);
-    buffer_deinit(&place->ahead);
-    place->ahead = ahead;
+    buffer_deinit(&place->blocker);
+    place->blocker = blocker;
     place->keys[0] = (struct hub_key){
         .path = (const char *)place->path.data, .length = place->path.length, .kind = HUB_PRESENCE};
-    place->keys[1] = (struct hub_key){.path = (const char *)ahead.data,
-                                      .length = ahead.length,
-                                      .kind = sight->counts ? HUB_CHILDREN : HUB_PRESENCE};
+    place->keys[1] =
+        (struct hub_key){.path = (const char *)blocker.data,
+                         .length = blocker.length,
+                         .kind = place->name.sort == PLACE_SLOT ? HUB_CHILDREN : HUB_PRESENCE};
     place->changes = (struct hub_wait){.keys = place->keys,
-                                       .key_count = ahead.length > 0 ? 2 : 1,
+                                       .key_count = blocker.length > 0 ? 2 : 1,
                                        .deadline_ns = until_ns,
-                                       .wake = change};
-    enum hub_added added = hub_add(hub, &place->changes, sight->zxid);
-    place->armed = added == HUB_ADDED;
-    if (place->armed)
+                                       .wake = changed};
+    atomic_store(&place->watching, true); // first, because the wait can wake immediately
+    enum hub_added added = hub_add(hub, &place->changes, place->tether.zxid);
+    if (added == HUB_ADDED)
         return STREAM_IDLE;
+    atomic_store(&place->watching, false);
     return added == HUB_LATE ? STREAM_MORE : STREAM_BROKEN;
 }
 
 // ---- The stream ----------------------------------------------------------------------------------
 
-static void touch(struct place *place)
+// Ends the session, even if a renewal by PUT has detached it from this stream.
+static enum stream_step leave(struct place *place)
 {
-    const struct backend *backend = &place->service->backend;
+    const struct backend *backend = &place->tether.request->service->backend;
 
-    if (atomic_load(&place->known))
-        backend->touch(backend->context, place->settings.token, place->proof);
-}
-
-// The place is given up, whatever it hangs on.
-static void leave(struct place *place)
-{
-    const struct backend *backend = &place->service->backend;
-
-    backend->depart(backend->context, place->settings.token, &place->bound, 0);
-}
-
-static enum stream_step end(struct place *place, const struct sight *sight)
-{
-    if (place->form != PLACE_TEXT) {
-        event_open(&place->writer, "lost", NULL, 0, sight->zxid);
-        event_text(&place->writer, "reason", sight->lost);
-        event_close(&place->writer, false);
-    }
-    if (sight->lost == freed)
-        leave(place); // its session is left
+    backend->depart(backend->context, place->settings.token, &place->tether.current, 0);
     return STREAM_END;
 }
 
-static enum stream_step wait_turn(struct place *place, const struct sight *sight)
+// Does what the state needs. The next look follows a change, a confirmation or a heartbeat.
+static enum stream_step advance(struct place *place, const struct place_ahead *ahead)
 {
-    if (clock_monotonic_ns() >= place->settings.give_up_ns) {
-        leave(place);
-        return STREAM_END;
+    struct request *request = place->tether.request;
+    enum place_state state = atomic_load(&place->state);
+    uint64_t now_ns = clock_monotonic_ns(), give_up_ns = place->settings.give_up_ns;
+
+    if (state == HOLDING)
+        return await(place, ahead, renewed_until_ns(place));
+    if (state == WAITING) {
+        if (now_ns >= give_up_ns)
+            return leave(place);
+        write_ahead(place, ahead->count);
+        return await(place, ahead, give_up_ns);
     }
-    tell_ahead(place, sight->ahead.count, sight->zxid);
-    return await(place, sight, place->settings.give_up_ns);
-}
-
-// Whether a renewal that is not old was confirmed. None begins before the place is first.
-static bool has_proof(struct place *place)
-{
-    uint64_t third_ns = atomic_load(&place->granted_ms) * ns_per_ms / 3;
-
-    pthread_mutex_lock(&place->lock);
-    uint64_t renewed_ns = place->renewed_ns;
-    pthread_mutex_unlock(&place->lock);
-    return renewed_ns > 0 && clock_monotonic_ns() < renewed_ns + third_ns;
-}
-
-// It is first. What is missing is asked for, and the next look follows the answer, or the next beat.
-static enum stream_step hold(struct place *place, const struct sight *sight)
-{
-    uint64_t last_ns = place->settings.give_up_ns;
-
-    if (last_ns < UINT64_MAX && clock_monotonic_ns() >= last_ns + PROOF_MS * ns_per_ms) {
-        // A client that has reconnected may already hold the lock, so keep its entry. No test: the
-        // majority must fail in the millisecond between the reconnect and its renewal.
-        if (place->settings.returned)
-            return STREAM_BROKEN;
-        leave(place);
-        return STREAM_END;
-    }
-    if (atomic_load(&place->granted_ms) < place->settings.timeout_ms) {
+    // A client that has reconnected may already hold the lock, so keep its entry. No test: the
+    // majority must fail in the millisecond between the reconnect and its renewal.
+    if (give_up_ns < UINT64_MAX && now_ns >= give_up_ns + PROOF_MS * ns_per_ms)
+        return place->settings.returned ? STREAM_BROKEN : leave(place);
+    if (state == FIRST) {
         // A client whose machine died while it waited would block the lock for the whole timeout.
         // No test: it needs a machine that loses power.
-        if (place->service->is_answered(place->request, HEARD_MS))
+        if (request->service->is_answered(request, HEARD_MS))
             extend(place);
         return STREAM_IDLE;
     }
     if (!has_proof(place)) {
-        renew(place, 0);
+        renew(place);
         return STREAM_IDLE;
     }
-    place->service->set_patience(place->request, atomic_load(&place->granted_ms));
-    tell_token(place, sight->zxid);
-    atomic_store(&place->holds, true);
-    return await(place, &(struct sight){.zxid = sight->zxid}, renewed_until_ns(place));
-}
-
-static enum stream_step follow(struct place *place)
-{
-    struct sight sight = {0};
-    bool held = atomic_load(&place->holds);
-
-    if (held && clock_monotonic_ns() >= renewed_until_ns(place))
-        return STREAM_BROKEN;
-    if (look(place, &sight) != ERROR_OK)
-        return STREAM_BROKEN;
-    if (sight.lost != NULL)
-        return end(place, &sight);
-    if (held)
-        return await(place, &sight, renewed_until_ns(place));
-    return sight.first ? hold(place, &sight) : wait_turn(place, &sight);
-}
-
-// Here and not in `fill`, whose turn may come late: what was written at the beat before must have arrived by now, or
-// something lately; else the network may be down.
-static void beat_wakes(struct hub_wait *wait, unsigned reasons)
-{
-    struct place *place = CONTAINER_OF(wait, struct place, beats);
-    struct service *service = place->service;
-    uint32_t timeout_ms = atomic_load(&place->granted_ms);
-
-    if ((reasons & HUB_DEADLINE) != 0 && service->is_answered(place->request, timeout_ms / 3)) {
-        if (atomic_load(&place->holds))
-            renew(place, timeout_ms * ns_per_ms / RENEWALS);
-        else
-            touch(place);
-    }
-    wake(place, reasons);
-}
-
-// A second, so that a proxy which learns only from what it cannot send that its client has left learns it soon;
-// longer where there are thousands.
-static uint64_t beat_ns(const struct place *place)
-{
-    uint32_t timeout_ms = place->settings.timeout_ms;
-    uint64_t longest_ns =
-        (timeout_ms < PLACE_WAITING_MS ? timeout_ms : PLACE_WAITING_MS) * ns_per_ms / BEATS;
-    struct hub_counts counts;
-
-    hub_count(place->service->lobby->hub, &counts);
-    uint64_t period_ns = (1 + counts.sessions / BEATS_PER_S) * 1000 * ns_per_ms;
-    return period_ns < longest_ns ? period_ns : longest_ns;
-}
-
-static bool begin(struct place *place)
-{
-    uint64_t period_ns = beat_ns(place);
-
-    place->session = (struct hub_key){.path = (const char *)&place->settings.token,
-                                      .length = sizeof place->settings.token,
-                                      .kind = HUB_SESSION};
-    place->beats = (struct hub_wait){.keys = &place->session,
-                                     .key_count = 1,
-                                     .lasting = true,
-                                     .deadline_ns = clock_monotonic_ns() + period_ns,
-                                     .period_ns = period_ns,
-                                     .wake = beat_wakes};
-    place->beating = hub_add_lasting(place->service->lobby->hub, &place->beats);
-    if (place->beating && place->form != PLACE_TEXT)
-        event_retry(&place->writer, RETRY_LEAST_MS + (unsigned)(random_u64() % RETRY_SPREAD_MS));
-    return place->beating;
+    request->service->set_patience(request, atomic_load(&place->tether.timeout_ms));
+    write_token(place);
+    atomic_store(&place->state, HOLDING);
+    return await(place, ahead, renewed_until_ns(place));
 }
 
 static enum stream_step fill(void *context, struct buffer *into)
 {
-    struct place *place = context;
-    unsigned reasons = atomic_exchange(&place->reasons, 0);
-    struct hub_range range;
-    uint64_t looked = 0;
+    struct tether *tether = context;
+    struct place *place = place_of(tether);
+    bool held = atomic_load(&place->state) == HOLDING;
+    struct place_ahead ahead;
 
-    place->writer.into = into;
-    if ((reasons & REASON_ARMED) != 0)
-        place->armed = false;
-    if ((reasons & HUB_DRAINING) != 0 || (!place->beating && !begin(place)))
+    if (!tether_resume(tether, into))
         return STREAM_BROKEN;
-    while (hub_take(place->service->lobby->hub, &place->beats, &looked, &range))
-        continue;
-    enum stream_step step = follow(place);
-    if (step == STREAM_IDLE && (reasons & HUB_DEADLINE) != 0)
-        beat(place);
+    if (held && clock_monotonic_ns() >= renewed_until_ns(place))
+        return STREAM_BROKEN;
+    if (look(place, &ahead) != ERROR_OK)
+        return STREAM_BROKEN;
+    if (tether->ended != NULL) {
+        write_lost(tether);
+        return tether->ended == freed ? leave(place) : STREAM_END;
+    }
+    enum stream_step step = advance(place, &ahead);
+    if (step == STREAM_IDLE && tether->beat_due)
+        write_heartbeat(place);
     return step;
 }
 
-// A reset that is noticed only because a write fails ends the stream without this: then the timeout runs. It does so, too, where the
-// grace is no shorter: the end of a grace asks for no renewals.
+// A grace that is not shorter than the timeout is left to the timeout, which respects renewals.
 static void gone(void *context, bool left)
 {
-    struct place *place = context;
-    const struct place_settings *settings = &place->settings;
-    struct service *service = place->service;
+    struct tether *tether = context;
 
-    if (!left || atomic_load(&service->lobby->draining))
-        return;
-    if (settings->grace_ms > 0)
-        touch(place);
-    if (settings->grace_ms < atomic_load(&place->granted_ms))
-        service->backend.depart(service->backend.context, settings->token, &settings->binding,
-                                settings->grace_ms);
+    tether_gone(tether, left, tether->grace_ms < atomic_load(&tether->timeout_ms));
 }
 
-static void close_place(void *context)
+static void close_stream(void *context)
 {
-    struct place *place = context;
+    struct place *place = place_of(context);
 
-    if (place->beating)
-        hub_remove(place->service->lobby->hub, &place->beats);
-    hub_remove(place->service->lobby->hub, &place->changes);
+    tether_close(&place->tether);
+    hub_remove(place->tether.request->service->lobby->hub, &place->changes);
     pthread_mutex_lock(&place->lock);
-    place->stream = NULL;
+    bool in_flight = place->in_flight;
+    place->closed = true;
     pthread_mutex_unlock(&place->lock);
-    place_unref(place);
+    if (!in_flight)
+        place_free(place);
 }
 
-static const struct stream_source sources[] = {
-    [PLACE_TEXT] = {.content_type = "text/plain; charset=utf-8",
-                    .cut = true,
-                    .fill = fill,
-                    .gone = gone,
-                    .close = close_place},
-    [PLACE_EVENTS] = {.content_type = "text/event-stream",
-                      .cut = true,
-                      .fill = fill,
-                      .gone = gone,
-                      .close = close_place},
-    [PLACE_LINES] = {.content_type = "application/x-ndjson",
-                     .cut = true,
-                     .fill = fill,
-                     .gone = gone,
-                     .close = close_place},
-};
-
-enum place_form place_form_of(const struct request *request)
-{
-    const char *accept = request->headers.value[HEADER_ACCEPT];
-
-    if (accept_prefers_lines(accept))
-        return PLACE_LINES;
-    return accept_prefers_events(accept) ? PLACE_EVENTS : PLACE_TEXT;
-}
+static const struct stream_source source = {
+    .cut = true, .fill = fill, .gone = gone, .close = close_stream};
 
 void place_stream_open(struct request *request, const struct place_settings *settings)
 {
+    const char *accept = request->headers.value[HEADER_ACCEPT];
     struct place *place = memory_zalloc(sizeof *place);
     uint32_t timeout_ms = settings->timeout_ms;
 
-    place->request = request;
-    place->service = request->service;
+    place->tether =
+        (struct tether){.request = request,
+                        .session = settings->token,
+                        .binding = settings->binding,
+                        .grace_ms = settings->grace_ms,
+                        .timeout_ms = timeout_ms < PLACE_WAITING_MS ? timeout_ms : PLACE_WAITING_MS,
+                        .beats = BEATS,
+                        .text = !accept_prefers_lines(accept) && !accept_prefers_events(accept),
+                        .renew = keep_alive};
     place->settings = *settings;
-    place->form = place_form_of(request);
-    place->writer.lines = place->form == PLACE_LINES;
-    place->told_ahead = UINT32_MAX;
-    place->spoke_ns = clock_monotonic_ns();
-    atomic_init(&place->granted_ms, timeout_ms < PLACE_WAITING_MS ? timeout_ms : PLACE_WAITING_MS);
-    atomic_init(&place->references, 1);
+    place->written_ahead = UINT32_MAX;
+    place->heartbeat_ns = clock_monotonic_ns();
     pthread_mutex_init(&place->lock, NULL);
-    request->service->set_patience(request, atomic_load(&place->granted_ms));
-    request->reply.status = 200;
     request->reply.no_store = true;
-    request->reply.content_type = sources[place->form].content_type;
-    place->stream = stream_new(&sources[place->form], place);
-    request->reply.stream = place->stream;
+    tether_open(&place->tether, &source);
 }

@@ -13,13 +13,5 @@ struct place_settings {
     bool returned;       // its client had another stream, which may have told him that he holds
 };
 
-// The form in which a client is told.
-enum place_form {
-    PLACE_TEXT,   // for the `read` of a shell: the token and a line end
-    PLACE_EVENTS, // Server-Sent Events
-    PLACE_LINES,  // the same as JSON lines
-};
-enum place_form place_form_of(const struct request *request);
-
 // Makes the reply such a stream. The session must exist.
 void place_stream_open(struct request *request, const struct place_settings *settings);
