@@ -5,11 +5,9 @@
 
 #include "api/access.h"
 #include "api/json_reader.h"
-#include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/line.h"
-#include "api/watching/poll.h"
 
 enum { VALUE_DEPTH = 8, VALUE_CONTAINERS = 100, VALUE_SCALARS = 200 };
 enum { OTHERS_MAX = 100000 }; // children that are not told of
@@ -217,17 +215,5 @@ static void answer(struct request *request, struct view *view)
 
 void group_get(struct request *request)
 {
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (lock_check_path(request, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (query_has(&request->query, QUERY_TOKEN)) {
-        lock_show(request);
-    } else if (poll_wanted(request)) {
-        poll_get(request, POLL_CHILDREN, answer);
-    } else if (read_begin(request, &view)) {
-        answer(request, view.view);
-        read_end(request, &view);
-    }
+    line_get(request, answer);
 }

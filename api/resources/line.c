@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The children are gathered by number, and one pass over them tells who holds: that is the rule of places.h, seen from
-// above. Only so many are shown, and only their values are read.
+// GET /v1/locks/{path}. The children are sorted by number, and one pass over them finds the holders
+// by the rule of places.h. Only the values of the entries that are shown are read.
 #include "api/resources/line.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "api/access.h"
+#include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/handlers.h"
+#include "api/watching/poll.h"
 
 enum { SHOWN_MAX = 1000 }; // of those that hold, and of those that wait
 
@@ -223,7 +227,8 @@ static enum error write_values(struct walk *walk)
     return write_those(walk, true);
 }
 
-void line_answer(struct request *request, struct view *view)
+// The holders and the waiting clients, or with ?raw the values of the holders.
+static void list_queue(struct request *request, struct view *view)
 {
     struct line line = {0};
     struct walk walk = {.request = request, .view = view, .line = &line};
@@ -237,4 +242,76 @@ void line_answer(struct request *request, struct view *view)
         reply_problem(request, &problem);
     line_deinit(&line);
     buffer_deinit(&walk.path);
+}
+
+// ---- Requests ------------------------------------------------------------------------------------
+
+enum error line_check_path(const struct request *request, struct problem *problem)
+{
+    if (request->path_length > 1 && !request->trailing_slash)
+        return ERROR_OK;
+    return problem_set(problem, ERROR_BAD_PATH,
+                       "locks and groups have a name that does not end with a slash, such as "
+                       "/v1/locks/jobs/report");
+}
+
+enum error line_find(const struct request *request, struct view *view, uint64_t token,
+                     struct place_info *info, struct problem *problem)
+{
+    problem->error = view_place(view, token, info);
+    if (problem->error == ERROR_OK &&
+        path_parent_length(info->path, info->path_length) == request->path_length &&
+        memcmp(info->path, request_path(request), request->path_length) == 0)
+        return ERROR_OK;
+    if (problem->error != ERROR_OK && problem->error != ERROR_LOCK_LOST)
+        return problem->error;
+    return problem_set(problem, ERROR_LOCK_LOST,
+                       "place %" PRIu64 " has ended: another one may hold the lock now", token);
+}
+
+bool line_find_readable(struct request *request, struct view *view, struct place_info *info)
+{
+    struct problem problem = {0};
+
+    if (line_find(request, view, line_token(request), info, &problem) == ERROR_OK &&
+        info->node.denied)
+        problem.error = ERROR_NO_AUTH;
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+    return problem.error == ERROR_OK;
+}
+
+void line_reply_place(struct request *request, const struct place_info *info)
+{
+    struct json_writer json = reply_json(request, 200);
+
+    json_open(&json, '{');
+    line_write_place(&json, &info->node, info->path, info->path_length);
+    json_close(&json, '}');
+    json_end(&json);
+}
+
+void line_show(struct request *request, struct view *view)
+{
+    struct place_info info;
+
+    if (line_find_readable(request, view, &info))
+        line_reply_place(request, &info);
+}
+
+void line_get(struct request *request, read_answer list)
+{
+    struct problem problem = {0};
+
+    if (line_check_path(request, &problem) != ERROR_OK)
+        reply_problem(request, &problem);
+    else if (query_has(&request->query, QUERY_TOKEN))
+        read_then(request, line_show);
+    else
+        poll_get(request, POLL_CHILDREN, list);
+}
+
+void lock_get(struct request *request)
+{
+    line_get(request, list_queue);
 }

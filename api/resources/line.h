@@ -8,16 +8,21 @@
 enum { LINE_PLACES_MAX = 100000 }; // looked at in one line; above: TOO_MANY_NODES
 
 // Whether the request's path can be one of a line. Errors: BAD_PATH.
-enum error lock_check_path(const struct request *request, struct problem *problem);
-// The place that ?token names, if it stands in the line of the request's path, in a view that read_begin has opened.
-// Errors: LOCK_LOST.
-enum error lock_find(const struct request *request, struct view *view, struct place_info *info,
-                     struct problem *problem);
-// GET with ?token: makes the reply that place.
-void lock_show(struct request *request);
-// Makes the reply who holds the lock at the request's path and who waits for it, or with ?raw the holders' values, a line
-// each. A poll_answer.
-void line_answer(struct request *request, struct view *view);
+enum error line_check_path(const struct request *request, struct problem *problem);
+static inline uint64_t line_token(const struct request *request)
+{
+    return (uint64_t)request->query.value[QUERY_TOKEN];
+}
+// The entry with this token, if it is in the queue at the request's path. Errors: LOCK_LOST.
+enum error line_find(const struct request *request, struct view *view, uint64_t token,
+                     struct place_info *info, struct problem *problem);
+// The entry that ?token names, if the user may read it. Otherwise the reply is a problem.
+bool line_find_readable(struct request *request, struct view *view, struct place_info *info);
+void line_reply_place(struct request *request, const struct place_info *info);
+// Replies with the entry that ?token names.
+void line_show(struct request *request, struct view *view);
+// Serves the GET of a lock or group. Without ?token, `list` makes the reply.
+void line_get(struct request *request, read_answer list);
 // How many stand in a line, and who holds: the places up to a number. Errors: TOO_MANY_NODES, CORRUPT.
 struct line_count {
     uint32_t places;

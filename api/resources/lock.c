@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// /v1/locks/{path}: taking a place in a line, who stands there, renewing and freeing it. A group is a line in which
-// everybody holds, so most of this serves /v1/groups/{path} as well.
+// POST, PUT and DELETE of /v1/locks/{path}: adding an entry to a queue, renewing it and removing it.
+// A group is a queue in which every entry holds, so this serves /v1/groups/{path} as well.
 //
 // One command makes the place, its session, and binds that to the stream which the reply becomes. A repeated request with
 // the same key finds what it was told, and binds the session of that place to its own stream.
@@ -17,7 +17,6 @@
 #include "api/resources/place_stream.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "api/watching/poll.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/random.h"
@@ -29,13 +28,25 @@ enum {
     GRACE_MS = 3000, // with an Idempotency-Key: the client comes back
 };
 
-enum error lock_check_path(const struct request *request, struct problem *problem)
+// Looks for an entry without a barrier, and for its session if it has one. The user must still have
+// the rights that the route needs. Errors: LOCK_LOST, those of access_renew.
+static enum error find_locally(struct request *request, uint64_t token,
+                               struct session_info *session, struct problem *problem)
 {
-    if (request->path_length > 1 && !request->trailing_slash)
-        return ERROR_OK;
-    return problem_set(problem, ERROR_BAD_PATH,
-                       "locks and groups have a name that does not end with a slash, such as "
-                       "/v1/locks/jobs/report");
+    struct live *live = request->service->live;
+    struct place_info info;
+    struct live_view view;
+
+    enum error error = live_acquire(live, &view);
+    if (error != ERROR_OK)
+        return error;
+    error = access_renew(request, view.view, problem);
+    if (error == ERROR_OK)
+        error = line_find(request, view.view, token, &info, problem);
+    if (error == ERROR_OK && info.node.kind == ZNODE_EPHEMERAL)
+        error = view_session(view.view, token, session);
+    live_release(live, &view);
+    return error;
 }
 
 // ---- Taking a place ------------------------------------------------------------------------------
@@ -245,46 +256,23 @@ static void explain(struct problem *problem, const struct request *request)
                     request_path(request), PLACE_FOREIGN_MAX);
 }
 
-// The place that this key has made, and the session that it lives with, if it does. For who may still take one: his grants may
-// be other ones by now.
-static enum error look_back(struct request *request, uint64_t token, bool *exists,
-                            struct session_info *session, struct problem *problem)
-{
-    struct live *live = request->service->live;
-    struct place_info info;
-    struct live_view view;
-
-    enum error error = live_acquire(live, &view);
-    if (error != ERROR_OK)
-        return error;
-    error = access_renew(request, view.view, problem);
-    if (error == ERROR_OK)
-        error = view_place(view.view, token, &info);
-    *exists = error == ERROR_OK;
-    if (*exists && info.node.kind == ZNODE_EPHEMERAL)
-        error = view_session(view.view, token, session);
-    live_release(live, &view);
-    return error == ERROR_LOCK_LOST ? ERROR_OK : error;
-}
-
 static void finish_enter(struct request *request)
 {
     struct session_info session = {0};
     struct problem problem = {0};
     struct result result;
-    bool exists = true;
 
     buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return;
     problem.error = result.error;
     if (problem.error == ERROR_OK && result.replayed)
-        problem.error = look_back(request, result.zxid, &exists, &session, &problem);
-    if (problem.error != ERROR_OK) {
+        problem.error = find_locally(request, result.zxid, &session, &problem);
+    if (problem.error == ERROR_LOCK_LOST && result.error == ERROR_OK) {
+        reply_ended(request);
+    } else if (problem.error != ERROR_OK) {
         explain(&problem, request);
         reply_problem(request, &problem);
-    } else if (!exists) {
-        reply_ended(request);
     } else if (query_has(&request->query, QUERY_TTL)) {
         reply_token(request, result.zxid);
     } else if (result.replayed) {
@@ -307,7 +295,7 @@ void lock_post(struct request *request)
                     .data_length = request->body.length,
                     .session = {.proof = proof, .address = address}};
 
-    if (lock_check_path(request, &problem) != ERROR_OK ||
+    if (line_check_path(request, &problem) != ERROR_OK ||
         precondition_refuse(&request->headers, &problem) != ERROR_OK ||
         check_query(&request->query, &problem) != ERROR_OK ||
         check_value(request, &problem) != ERROR_OK) {
@@ -322,105 +310,9 @@ void lock_post(struct request *request)
     submit_op(request, &op, false, finish_enter);
 }
 
-// ---- Who stands there ----------------------------------------------------------------------------
-
-// Whether the place stands in the line that was asked for.
-static bool is_below(const struct request *request, const struct place_info *info)
-{
-    return path_parent_length(info->path, info->path_length) == request->path_length &&
-           memcmp(info->path, request_path(request), request->path_length) == 0;
-}
-
-// Whether this node knows the place as one of this line. Only then is its session renewed before anything else is looked
-// at, for who may write the line now: or strangers could keep the locks of others.
-static enum error find_renewable(struct request *request, uint64_t token, bool *known,
-                                 struct problem *problem)
-{
-    struct live *live = request->service->live;
-    struct place_info info;
-    struct live_view view;
-
-    enum error error = live_acquire(live, &view);
-    if (error != ERROR_OK)
-        return problem->error = error;
-    error = access_renew(request, view.view, problem);
-    if (error == ERROR_OK) {
-        error = view_place(view.view, token, &info);
-        *known = error == ERROR_OK && is_below(request, &info);
-        problem->error = error == ERROR_LOCK_LOST ? ERROR_OK : error;
-    }
-    live_release(live, &view);
-    return problem->error;
-}
-
-// The place that ?token names, in a view that read_begin has opened.
-enum error lock_find(const struct request *request, struct view *view, struct place_info *info,
-                     struct problem *problem)
-{
-    uint64_t token = (uint64_t)request->query.value[QUERY_TOKEN];
-
-    problem->error = view_place(view, token, info);
-    if (problem->error == ERROR_OK && is_below(request, info))
-        return ERROR_OK;
-    if (problem->error != ERROR_OK && problem->error != ERROR_LOCK_LOST)
-        return problem->error;
-    return problem_set(problem, ERROR_LOCK_LOST,
-                       "place %" PRIu64 " has ended: another one may hold the lock now", token);
-}
-
-// The same, of which the value is to be read as well.
-static bool find_shown(const struct request *request, struct view *view, struct place_info *info,
-                       struct problem *problem)
-{
-    if (lock_find(request, view, info, problem) == ERROR_OK && info->node.denied)
-        problem->error = ERROR_NO_AUTH;
-    return problem->error == ERROR_OK;
-}
-
-static void reply_place(struct request *request, const struct place_info *info)
-{
-    struct json_writer json = reply_json(request, 200);
-
-    json_open(&json, '{');
-    line_write_place(&json, &info->node, info->path, info->path_length);
-    json_close(&json, '}');
-    json_end(&json);
-}
-
-void lock_show(struct request *request)
-{
-    struct problem problem = {0};
-    struct place_info info;
-    struct live_view view;
-
-    if (!read_begin(request, &view))
-        return;
-    if (find_shown(request, view.view, &info, &problem))
-        reply_place(request, &info);
-    read_end(request, &view);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
-}
-
-void lock_get(struct request *request)
-{
-    const struct query *query = &request->query;
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (lock_check_path(request, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (query_has(query, QUERY_TOKEN)) {
-        lock_show(request);
-    } else if (poll_wanted(request)) {
-        poll_get(request, POLL_CHILDREN, line_answer);
-    } else if (read_begin(request, &view)) {
-        line_answer(request, view.view);
-        read_end(request, &view);
-    }
-}
-
 // ---- Renewing it ---------------------------------------------------------------------------------
+
+static void put_place(struct request *request, struct view *view);
 
 // A value that somebody has set since this request looked is kept: it looks again.
 static void finish_put(struct request *request)
@@ -436,14 +328,12 @@ static void finish_put(struct request *request)
     if (repeated) // the value was set then, but the time to live went on
         buffer_clear(&request->body);
     if (repeated || problem.error == ERROR_PRECONDITION_FAILED)
-        lock_put(request);
+        read_again(request, put_place);
     else if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     else
-        lock_show(request);
+        read_again(request, line_show);
 }
-
-static void put_place(struct request *request);
 
 // Whatever has come of it: the next look tells whether the place exists.
 static void finish_release(struct request *request)
@@ -456,7 +346,7 @@ static void finish_release(struct request *request)
         return;
     problem.error = result.error;
     if (problem.error == ERROR_OK || problem.error == ERROR_SESSION_EXPIRED)
-        put_place(request);
+        read_again(request, put_place);
     else
         reply_problem(request, &problem);
 }
@@ -480,102 +370,66 @@ static void release(struct request *request, const struct session_info *session)
     submit_binding(request, &op, finish_release);
 }
 
-// What is set where a PUT comes to a place.
-struct setting {
-    struct buffer bytes; // the znode's path and its value; empty: nothing is set
-    size_t path_length;
-    uint64_t mzxid; // 0: whatever it shows
-};
-
-// To what it shows already where there is no other value: that begins a time to live anew.
-static void fill_setting(const struct request *request, const struct place_info *info,
-                         struct setting *setting)
+// Without a body it sets the value that the entry has, which restarts its time to live. That takes
+// no key: a stored outcome renews nothing, and a stored conflict would be repeated for ever.
+static void set_value(struct request *request, const struct place_info *info)
 {
-    bool other = request->body.length > 0;
+    struct op op = {
+        .type = OP_SET, .path = info->path, .path_length = info->path_length, .version = -1};
 
-    if (!other && info->node.kind != ZNODE_TTL)
+    if (request->body.length > 0) {
+        op.data = request->body.data;
+        op.data_length = request->body.length;
+        submit_op_within(request, &op, line_token(request), false, finish_put);
         return;
-    buffer_append(&setting->bytes, info->path, info->path_length);
-    buffer_append(&setting->bytes, other ? request->body.data : info->node.data,
-                  other ? request->body.length : info->node.stat.data_length);
-    setting->path_length = info->path_length;
-    setting->mzxid = other ? 0 : info->node.stat.mzxid;
+    }
+    op.data_length = info->node.stat.data_length;
+    op.data = op.data_length > 0 ? info->node.data : NULL;
+    op.match[op.match_count++] = info->node.stat.mzxid;
+    submit_keyless(request, &op, line_token(request), false, finish_put);
 }
 
-static void submit_setting(struct request *request, const struct setting *setting)
+// The steps of a renewal. Each one that is needed leads back here, with a newer view.
+static void put_place(struct request *request, struct view *view)
 {
-    const uint8_t *bytes = setting->bytes.data;
-    size_t length = setting->bytes.length - setting->path_length;
-    uint64_t token = (uint64_t)request->query.value[QUERY_TOKEN];
-    struct op op = {.type = OP_SET,
-                    .path = (const char *)bytes,
-                    .path_length = setting->path_length,
-                    .data = length > 0 ? bytes + setting->path_length : NULL,
-                    .data_length = length,
-                    .version = -1,
-                    .match_count = setting->mzxid != 0,
-                    .match = {setting->mzxid}};
-
-    // A kept outcome renews nothing, and who has to look again would be told it for ever.
-    if (setting->mzxid != 0)
-        submit_keyless(request, &op, token, false, finish_put);
-    else
-        submit_op_within(request, &op, token, false, finish_put);
-}
-
-// The leader has heard of its session, if it has one, behind which this looks.
-static void put_place(struct request *request)
-{
-    uint64_t token = (uint64_t)request->query.value[QUERY_TOKEN];
-    struct setting setting = {0};
+    uint64_t token = line_token(request);
     struct session_info session;
-    struct problem problem = {0};
     struct place_info info;
-    struct live_view view;
 
-    if (!read_begin(request, &view))
+    if (!line_find_readable(request, view, &info))
         return;
-    bool found = find_shown(request, view.view, &info, &problem);
-    bool lives = found && info.node.kind == ZNODE_EPHEMERAL;
-    bool renews = lives && request->read.renew == 0;
-    bool hangs = lives && !renews && may_end_early(view.view, token, &session);
-    bool ready = found && !renews && !hangs;
-    if (ready)
-        fill_setting(request, &info, &setting);
-    if (ready && setting.bytes.length == 0)
-        reply_place(request, &info);
-    read_end(request, &view);
-    if (renews)
-        read_renewed(request, token);
-    else if (!found)
-        reply_problem(request, &problem);
-    else if (hangs)
+    bool has_session = info.node.kind == ZNODE_EPHEMERAL;
+    if (has_session && request->read.renew == 0)
+        read_after_renewal(request, token, put_place);
+    else if (has_session && may_end_early(view, token, &session))
         release(request, &session);
-    else if (setting.bytes.length > 0)
-        submit_setting(request, &setting);
-    buffer_deinit(&setting.bytes);
+    else if (request->body.length > 0 || info.node.kind == ZNODE_TTL)
+        set_value(request, &info);
+    else
+        line_reply_place(request, &info);
 }
 
-// Where this node does not know the place yet, a barrier comes first.
+// The session is renewed first only if this node knows the entry as one of this queue. Otherwise a
+// barrier comes first, so that a user cannot keep a lock at another path alive.
 void lock_put(struct request *request)
 {
-    uint64_t token = (uint64_t)request->query.value[QUERY_TOKEN];
+    uint64_t token = line_token(request);
+    struct session_info session;
     struct problem problem = {0};
-    bool known = false;
 
     if (token == 0)
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"token\" says which place is meant: POST answers it");
-    else if (lock_check_path(request, &problem) == ERROR_OK &&
+    else if (line_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK &&
-             check_value(request, &problem) == ERROR_OK && !request->read_waited)
-        find_renewable(request, token, &known, &problem);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
-    else if (!request->read_waited)
-        read_renewed(request, known ? token : 0);
+             check_value(request, &problem) == ERROR_OK)
+        problem.error = find_locally(request, token, &session, &problem);
+    if (problem.error == ERROR_OK)
+        read_after_renewal(request, token, put_place);
+    else if (problem.error == ERROR_LOCK_LOST)
+        read_after_renewal(request, 0, put_place);
     else
-        put_place(request);
+        reply_problem(request, &problem);
 }
 
 // ---- Freeing it ----------------------------------------------------------------------------------
@@ -585,7 +439,7 @@ void lock_put(struct request *request)
 static void leave_session(const struct request *request)
 {
     const struct backend *backend = &request->service->backend;
-    uint64_t token = (uint64_t)request->query.value[QUERY_TOKEN];
+    uint64_t token = line_token(request);
     struct live *live = request->service->live;
     struct session_info session;
     struct live_view view;
@@ -622,35 +476,30 @@ static bool may_repeat(const struct request *request, struct view *view)
     struct place_info info;
 
     return request->headers.value[HEADER_IDEMPOTENCY_KEY] != NULL &&
-           view_place(view, (uint64_t)request->query.value[QUERY_TOKEN], &info) == ERROR_LOCK_LOST;
+           view_place(view, line_token(request), &info) == ERROR_LOCK_LOST;
 }
 
 // The znode goes, and its stream ends the session. Who deletes it twice is told so by the token. Where there is none any more, whatever
 // is asked for within the place changes nothing, and finds the outcome of the key.
-static void free_place(struct request *request, uint64_t token)
+static void free_place(struct request *request, struct view *view)
 {
-    struct op op = {.type = OP_DELETE, .version = -1};
+    uint64_t token = line_token(request);
+    struct op op = {.type = OP_CHECK,
+                    .path = request_path(request),
+                    .path_length = request->path_length,
+                    .version = -1};
     struct problem problem = {0};
-    struct buffer path = {0};
     struct place_info info;
-    struct live_view view;
 
-    if (!read_begin(request, &view))
-        return;
-    if (lock_find(request, view.view, &info, &problem) == ERROR_OK) {
-        buffer_append(&path, info.path, info.path_length);
-    } else if (problem.error == ERROR_LOCK_LOST && may_repeat(request, view.view)) {
-        op.type = OP_CHECK;
-        buffer_append(&path, request_path(request), request->path_length);
-    }
-    read_end(request, &view);
-    op.path = (const char *)path.data;
-    op.path_length = path.length;
-    if (path.length > 0)
-        submit_op_within(request, &op, token, true, finish_delete);
-    else
+    if (line_find(request, view, token, &info, &problem) == ERROR_OK) {
+        op.type = OP_DELETE;
+        op.path = info.path;
+        op.path_length = info.path_length;
+    } else if (problem.error != ERROR_LOCK_LOST || !may_repeat(request, view)) {
         reply_problem(request, &problem);
-    buffer_deinit(&path);
+        return;
+    }
+    submit_op_within(request, &op, token, true, finish_delete);
 }
 
 void lock_delete(struct request *request)
@@ -660,9 +509,9 @@ void lock_delete(struct request *request)
     if (!query_has(&request->query, QUERY_TOKEN))
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"token\" says which place is to end; GET tells the tokens");
-    else if (lock_check_path(request, &problem) == ERROR_OK &&
+    else if (line_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK)
-        free_place(request, (uint64_t)request->query.value[QUERY_TOKEN]);
+        read_then(request, free_place);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
 }
