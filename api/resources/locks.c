@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/locks: all that are held, in the order of their tokens. A page is also cut by what was looked at, since
 // sessions, members and those who wait lie between. A line is looked at once, as long as it is remembered.
-#include <string.h>
-
 #include "api/access.h"
 #include "api/reply.h"
 #include "api/read.h"
-#include "api/resources/cursor.h"
 #include "api/resources/handlers.h"
 #include "api/resources/line.h"
+#include "api/resources/session.h"
 #include "base/hash.h"
 
-enum { ITEMS_DEFAULT = 1000, LOOKED_MAX = 10000, LINES_REMEMBERED = 64 };
+enum { LOOKED_MAX = 10000, LINES_REMEMBERED = 64 };
 
 struct known_line {
     struct hash128 path;
@@ -20,63 +18,38 @@ struct known_line {
     bool is_hidden; // by its access list
 };
 
-struct page {
+struct listing {
     struct request *request;
     struct view *view;
     struct json_writer *json;
-    uint32_t count;
-    uint32_t most;
+    struct id_page *page;
     uint32_t looked; // places of lines
     struct known_line lines[LINES_REMEMBERED];
-    uint64_t last; // looked at; at first: before the page
-    bool more;
     enum error error;
 };
 
-static enum error read_query(struct page *page, struct problem *problem)
-{
-    const struct query *query = &page->request->query;
-    uint32_t most = page->request->service->limits.list_items;
-    struct buffer last = {0};
-
-    page->most = most < ITEMS_DEFAULT ? most : ITEMS_DEFAULT;
-    if (query_has(query, QUERY_LIMIT))
-        page->most = (uint32_t)query->value[QUERY_LIMIT];
-    if (page->most > most)
-        return problem_set(problem, ERROR_BAD_QUERY, "\"limit\" is %u; it can be at most %u",
-                           page->most, most);
-    if (!query_has(query, QUERY_CURSOR))
-        return ERROR_OK;
-    bool right = cursor_decode(&last, (const char *)query->text.data, query->text.length - 1) &&
-                 session_id_parse((const char *)last.data, last.length, &page->last);
-    buffer_deinit(&last);
-    return right ? ERROR_OK
-                 : problem_set(problem, ERROR_BAD_QUERY,
-                               "\"cursor\" is not the \"next\" of a page of this list");
-}
-
-static enum error look_at_line(struct page *page, const char *path, size_t length,
+static enum error look_at_line(struct listing *listing, const char *path, size_t length,
                                const struct known_line **found)
 {
     struct hash128 hash = hash128(path, length, 0);
-    struct known_line *line = &page->lines[hash.low % LINES_REMEMBERED];
+    struct known_line *line = &listing->lines[hash.low % LINES_REMEMBERED];
 
     *found = line;
     if (hash128_equal(line->path, hash))
         return ERROR_OK;
-    enum error error = line_count(page->view, path, length, &line->count);
+    enum error error = line_count(listing->view, path, length, &line->count);
     line->path = hash;
     line->is_long = error == ERROR_TOO_MANY_NODES;
     line->is_hidden = error == ERROR_NO_AUTH;
-    page->looked += line->count.places;
+    listing->looked += line->count.places;
     if (!line->is_long)
         return line->is_hidden ? ERROR_OK : error;
     line->count.waiting = LINE_PLACES_MAX;
     return ERROR_OK;
 }
 
-static bool is_held(struct page *page, const struct place_info *place, const struct place_name *own,
-                    const struct known_line *line)
+static bool is_held(struct listing *listing, const struct place_info *place,
+                    const struct place_name *own, const struct known_line *line)
 {
     struct place_ahead ahead;
 
@@ -84,9 +57,9 @@ static bool is_held(struct page *page, const struct place_info *place, const str
         return false;
     if (!line->is_long && own->number != PLACE_NUMBER_MAX) // two entries may have that one
         return own->number <= line->count.last;
-    page->error = view_place_ahead(page->view, place->path, place->path_length,
-                                   own->sort == PLACE_SLOT ? own->slots : 1, &ahead);
-    return page->error == ERROR_OK && place_holds(own, &ahead);
+    listing->error = view_place_ahead(listing->view, place->path, place->path_length,
+                                      own->sort == PLACE_SLOT ? own->slots : 1, &ahead);
+    return listing->error == ERROR_OK && place_holds(own, &ahead);
 }
 
 static void write_one(struct json_writer *json, const struct place_info *place, uint32_t waiting)
@@ -107,7 +80,7 @@ static void write_one(struct json_writer *json, const struct place_info *place, 
 
 static bool write_held(void *context, const struct place_info *place)
 {
-    struct page *page = context;
+    struct listing *listing = context;
     size_t length = path_parent_length(place->path, place->path_length);
     const struct known_line *line;
     struct place_name own;
@@ -115,68 +88,45 @@ static bool write_held(void *context, const struct place_info *place)
     if (!place_name_read(place->path + length + 1, place->path_length - length - 1, &own) ||
         own.sort == PLACE_MEMBER)
         return true;
-    if (place->node.denied || access_level(page->request, place->path, length) < LEVEL_READ ||
-        access_level(page->request, place->path, place->path_length) < LEVEL_READ)
+    if (place->node.denied || access_level(listing->request, place->path, length) < LEVEL_READ ||
+        access_level(listing->request, place->path, place->path_length) < LEVEL_READ)
         return true;
-    if (page->looked >= LINE_PLACES_MAX)
+    if (listing->looked >= LINE_PLACES_MAX)
         return false;
-    page->error = look_at_line(page, place->path, length, &line);
-    if (page->error != ERROR_OK || !is_held(page, place, &own, line))
-        return page->error == ERROR_OK;
-    if (page->count == page->most ||
-        page->request->reply.body.length >= page->request->service->limits.page_bytes)
+    listing->error = look_at_line(listing, place->path, length, &line);
+    if (listing->error != ERROR_OK || !is_held(listing, place, &own, line))
+        return listing->error == ERROR_OK;
+    if (listing->page->count == listing->page->most ||
+        listing->request->reply.body.length >= listing->request->service->limits.page_bytes)
         return false;
-    page->count++;
-    write_one(page->json, place, line->count.waiting);
+    listing->page->count++;
+    write_one(listing->json, place, line->count.waiting);
     return true;
 }
 
-static void write_next(const struct page *page)
+static void list(struct request *request, struct view *view)
 {
-    char text[SESSION_ID_MAX];
-    struct buffer next = {0};
+    struct json_writer json = reply_json(request, 200);
+    struct id_page *page = request->kept;
+    struct listing listing = {.request = request, .view = view, .json = &json, .page = page};
+    struct problem problem = {0};
 
-    if (!page->more)
-        return;
-    session_id_write(text, page->last);
-    cursor_encode(&next, text, strlen(text));
-    json_key(page->json, "next");
-    json_text(page->json, next.data, next.length);
-    buffer_deinit(&next);
-}
-
-static enum error list(struct page *page)
-{
-    struct json_writer json = reply_json(page->request, 200);
-
-    page->json = &json;
     json_open(&json, '{');
     json_key(&json, "locks");
     json_open(&json, '[');
-    enum error error =
-        view_places(page->view, &page->last, LOOKED_MAX, write_held, page, &page->more);
+    problem.error = view_places(view, &page->last, LOOKED_MAX, write_held, &listing, &page->more);
     json_close(&json, ']');
-    write_next(page);
+    id_page_write_next(page, &json);
     json_close(&json, '}');
     json_end(&json);
-    return page->error != ERROR_OK ? page->error : error;
+    if (listing.error != ERROR_OK)
+        problem.error = listing.error;
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
 }
 
 void locks_get(struct request *request)
 {
-    struct page page = {.request = request};
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (read_query(&page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    page.view = view.view;
-    problem.error = list(&page);
-    read_end(request, &view);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (id_page_keep(request))
+        read_then(request, list);
 }

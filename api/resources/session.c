@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sessions as resources. Opening and closing are changes; a renewal is a read that the leader has to
-// hear of first. Who sends a credential speaks as the holder, and read_begin sees to that it is right; without one
-// an operator asks.
+// hear of first. A request with a credential comes from the holder, and read.h checks the secret.
+// A request without one comes from an operator.
 #include "api/resources/session.h"
 
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "api/access.h"
 #include "api/resources/cursor.h"
 #include "api/resources/handlers.h"
+#include "api/resources/list_page.h"
 #include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
@@ -19,7 +20,6 @@
 #include "storage/state/session.h"
 
 enum {
-    ITEMS_DEFAULT = 1000,
     BODY_VALUES_MAX = 20,
     PASSED_MAX = 10000, // sessions of others, while a page of one's own is looked for
 };
@@ -196,43 +196,25 @@ void sessions_post(struct request *request)
 
 // ---- Pages ---------------------------------------------------------------------------------------
 
-// Of sessions, or of what one owns; `last` is the number of a session or a node.
-struct page {
-    struct json_writer *json;
-    uint32_t count;
-    uint32_t most;
-    uint64_t last; // listed; at first: before the page
-    bool more;     // behind it
-    bool own;      // only sessions of `owner` are shown
-    uint64_t owner;
-    uint32_t passed; // of others
-};
-
-static enum error page_of(const struct request *request, struct page *page, struct problem *problem)
+bool id_page_keep(struct request *request)
 {
-    const struct query *query = &request->query;
-    const char *cursor = (const char *)query->text.data;
-    uint32_t most = request->service->limits.list_items;
-    struct buffer last = {0};
+    struct id_page *page = request_keep(request, sizeof *page, NULL);
+    struct problem problem = {0};
+    struct list_page named = {0};
 
-    page->most = most < ITEMS_DEFAULT ? most : ITEMS_DEFAULT;
-    if (query_has(query, QUERY_LIMIT)) {
-        page->most = (uint32_t)query->value[QUERY_LIMIT];
-        if (page->most > most)
-            return problem_set(problem, ERROR_BAD_QUERY, "\"limit\" is %u; it can be at most %u",
-                               page->most, most);
-    }
-    if (!query_has(query, QUERY_CURSOR))
-        return ERROR_OK;
-    bool right = cursor_decode(&last, cursor, query->text.length - 1) &&
-                 session_id_parse((const char *)last.data, last.length, &page->last);
-    buffer_deinit(&last);
-    return right ? ERROR_OK
-                 : problem_set(problem, ERROR_BAD_QUERY,
-                               "\"cursor\" is not the \"next\" of a page of this list");
+    if (list_page_parse(request, &named, &problem) == ERROR_OK &&
+        query_has(&request->query, QUERY_CURSOR) &&
+        !session_id_parse((const char *)named.after.data, named.after.length, &page->last))
+        problem_set(&problem, ERROR_BAD_QUERY,
+                    "\"cursor\" is not the \"next\" of a page of this list");
+    page->most = named.most;
+    list_page_deinit(&named);
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+    return problem.error == ERROR_OK;
 }
 
-static void write_next(struct json_writer *json, const struct page *page)
+void id_page_write_next(const struct id_page *page, struct json_writer *json)
 {
     char text[SESSION_ID_MAX];
     struct buffer next = {0};
@@ -246,13 +228,29 @@ static void write_next(struct json_writer *json, const struct page *page)
     buffer_deinit(&next);
 }
 
+struct listing {
+    const struct request *request;
+    struct json_writer *json;
+    struct id_page *page;
+    bool own_only;   // the user may not see the sessions of others
+    uint32_t passed; // sessions of others
+};
+
 // ---- One session ---------------------------------------------------------------------------------
 
-static bool take_id(struct request *request, uint64_t *id)
+// 0: the path is not an id.
+static uint64_t path_id(const struct request *request)
+{
+    uint64_t id;
+
+    return session_id_parse(request_path(request), request->path_length, &id) ? id : 0;
+}
+
+static bool check_id(struct request *request)
 {
     struct problem problem = {0};
 
-    if (session_id_parse(request_path(request), request->path_length, id))
+    if (path_id(request) != 0)
         return true;
     problem_set(&problem, ERROR_NOT_FOUND, "\"%.100s\" is not the id of a session, such as 0x1f",
                 request_path(request));
@@ -263,11 +261,10 @@ static bool take_id(struct request *request, uint64_t *id)
 bool session_is_holder(struct request *request)
 {
     struct problem problem = {0};
-    uint64_t id;
 
-    if (!take_id(request, &id))
+    if (!check_id(request))
         return false;
-    if (request->session.id == id)
+    if (request->session.id == path_id(request))
         return true;
     problem_set(
         &problem, ERROR_SESSION_DENIED,
@@ -286,24 +283,22 @@ static bool is_operator(const struct request *request)
 }
 
 // A credential of another session is more likely a mistake than an operator's.
-static bool is_holder_or_operator(struct request *request, uint64_t *id)
+static bool is_holder_or_operator(struct request *request)
 {
     bool ends = request->method == METHOD_DELETE;
     struct problem problem = {0};
 
-    if (!take_id(request, id))
+    if (!check_id(request))
         return false;
-    if (request->session.id == *id || (request->session.id == 0 && is_operator(request)))
+    if (request->session.id == 0 ? is_operator(request) : request->session.id == path_id(request))
         return true;
-    if (request->session.id == 0) {
+    if (request->session.id == 0)
         access_refuse(request, "/", 1, ends ? LEVEL_ADMIN : LEVEL_READ, &problem);
-        reply_problem(request, &problem);
-        return false;
-    }
-    problem_set(&problem, ERROR_SESSION_DENIED,
-                "the header Curlew-Session has the credential of another session than %s; leave it "
-                "out to ask as an operator",
-                request_path(request));
+    else
+        problem_set(&problem, ERROR_SESSION_DENIED,
+                    "the header Curlew-Session has the credential of another session than %s; "
+                    "leave it out to ask as an operator",
+                    request_path(request));
     reply_problem(request, &problem);
     return false;
 }
@@ -334,100 +329,74 @@ static void write_session(struct json_writer *json, const struct session_info *i
     write_number(json, "ephemeral_count", info->ephemeral_count);
 }
 
-struct owned {
-    struct page *page;
-    const struct request *request;
-};
-
 // A page is also cut by its bytes: paths are long.
 static bool write_owned(void *context, uint64_t node, const char *path, size_t length)
 {
-    const struct owned *owned = context;
-    struct page *page = owned->page;
+    const struct listing *listing = context;
+    struct id_page *page = listing->page;
     bool full = page->count == page->most ||
-                owned->request->reply.body.length >= owned->request->service->limits.page_bytes;
+                listing->request->reply.body.length >= listing->request->service->limits.page_bytes;
 
     page->more = full && page->count > 0;
     if (page->more)
         return false;
     page->last = node;
-    if (access_level(owned->request, path, length) < LEVEL_READ)
+    if (access_level(listing->request, path, length) < LEVEL_READ)
         return true;
-    json_text(page->json, path, length);
+    json_text(listing->json, path, length);
     page->count++;
     return true;
 }
 
-// With the page of what the session owns, unless that is NULL.
-static enum error describe(struct request *request, struct view *view, uint64_t id,
-                           struct page *page)
+// With a page of the znodes that the session owns, if the request has kept one.
+static void describe(struct request *request, struct view *view)
 {
-    struct owned owned = {.page = page, .request = request};
+    struct id_page *page = request->kept;
+    struct problem problem = {0};
     struct session_info info;
 
-    enum error error = view_session(view, id, &info);
-    if (error != ERROR_OK)
-        return error;
+    problem.error = view_session(view, path_id(request), &info);
+    if (problem.error != ERROR_OK) {
+        reply_problem(request, &problem);
+        return;
+    }
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     write_session(&json, &info);
     if (page != NULL) {
-        page->json = &json;
+        struct listing listing = {.request = request, .json = &json, .page = page};
         json_key(&json, "paths");
         json_open(&json, '[');
-        error = view_session_nodes(view, info.id, page->last, write_owned, &owned);
+        problem.error = view_session_nodes(view, info.id, page->last, write_owned, &listing);
         json_close(&json, ']');
-        write_next(&json, page);
+        id_page_write_next(page, &json);
     }
     json_close(&json, '}');
     json_end(&json);
-    return error;
-}
-
-static void reply_session(struct request *request, uint64_t id, struct page *page)
-{
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (!read_begin(request, &view))
-        return;
-    problem.error = describe(request, view.view, id, page);
-    read_end(request, &view);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
 }
 
 void session_get(struct request *request)
 {
-    struct problem problem = {0};
-    struct page page = {0};
-    uint64_t id;
+    if (is_holder_or_operator(request) && id_page_keep(request))
+        read_if(request, is_holder_or_operator, describe);
+}
 
-    if (!is_holder_or_operator(request, &id))
-        return;
-    if (page_of(request, &page, &problem) != ERROR_OK)
-        reply_problem(request, &problem);
+static void confirm(struct request *request, struct view *view)
+{
+    if (request->read.renew == 0)
+        read_after_renewal(request, request->session.id, describe);
     else
-        reply_session(request, id, &page);
+        describe(request, view);
 }
 
 // The leader hears of the session only once the credential is known to be right: where this node does not
 // know the session yet, a barrier comes first.
 void session_put(struct request *request)
 {
-    if (!session_is_holder(request))
-        return;
-    if (!request->read_waited) {
-        read_renewed(request, request->session_known ? request->session.id : 0);
-    } else if (request->read.renew == 0) {
-        struct live_view view;
-        if (!read_begin(request, &view))
-            return;
-        read_end(request, &view);
-        read_renewed(request, request->session.id);
-    } else {
-        reply_session(request, request->session.id, NULL);
-    }
+    if (session_is_holder(request))
+        read_after_renewal(request, request->session_known ? request->session.id : 0, confirm);
 }
 
 static void finish_close(struct request *request)
@@ -440,10 +409,10 @@ static void finish_close(struct request *request)
 
 void session_delete(struct request *request)
 {
-    struct op op = {.type = OP_SESSION_CLOSE};
+    struct op op = {.type = OP_SESSION_CLOSE, .session.id = path_id(request)};
     struct problem problem = {0};
 
-    if (!is_holder_or_operator(request, &op.session.id))
+    if (!is_holder_or_operator(request))
         return;
     if (precondition_refuse(&request->headers, &problem) != ERROR_OK)
         reply_problem(request, &problem);
@@ -455,56 +424,49 @@ void session_delete(struct request *request)
 
 static bool write_item(void *context, const struct session_info *info)
 {
-    struct page *page = context;
+    struct listing *listing = context;
+    struct id_page *page = listing->page;
+    uint64_t user = principal_owner(&listing->request->asker.principal);
 
-    page->more = page->count == page->most || page->passed == PASSED_MAX;
+    page->more = page->count == page->most || listing->passed == PASSED_MAX;
     if (page->more)
         return false;
     page->last = info->id;
     // Those that belong to nobody, as all of ZooKeeper's clients do, are no stranger's own.
-    if (page->own && (page->owner == 0 || info->owner != page->owner)) {
-        page->passed++;
+    if (listing->own_only && (user == 0 || info->owner != user)) {
+        listing->passed++;
         return true;
     }
-    json_open(page->json, '{');
-    write_session(page->json, info);
-    json_close(page->json, '}');
+    json_open(listing->json, '{');
+    write_session(listing->json, info);
+    json_close(listing->json, '}');
     page->count++;
     return true;
 }
 
-static enum error list(struct request *request, struct view *view, struct page *page)
+static void list(struct request *request, struct view *view)
 {
     struct json_writer json = reply_json(request, 200);
+    struct listing listing = {.request = request,
+                              .json = &json,
+                              .page = request->kept,
+                              .own_only = access_level(request, "/", 1) < LEVEL_READ};
+    struct problem problem = {0};
 
-    page->json = &json;
     json_open(&json, '{');
     json_key(&json, "sessions");
     json_open(&json, '[');
-    enum error error = view_sessions(view, page->last, write_item, page);
+    problem.error = view_sessions(view, listing.page->last, write_item, &listing);
     json_close(&json, ']');
-    write_next(&json, page);
+    id_page_write_next(listing.page, &json);
     json_close(&json, '}');
     json_end(&json);
-    return error;
+    if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
 }
 
 void sessions_get(struct request *request)
 {
-    struct problem problem = {0};
-    struct page page = {0};
-    struct live_view view;
-
-    if (page_of(request, &page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    page.own = access_level(request, "/", 1) < LEVEL_READ;
-    page.owner = principal_owner(&request->asker.principal);
-    problem.error = list(request, view.view, &page);
-    read_end(request, &view);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (id_page_keep(request))
+        read_then(request, list);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What requests about one session have in common.
+// What requests about sessions have in common.
 #pragma once
 
 #include "api/request.h"
@@ -7,3 +7,16 @@
 // Whether the credential that was given names the session of the path; else the reply is a problem. That
 // its secret is right is seen when it is used.
 bool session_is_holder(struct request *request);
+
+// A page of a list in the order of ids: sessions, the tokens of locks, or the znodes of a session.
+struct id_page {
+    uint32_t count;
+    uint32_t most;
+    uint64_t last; // the last id that was looked at; at first the one before the page
+    bool more;     // after it
+};
+
+// Puts the page that ?limit and ?cursor name into request->kept. Otherwise the reply is a problem.
+bool id_page_keep(struct request *request);
+// Writes the member "next", if there is more.
+void id_page_write_next(const struct id_page *page, struct json_writer *json);

@@ -165,13 +165,9 @@ static void bind_session(struct request *request)
     buffer_deinit(&encoded);
 }
 
-static void describe(struct request *request)
+static void describe(struct request *request, struct view *view)
 {
-    struct live_view view;
-
-    if (!read_begin(request, &view))
-        return;
-    read_end(request, &view);
+    (void)view;
     request->reply.endless = true;
     request->reply.status = 200;
     request->reply.content_type = tether_event_type(request);
@@ -182,7 +178,7 @@ void session_stream_get(struct request *request)
     if (!session_is_holder(request))
         return;
     if (request->method == METHOD_HEAD)
-        describe(request);
+        read_then(request, describe);
     else
         bind_session(request);
 }
