@@ -2,6 +2,8 @@
 // A change is what was submitted to the log, whatever came of it, and what operators do beside that.
 #include "api/auditing.h"
 
+#include <string.h>
+
 #include "api/access.h"
 
 static bool is_change(const struct request *request)
@@ -50,11 +52,18 @@ static void note(const struct request *request, int status, enum error error, ui
     audit_note(&request->service->lobby->audit, &entry);
 }
 
+// Without an audit file only changes of access rules are logged, and /v1/znodes makes none.
+static bool is_logged(const struct request *request)
+{
+    return request->service->lobby->audit.file != NULL ||
+           strncmp(request->route->pattern, "/v1/znodes", strlen("/v1/znodes")) != 0;
+}
+
 void auditing_replied(const struct request *request)
 {
     const struct reply *reply = &request->reply;
 
-    if (is_refusal(reply->status, reply->error) || is_change(request))
+    if (is_refusal(reply->status, reply->error) || (is_change(request) && is_logged(request)))
         note(request, reply->status, reply->status >= 400 ? reply->error : ERROR_OK,
              reply->has_zxid ? reply->zxid : 0);
 }

@@ -52,6 +52,13 @@ static void note(const struct zk_client *client, struct audit_entry *entry)
     audit_note(&client->ports->service->lobby->audit, entry);
 }
 
+// Without an audit file only changes of access lists and quotas are logged.
+static bool is_logged(const struct zk_client *client, const struct zk_written *written)
+{
+    return client->ports->service->lobby->audit.file != NULL || written->of_quota ||
+           written->type == ZK_SET_ACL || written->type == ZK_MULTI;
+}
+
 void zk_audit_change(const struct zk_client *client, const struct zk_pending *pending)
 {
     bool known = pending->outcome == ERROR_OK;
@@ -61,7 +68,7 @@ void zk_audit_change(const struct zk_client *client, const struct zk_pending *pe
                                     known ? (enum error)pending->result.error : pending->outcome,
                                 .zxid = known ? pending->result.zxid : 0};
 
-    if (pending->submission.command != NULL)
+    if (entry.command != NULL && (is_refusal(entry.error) || is_logged(client, &pending->written)))
         note(client, &entry);
 }
 
