@@ -7,6 +7,7 @@
 
 #include "api/etag.h"
 #include "api/reply.h"
+#include "api/submit.h"
 #include "edge/upgrade.h"
 #include "storage/state/path.h"
 #include "storage/state/quota.h"
@@ -15,12 +16,10 @@ enum { SHOWN_BYTES = 300 };
 
 static void explain_format(const struct request *request, struct problem *problem)
 {
-    const struct blob *submitted = request->submission.command;
+    const struct command command = submit_last_command(request);
     char why[UPGRADE_DETAIL_MAX] = "an operator can switch with `curlew upgrade`";
     struct node_status status = {0};
-    struct command command;
 
-    command_decode(submitted->data, submitted->length, &command);
     request->service->backend.status(request->service->backend.context, &status);
     upgrade_is_possible(&status, &(struct format_wish){.format = command.format}, why);
     if (status.format < command.format) // else it has switched a moment ago
@@ -51,7 +50,6 @@ bool result_open_single(struct request *request, enum error *error, struct op_re
 {
     struct result result;
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return false;
     *outcome = (struct op_result){0};
@@ -61,6 +59,33 @@ bool result_open_single(struct request *request, enum error *error, struct op_re
     else if (result.error == ERROR_OK)
         *error = ERROR_CORRUPT;
     return true;
+}
+
+// A failed precondition comes with the znode's stat, if the client may read it.
+static void note_current(struct problem *problem, const struct op_result *outcome)
+{
+    bool precondition =
+        problem->error == ERROR_BAD_VERSION || problem->error == ERROR_PRECONDITION_FAILED;
+
+    if (!precondition || outcome == NULL || (outcome->flags & RESULT_HAS_STAT) == 0)
+        return;
+    problem->has_current = true;
+    problem->current_version = outcome->stat.version;
+    problem->current_mzxid = outcome->stat.mzxid;
+}
+
+bool result_take(struct request *request, struct op_result *outcome, result_explainer explain)
+{
+    struct problem problem = {0};
+
+    if (!result_open_single(request, &problem.error, outcome))
+        return false;
+    if (problem.error == ERROR_OK)
+        return true;
+    note_current(&problem, outcome);
+    explain(request, &problem);
+    reply_problem(request, &problem);
+    return false;
 }
 
 struct subject {
@@ -87,18 +112,17 @@ static void explain_no_node(struct problem *problem, const struct op *op, bool m
         problem_set(problem, ERROR_NO_NODE, "%.*s does not exist", path.length, path.text);
 }
 
-static void explain_precondition(struct problem *problem, const struct op *op,
-                                 const struct op_result *outcome)
+static void explain_precondition(struct problem *problem, const struct op *op)
 {
     struct subject path = subject_of(op);
     char etag[ETAG_MAX];
 
+    etag_raw(etag, problem->current_mzxid);
     if (op->flags & OP_MUST_NOT_EXIST) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
                     "%.*s exists, and If-None-Match: * says that it must not", path.length,
                     path.text);
     } else if (problem->has_current && op->match[0] == UINT64_MAX) {
-        etag_raw(etag, outcome->stat.mzxid);
         problem_set(problem, ERROR_PRECONDITION_FAILED,
                     "%.*s has the entity tag %s, and If-Match has none that a write can be bound "
                     "to: one with W/ "
@@ -106,7 +130,6 @@ static void explain_precondition(struct problem *problem, const struct op *op,
                     "was read does the same",
                     path.length, path.text, etag);
     } else if (problem->has_current) {
-        etag_raw(etag, outcome->stat.mzxid);
         problem_set(problem, ERROR_PRECONDITION_FAILED,
                     "%.*s has the entity tag %s, which is not in If-Match", path.length, path.text,
                     etag);
@@ -125,8 +148,7 @@ static void explain_mzxid(struct problem *problem, const struct op *op)
                 op->match[0]);
 }
 
-static void explain_version(struct problem *problem, const struct op *op,
-                            const struct op_result *outcome)
+static void explain_version(struct problem *problem, const struct op *op)
 {
     struct subject path = subject_of(op);
 
@@ -137,7 +159,7 @@ static void explain_version(struct problem *problem, const struct op *op,
                     path.length, path.text, op->version);
     else if (problem->has_current)
         problem_set(problem, ERROR_BAD_VERSION, "%.*s is at version %" PRId32 ", you gave %" PRId32,
-                    path.length, path.text, outcome->stat.version, op->version);
+                    path.length, path.text, problem->current_version, op->version);
     else
         problem_set(problem, ERROR_BAD_VERSION, "%.*s is not at version %" PRId32, path.length,
                     path.text, op->version);
@@ -229,12 +251,7 @@ void result_explain(struct problem *problem, enum error error, const struct op *
     problem->error = error;
     problem->path = op->path;
     problem->path_length = op->path_length;
-    bool precondition = error == ERROR_BAD_VERSION || error == ERROR_PRECONDITION_FAILED;
-    if (precondition && outcome != NULL && (outcome->flags & RESULT_HAS_STAT)) {
-        problem->has_current = true;
-        problem->current_version = outcome->stat.version;
-        problem->current_mzxid = outcome->stat.mzxid;
-    }
+    note_current(problem, outcome);
     if (error == ERROR_NO_NODE)
         explain_no_node(problem, op, multi);
     else if (error == ERROR_NODE_EXISTS)
@@ -245,12 +262,11 @@ void result_explain(struct problem *problem, enum error error, const struct op *
     else if (error == ERROR_TOO_MANY_NODES)
         explain_too_many(problem, op, multi);
     else if (error == ERROR_BAD_VERSION)
-        explain_version(problem, op, outcome);
+        explain_version(problem, op);
+    else if (error == ERROR_PRECONDITION_FAILED && multi && op->match_count > 0)
+        explain_mzxid(problem, op);
     else if (error == ERROR_PRECONDITION_FAILED)
-        if (multi && op->match_count > 0)
-            explain_mzxid(problem, op);
-        else
-            explain_precondition(problem, op, outcome);
+        explain_precondition(problem, op);
     else if (error == ERROR_BAD_PATH)
         explain_path(problem, op);
     else if (error == ERROR_WRONG_VALUE)

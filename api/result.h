@@ -10,6 +10,11 @@
 bool result_open(struct request *request, struct result *result);
 // Likewise for a command of a single operation: how it ended, and what came of it, which is all zero if it was not executed.
 bool result_open_single(struct request *request, enum error *error, struct op_result *outcome);
+// Adds what a resource knows to a problem that has its error, but no detail.
+typedef void (*result_explainer)(struct request *request, struct problem *problem);
+// Takes the outcome of a single operation that succeeded. Otherwise it makes the reply a problem
+// and returns false.
+bool result_take(struct request *request, struct op_result *outcome, result_explainer explain);
 // Fills a problem in for an op that failed with error; `outcome` is its result, NULL when the
 // command failed before it was executed. The problem borrows the op's path. multi: the op was part
 // of one, so that what only single requests can do is not recommended.

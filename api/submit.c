@@ -95,11 +95,13 @@ enum error submit_prepare(struct request *request, struct command *command, stru
     if (error == ERROR_OK)
         error =
             idempotency_key_parse(&request->headers, &command->key, &command->key_length, problem);
-    // Of who can change nothing, no outcome is worth the room that others need for theirs.
-    if (error == ERROR_OK && !principal_writes(&request->asker.principal))
-        command->key = NULL;
     if (error != ERROR_OK || command->key == NULL)
         return error;
+    // Of who can change nothing, no outcome is worth the room that others need for theirs.
+    if (!principal_writes(&request->asker.principal)) {
+        command->key = NULL;
+        return ERROR_OK;
+    }
     make_own(request, command);
     command->identity = identify(request);
     command->key_retention_us = limits->key_retention_ms * 1000;
@@ -151,6 +153,7 @@ static bool fill_submission(struct request *request, struct buffer *encoded, boo
         buffer_deinit(encoded);
         buffer_deinit(&request->body);
     }
+    buffer_clear(encoded);
     return true;
 }
 
@@ -196,4 +199,22 @@ void submit_op_within(struct request *request, const struct op *op, uint64_t pla
     command_encode_begin(encoded, &command);
     command_encode_op(encoded, op);
     submit_command(request, encoded, shrinks, finish);
+}
+
+struct command submit_last_command(const struct request *request)
+{
+    const struct blob *blob = request->submission.command;
+    struct command command;
+
+    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
+    return command;
+}
+
+struct op submit_last_op(const struct request *request)
+{
+    struct command command = submit_last_command(request);
+    struct op op;
+
+    command_next_op(&command, &op);
+    return op;
 }

@@ -5,10 +5,8 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/reply.h"
 #include "api/result.h"
-#include "base/assert.h"
-#include "edge/root_token.h"
+#include "api/submit.h"
 #include "edge/token.h"
 
 enum { BODY_VALUES_MAX = 4 * GRANTS_MAX };
@@ -86,23 +84,12 @@ enum error access_whose(const struct request *request, const char **name, size_t
     return ERROR_OK;
 }
 
-struct op access_submitted(const struct request *request)
+static void explain(struct request *request, struct problem *problem)
 {
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
-
-    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
-    command_next_op(&command, &op);
-    return op;
-}
-
-static void explain(const struct request *request, enum error error, struct problem *problem)
-{
-    const struct access_op access = access_submitted(request).access;
+    const struct access_op access = submit_last_op(request).access;
     int length = (int)access.user_length;
+    enum error error = problem->error;
 
-    problem->error = error;
     if (error == ERROR_NOT_FOUND)
         problem_set(problem, error, "there is no user %.*s, or no such token of his", length,
                     access.user);
@@ -119,14 +106,13 @@ static void explain(const struct request *request, enum error error, struct prob
 
 bool access_open_result(struct request *request, struct op_result *outcome)
 {
-    struct problem problem = {0};
-    enum error error;
+    return result_take(request, outcome, explain);
+}
 
-    if (!result_open_single(request, &error, outcome))
-        return false;
-    if (error == ERROR_OK)
-        return true;
-    explain(request, error, &problem);
-    reply_problem(request, &problem);
-    return false;
+void access_finish_delete(struct request *request)
+{
+    struct op_result outcome;
+
+    if (access_open_result(request, &outcome))
+        request->reply.status = 204;
 }

@@ -18,7 +18,7 @@ enum error access_take_token(struct request *request, struct json_object *object
 // UNAUTHENTICATED.
 enum error access_whose(const struct request *request, const char **name, size_t *length,
                         struct problem *problem);
-// The op that was submitted; it borrows from the submission.
-struct op access_submitted(const struct request *request);
 // Takes the outcome, or makes the reply a problem and returns false.
 bool access_open_result(struct request *request, struct op_result *outcome);
+// Makes the reply to the deletion of a user or token.
+void access_finish_delete(struct request *request);

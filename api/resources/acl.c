@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // /v1/acl: the access list of one znode.
-#include "api/access.h"
 #include "api/acl_json.h"
 #include "api/precondition.h"
 #include "api/read.h"
@@ -47,27 +46,12 @@ void acl_get(struct request *request)
         reply_problem(request, &problem);
 }
 
-static void refuse(struct request *request, const struct op *op, enum error error)
-{
-    struct problem problem = {0};
-
-    result_explain(&problem, error, op, NULL, false);
-    access_explain(request, &problem);
-    reply_problem(request, &problem);
-}
-
 static void finish_put(struct request *request)
 {
     struct op_result outcome;
-    enum error error;
 
-    if (!result_open_single(request, &error, &outcome))
-        return;
-    const struct op op = access_submitted(request);
-    if (error == ERROR_OK)
-        write_reply(request, op.acl, true, outcome.stat.aversion);
-    else
-        refuse(request, &op, error);
+    if (result_take(request, &outcome, znode_explain))
+        write_reply(request, submit_last_op(request).acl, true, outcome.stat.aversion);
 }
 
 // Fills in the op, whose list lies in `list`.

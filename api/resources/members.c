@@ -184,18 +184,6 @@ void member_get(struct request *request)
 
 // ---- Changing ------------------------------------------------------------------------------------
 
-// The operation that was submitted.
-static struct member_op submitted(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
-
-    command_decode(blob->data, blob->length, &command);
-    command_next_op(&command, &op);
-    return op.member;
-}
-
 // A voter that is not ready; 0: all are. `except` does not count.
 static uint16_t find_missing(const struct node_status *status, uint16_t except)
 {
@@ -253,11 +241,11 @@ static enum error judge_loss(const struct node_status *status, const struct memb
                        voters / 2 + 1, (unsigned)find_missing(status, node));
 }
 
-static void explain(const struct request *request, enum error error, struct problem *problem)
+static void explain(struct request *request, struct problem *problem)
 {
-    struct member_op op = submitted(request);
+    struct member_op op = submit_last_op(request).member;
+    enum error error = problem->error;
 
-    problem->error = error;
     if (error == ERROR_NO_MEMBER)
         problem_set(problem, error, "there is no member \"%.*s\" any more", SHOWN_BYTES,
                     request_path(request));
@@ -268,26 +256,12 @@ static void explain(const struct request *request, enum error error, struct prob
         problem_set(problem, error, "n%u votes since a moment ago: ask again", (unsigned)op.node);
 }
 
-static bool take_result(struct request *request, struct op_result *done)
-{
-    struct problem problem = {0};
-    enum error error;
-
-    if (!result_open_single(request, &error, done))
-        return false;
-    if (error == ERROR_OK)
-        return true;
-    explain(request, error, &problem);
-    reply_problem(request, &problem);
-    return false;
-}
-
 // A voter leaves when the others do without it: 202.
 static void finish_delete(struct request *request)
 {
     struct op_result done;
 
-    if (take_result(request, &done))
+    if (result_take(request, &done, explain))
         request->reply.status = done.type == OP_MEMBER_GONE ? 204 : 202;
 }
 
@@ -328,9 +302,9 @@ static void finish_invite(struct request *request)
 {
     struct op_result done;
 
-    if (!take_result(request, &done))
+    if (!result_take(request, &done, explain))
         return;
-    struct member_op op = submitted(request);
+    struct member_op op = submit_last_op(request).member;
     struct json_writer json = reply_json(request, 201);
     json_open(&json, '{');
     json_key(&json, "peer");
@@ -449,9 +423,9 @@ static void finish_put(struct request *request)
 {
     struct op_result done;
 
-    if (!take_result(request, &done))
+    if (!result_take(request, &done, explain))
         return;
-    struct member_op op = submitted(request);
+    struct member_op op = submit_last_op(request).member;
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     json_key(&json, "id");

@@ -43,16 +43,6 @@ static void write_result_head(struct json_writer *json, const struct op *op,
               named ? outcome->path_length : op->path_length);
 }
 
-// The ops that were submitted; they borrow from the submission.
-static struct command submitted_command(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-
-    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
-    return command;
-}
-
 // Of those that failed, or were taken back, the code; else what the znode has become.
 static void write_results(struct json_writer *json, struct command command, struct result *result)
 {
@@ -84,7 +74,7 @@ static void reply_results(struct request *request, struct result *result)
     json_open(&json, '{');
     json_key(&json, "zxid");
     json_number(&json, result->zxid);
-    write_results(&json, submitted_command(request), result);
+    write_results(&json, submit_last_command(request), result);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -107,7 +97,7 @@ static void explain_failure(struct result result, struct command command, struct
 
 static void reply_failure(struct request *request, struct result *result)
 {
-    struct command command = submitted_command(request);
+    struct command command = submit_last_command(request);
     struct problem problem = {0};
 
     explain_failure(*result, command, &problem);
@@ -128,7 +118,6 @@ static void finish_multi(struct request *request)
 {
     struct result result;
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return;
     if (result.error == ERROR_OK)

@@ -47,18 +47,23 @@ static void reply_quota(struct request *request, int status, const struct quota 
     json_end(&json);
 }
 
+static void explain(struct request *request, struct problem *problem)
+{
+    if (problem->error == ERROR_MISSING || problem->error == ERROR_NOT_FOUND)
+        problem_set(problem, ERROR_NOT_FOUND, "there is no quota for %.300s",
+                    request_path(request));
+    if (problem->error == ERROR_BAD_ARGUMENTS)
+        problem_set(problem, ERROR_BAD_ARGUMENTS,
+                    "there can be %d quotas, none inside another, none on / or of /zookeeper, and "
+                    "of paths of up to %d bytes",
+                    QUOTAS_MAX, QUOTA_PATH_MAX);
+}
+
 static void refuse(struct request *request, enum error error)
 {
     struct problem problem = {.error = error};
 
-    if (error == ERROR_MISSING || error == ERROR_NOT_FOUND)
-        problem_set(&problem, ERROR_NOT_FOUND, "there is no quota for %.300s",
-                    request_path(request));
-    if (error == ERROR_BAD_ARGUMENTS)
-        problem_set(&problem, error,
-                    "there can be %d quotas, none inside another, none on / or of /zookeeper, and "
-                    "of paths of up to %d bytes",
-                    QUOTAS_MAX, QUOTA_PATH_MAX);
+    explain(request, &problem);
     reply_problem(request, &problem);
 }
 
@@ -152,17 +157,6 @@ void quotas_get(struct request *request)
 
 // ---- Changing ------------------------------------------------------------------------------------
 
-static bool take_result(struct request *request, struct op_result *outcome)
-{
-    enum error error;
-
-    if (!result_open_single(request, &error, outcome))
-        return false;
-    if (error != ERROR_OK)
-        refuse(request, error);
-    return error == ERROR_OK;
-}
-
 // What it counts is read behind the change; it may be gone again by then.
 static void finish_put(struct request *request)
 {
@@ -170,7 +164,7 @@ static void finish_put(struct request *request)
     struct live_view view;
     struct quota quota;
 
-    if (!take_result(request, &outcome))
+    if (!result_take(request, &outcome, explain))
         return;
     enum error error = live_acquire(request->service->live, &view);
     if (error == ERROR_OK) {
@@ -187,7 +181,7 @@ static void finish_delete(struct request *request)
 {
     struct op_result outcome;
 
-    if (take_result(request, &outcome))
+    if (result_take(request, &outcome, explain))
         request->reply.status = 204;
 }
 

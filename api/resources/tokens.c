@@ -69,7 +69,7 @@ static void finish_post(struct request *request)
 
     if (!access_open_result(request, &outcome))
         return;
-    const struct access_op access = access_submitted(request).access;
+    const struct access_op access = submit_last_op(request).access;
     bool exists = (outcome.flags & RESULT_NO_EFFECT) != 0;
     struct json_writer json = reply_json(request, exists ? 200 : 201);
     json_open(&json, '{');
@@ -184,14 +184,6 @@ static enum error find_user(const struct request *request, const char **name, si
     return access_whose(request, name, length, problem);
 }
 
-static void finish_delete(struct request *request)
-{
-    struct op_result outcome = {0};
-
-    if (access_open_result(request, &outcome))
-        request->reply.status = 204;
-}
-
 void token_delete(struct request *request)
 {
     struct op op = {.type = OP_TOKEN_DELETE};
@@ -208,7 +200,7 @@ void token_delete(struct request *request)
                         "them",
                         request_path(request));
     if (error == ERROR_OK)
-        submit_op(request, &op, true, finish_delete);
+        submit_op(request, &op, true, access_finish_delete);
     else
         reply_problem(request, &problem);
 }

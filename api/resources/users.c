@@ -47,7 +47,7 @@ static void finish_put(struct request *request)
 
     if (!access_open_result(request, &outcome))
         return;
-    const struct access_op access = access_submitted(request).access;
+    const struct access_op access = submit_last_op(request).access;
     bool created = (outcome.flags & RESULT_CREATED) != 0;
     struct json_writer json = reply_json(request, created ? 201 : 200);
     json_open(&json, '{');
@@ -151,14 +151,6 @@ void user_put(struct request *request)
     buffer_deinit(&grants);
 }
 
-static void finish_delete(struct request *request)
-{
-    struct op_result outcome = {0};
-
-    if (access_open_result(request, &outcome))
-        request->reply.status = 204;
-}
-
 void user_delete(struct request *request)
 {
     struct op op = {.type = OP_USER_DELETE,
@@ -170,7 +162,7 @@ void user_delete(struct request *request)
         precondition_parse(&request->headers, &op, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, true, finish_delete);
+        submit_op(request, &op, true, access_finish_delete);
 }
 
 // ---- Reading -------------------------------------------------------------------------------------

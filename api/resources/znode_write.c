@@ -15,7 +15,6 @@
 #include "api/result.h"
 #include "api/submit.h"
 #include "storage/state/path.h"
-#include "base/assert.h"
 
 struct op znode_op(const struct request *request, enum op_type type)
 {
@@ -30,38 +29,13 @@ struct op znode_op(const struct request *request, enum op_type type)
     };
 }
 
-// The op that was submitted; it borrows from the submission.
-static struct op submitted_op(const struct request *request)
+void znode_explain(struct request *request, struct problem *problem)
 {
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
+    const struct op op = submit_last_op(request);
 
-    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
-    command_next_op(&command, &op);
-    return op;
-}
-
-// Takes the op's result, or makes the reply a problem and returns false.
-static bool open_op_result(struct request *request, struct op_result *outcome)
-{
-    struct problem problem = {0};
-    struct result result;
-
-    buffer_clear(&request->reply.body);
-    if (!result_open(request, &result))
-        return false;
-    if (result.op_count > 0)
-        result_next_op(&result, outcome);
-    if (result.error == ERROR_OK && result.op_count > 0)
-        return true;
-    struct op op = submitted_op(request);
-    enum error error = result.error != ERROR_OK ? result.error : ERROR_CORRUPT;
-    result_explain(&problem, error, &op, result.op_count > 0 ? outcome : NULL, false);
-    result_tell_owner(request, &problem);
-    access_explain(request, &problem);
-    reply_problem(request, &problem);
-    return false;
+    result_explain(problem, problem->error, &op, NULL, false);
+    result_tell_owner(request, problem);
+    access_explain(request, problem);
 }
 
 // The head of a reply has room for any name of format 18, percent-encoded.
@@ -90,9 +64,9 @@ static void write_number(struct request *request, int64_t number)
 
 void znode_written(struct request *request)
 {
-    struct op_result outcome = {0};
+    struct op_result outcome;
 
-    if (!open_op_result(request, &outcome))
+    if (!result_take(request, &outcome, znode_explain))
         return;
     bool summed = (outcome.flags & RESULT_HAS_NUMBER) != 0;
     if (summed && request->query.value[QUERY_RAW]) {
@@ -123,9 +97,9 @@ void znode_written(struct request *request)
 
 static void finish_delete(struct request *request)
 {
-    struct op_result outcome = {0};
+    struct op_result outcome;
 
-    if (!open_op_result(request, &outcome))
+    if (!result_take(request, &outcome, znode_explain))
         return;
     if (!query_has(&request->query, QUERY_LIMIT)) {
         request->reply.status = 204;

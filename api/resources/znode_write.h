@@ -11,5 +11,7 @@ struct op znode_op(const struct request *request, enum op_type type);
 enum error znode_refuse_slash(const struct request *request, struct problem *problem);
 // Sets what `parents` and `version` say.
 void znode_take_query(const struct query *query, struct op *op);
+// Explains why the submitted operation failed; for result_take.
+void znode_explain(struct request *request, struct problem *problem);
 // The reply to a create, a set or a put whose result is there.
 void znode_written(struct request *request);
