@@ -208,6 +208,45 @@ void json_end(struct json_writer *json)
     put_byte(json, '\n');
 }
 
+void json_member_text(struct json_writer *json, const char *key, const void *text, size_t length)
+{
+    json_key(json, key);
+    json_text(json, text, length);
+}
+
+void json_member_string(struct json_writer *json, const char *key, const char *text)
+{
+    json_key(json, key);
+    json_string(json, text);
+}
+
+void json_member_number(struct json_writer *json, const char *key, uint64_t number)
+{
+    json_key(json, key);
+    json_number(json, number);
+}
+
+void json_member_integer(struct json_writer *json, const char *key, int64_t number)
+{
+    json_key(json, key);
+    json_integer(json, number);
+}
+
+void json_member_boolean(struct json_writer *json, const char *key, bool value)
+{
+    json_key(json, key);
+    json_boolean(json, value);
+}
+
+void json_known_string(struct json_writer *json, const char *key, const char *text)
+{
+    json_key(json, key);
+    if (text[0] != '\0')
+        json_string(json, text);
+    else
+        json_null(json);
+}
+
 void json_known_number(struct json_writer *json, const char *key, uint64_t value, bool known)
 {
     json_key(json, key);

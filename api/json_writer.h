@@ -35,5 +35,14 @@ void json_boolean(struct json_writer *json, bool value);
 void json_null(struct json_writer *json);
 // Ends the document with a newline, so that a terminal stays readable.
 void json_end(struct json_writer *json);
+
+// Write a whole member: json_key, then the value.
+void json_member_text(struct json_writer *json, const char *key, const void *text, size_t length);
+void json_member_string(struct json_writer *json, const char *key, const char *text);
+void json_member_number(struct json_writer *json, const char *key, uint64_t number);
+void json_member_integer(struct json_writer *json, const char *key, int64_t number);
+void json_member_boolean(struct json_writer *json, const char *key, bool value);
+// A member whose value is the text, or null if that is empty.
+void json_known_string(struct json_writer *json, const char *key, const char *text);
 // A member whose value is the number, or null if that is not known.
 void json_known_number(struct json_writer *json, const char *key, uint64_t value, bool known);

@@ -28,41 +28,25 @@ void reply_set_zxid(struct request *request, uint64_t zxid)
     request->reply.zxid = zxid;
 }
 
-static void write_field(struct json_writer *json, const char *name, uint64_t value)
-{
-    json_key(json, name);
-    json_number(json, value);
-}
-
-static void write_version(struct json_writer *json, const char *name, int32_t value)
-{
-    json_key(json, name);
-    json_integer(json, value);
-}
-
 void reply_write_stat(struct json_writer *json, const struct stat_fields *stat)
 {
-    char owner[24];
+    char owner[SESSION_ID_MAX] = "";
 
     json_key(json, "stat");
     json_open(json, '{');
-    write_field(json, "czxid", stat->czxid);
-    write_field(json, "mzxid", stat->mzxid);
-    write_field(json, "pzxid", stat->pzxid);
-    write_field(json, "ctime", stat->ctime);
-    write_field(json, "mtime", stat->mtime);
-    write_version(json, "version", stat->version);
-    write_version(json, "cversion", stat->cversion);
-    write_version(json, "aversion", stat->aversion);
-    json_key(json, "ephemeralOwner");
-    if (stat->owner == 0) {
-        json_null(json);
-    } else {
-        snprintf(owner, sizeof owner, "0x%" PRIx64, stat->owner);
-        json_string(json, owner);
-    }
-    write_field(json, "dataLength", stat->data_length);
-    write_field(json, "numChildren", stat->num_children);
+    json_member_number(json, "czxid", stat->czxid);
+    json_member_number(json, "mzxid", stat->mzxid);
+    json_member_number(json, "pzxid", stat->pzxid);
+    json_member_number(json, "ctime", stat->ctime);
+    json_member_number(json, "mtime", stat->mtime);
+    json_member_integer(json, "version", stat->version);
+    json_member_integer(json, "cversion", stat->cversion);
+    json_member_integer(json, "aversion", stat->aversion);
+    if (stat->owner != 0)
+        session_id_write(owner, stat->owner);
+    json_known_string(json, "ephemeralOwner", owner);
+    json_member_number(json, "dataLength", stat->data_length);
+    json_member_number(json, "numChildren", stat->num_children);
     json_close(json, '}');
 }
 
@@ -90,8 +74,7 @@ void reply_write_data(struct json_writer *json, const struct znode *node,
         json_text(json, node->data, length);
     else
         write_base64(json, node->data, length);
-    json_key(json, "encoding");
-    json_string(json, text ? "utf8" : "base64");
+    json_member_string(json, "encoding", text ? "utf8" : "base64");
 }
 
 // Text that escapes make longer than base64 is base64: so every value fits into a multi again.
@@ -112,13 +95,12 @@ static void write_exported_data(struct json_writer *json, const struct znode *no
 void reply_write_origin(struct json_writer *json, const struct znode *node)
 {
     if (node->kind == ZNODE_EPHEMERAL || node->place || node->kind == ZNODE_CONTAINER) {
-        json_key(json, node->kind == ZNODE_CONTAINER ? "container" : "ephemeral");
-        json_boolean(json, true);
+        json_member_boolean(json, node->kind == ZNODE_CONTAINER ? "container" : "ephemeral", true);
     }
     if (node->kind == ZNODE_TTL)
-        write_field(json, "ttl_ms", node->ttl_ms);
+        json_member_number(json, "ttl_ms", node->ttl_ms);
     if (node->next_sequence > 0)
-        write_field(json, "next_sequence", (uint64_t)node->next_sequence);
+        json_member_number(json, "next_sequence", (uint64_t)node->next_sequence);
     if (node->acl.length > 0)
         acl_json_write(json, node->acl, node->administered);
 }
@@ -127,8 +109,7 @@ void reply_write_export(struct json_writer *json, const struct znode *node,
                         enum encoding_kind encoding)
 {
     json_open(json, '{');
-    json_key(json, "path");
-    json_text(json, node->name, node->name_length);
+    json_member_text(json, "path", node->name, node->name_length);
     write_exported_data(json, node, encoding);
     reply_write_origin(json, node);
     reply_write_stat(json, &node->stat);
@@ -138,10 +119,8 @@ void reply_write_export(struct json_writer *json, const struct znode *node,
 void reply_write_denied(struct json_writer *json, const char *path, size_t length)
 {
     json_open(json, '{');
-    json_key(json, "path");
-    json_text(json, path, length);
-    json_key(json, "denied");
-    json_boolean(json, true);
+    json_member_text(json, "path", path, length);
+    json_member_boolean(json, "denied", true);
     json_close(json, '}');
 }
 

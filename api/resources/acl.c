@@ -15,11 +15,9 @@ static void write_reply(struct request *request, struct acl acl, bool plain, int
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
+    json_member_text(&json, "path", request_path(request), request->path_length);
     acl_json_write(&json, acl, plain);
-    json_key(&json, "aversion");
-    json_integer(&json, aversion);
+    json_member_integer(&json, "aversion", aversion);
     json_close(&json, '}');
     json_end(&json);
 }

@@ -8,12 +8,6 @@
 
 typedef void (*command_answer)(struct json_writer *json, const struct monitor *monitor);
 
-static void write_number(struct json_writer *json, const char *name, uint64_t value)
-{
-    json_key(json, name);
-    json_number(json, value);
-}
-
 static void write_value(void *context, const char *name, const char *value, bool is_number)
 {
     struct json_writer *json = context;
@@ -33,15 +27,13 @@ static void answer_monitor(struct json_writer *json, const struct monitor *monit
 static void answer_read_only(struct json_writer *json, const struct monitor *monitor)
 {
     (void)monitor;
-    json_key(json, "read_only");
-    json_boolean(json, false);
+    json_member_boolean(json, "read_only", false);
 }
 
 static void answer_leader(struct json_writer *json, const struct monitor *monitor)
 {
-    json_key(json, "is_leader");
-    json_boolean(json, monitor->status.leader == monitor->status.node);
-    write_number(json, "leader_id", monitor->status.leader);
+    json_member_boolean(json, "is_leader", monitor->status.leader == monitor->status.node);
+    json_member_number(json, "leader_id", monitor->status.leader);
 }
 
 static void answer_server(struct json_writer *json, const struct monitor *monitor)
@@ -49,22 +41,22 @@ static void answer_server(struct json_writer *json, const struct monitor *monito
     const struct client_figures *clients = &monitor->figures.clients;
     char average[MONITOR_TEXT_MAX];
 
-    write_value(json, "version", monitor->version, false);
+    json_member_string(json, "version", monitor->version);
     answer_read_only(json, monitor);
     json_key(json, "server_stats");
     json_open(json, '{');
-    write_number(json, "packets_sent", clients->sent);
-    write_number(json, "packets_received", clients->received);
-    write_value(json, "server_state", monitor->mode, false);
-    write_number(json, "outstanding_requests", clients->outstanding);
-    write_number(json, "min_latency", clients->latency_us.least / 1000);
+    json_member_number(json, "packets_sent", clients->sent);
+    json_member_number(json, "packets_received", clients->received);
+    json_member_string(json, "server_state", monitor->mode);
+    json_member_number(json, "outstanding_requests", clients->outstanding);
+    json_member_number(json, "min_latency", clients->latency_us.least / 1000);
     write_value(json, "avg_latency", monitor_average_ms(&clients->latency_us, average), true);
-    write_number(json, "max_latency", clients->latency_us.most / 1000);
-    write_number(json, "last_processed_zxid", monitor->status.zxid);
-    write_number(json, "num_alive_client_connections", clients->connections);
-    write_number(json, "uptime", monitor->figures.uptime_ms);
+    json_member_number(json, "max_latency", clients->latency_us.most / 1000);
+    json_member_number(json, "last_processed_zxid", monitor->status.zxid);
+    json_member_number(json, "num_alive_client_connections", clients->connections);
+    json_member_number(json, "uptime", monitor->figures.uptime_ms);
     json_close(json, '}');
-    write_number(json, "node_count", monitor->figures.znodes);
+    json_member_number(json, "node_count", monitor->figures.znodes);
 }
 
 // The lists stay empty, because anybody may ask. Zabbix reports an error if they are missing.
@@ -85,14 +77,14 @@ static void answer_stats(struct json_writer *json, const struct monitor *monitor
 
 static void answer_configuration(struct json_writer *json, const struct monitor *monitor)
 {
-    write_number(json, "min_session_timeout", monitor->figures.clients.timeout_least_ms);
-    write_number(json, "max_session_timeout", monitor->figures.clients.timeout_most_ms);
-    write_number(json, "server_id", monitor->status.node);
+    json_member_number(json, "min_session_timeout", monitor->figures.clients.timeout_least_ms);
+    json_member_number(json, "max_session_timeout", monitor->figures.clients.timeout_most_ms);
+    json_member_number(json, "server_id", monitor->status.node);
 }
 
 static void answer_environment(struct json_writer *json, const struct monitor *monitor)
 {
-    write_value(json, "zookeeper.version", monitor->version, false);
+    json_member_string(json, "zookeeper.version", monitor->version);
 }
 
 static const struct admin_command {
@@ -150,12 +142,8 @@ void command_get(struct request *request)
     json_open(&json, '{');
     if (monitor.mode != NULL && command->answer != NULL)
         command->answer(&json, &monitor);
-    write_value(&json, "command", command->name, false);
-    json_key(&json, "error");
-    if (monitor.mode != NULL)
-        json_null(&json);
-    else
-        json_string(&json, MONITOR_NOT_SERVING);
+    json_member_string(&json, "command", command->name);
+    json_known_string(&json, "error", monitor.mode != NULL ? "" : MONITOR_NOT_SERVING);
     json_close(&json, '}');
     json_end(&json);
 }

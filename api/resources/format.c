@@ -24,17 +24,14 @@ void format_write(struct json_writer *json, const struct node_status *status)
 
     upgrade_describe(status, format_frozen(), &upgrade);
     json_open(json, '{');
-    json_key(json, "format");
-    json_number(json, status->format);
-    json_key(json, "state");
-    json_string(json, states[upgrade.state]);
+    json_member_number(json, "format", status->format);
+    json_member_string(json, "state", states[upgrade.state]);
     json_known_number(json, "next_format", upgrade.next, upgrade.next != 0);
     json_known_number(json, "switch_in_ms", upgrade.switch_in_ms,
                       upgrade.state == UPGRADE_SCHEDULED);
-    json_key(json, "preview");
-    json_boolean(json, (upgrade.next != 0 ? upgrade.next : status->format) > format_frozen());
-    json_key(json, "detail");
-    json_string(json, upgrade.detail);
+    json_member_boolean(json, "preview",
+                        (upgrade.next != 0 ? upgrade.next : status->format) > format_frozen());
+    json_member_string(json, "detail", upgrade.detail);
     json_close(json, '}');
 }
 

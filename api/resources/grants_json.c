@@ -46,18 +46,13 @@ void grants_json_write(struct json_writer *json, struct grants grants)
 
 void grants_json_write_asker(struct json_writer *json, const struct principal *principal)
 {
-    json_key(json, "user");
-    if (principal->name[0] != '\0')
-        json_string(json, principal->name);
-    else
-        json_null(json);
+    json_known_string(json, "user", principal->name);
     if (principal->who.kind == WHO_USER) {
         grants_json_write(json, (struct grants){principal->grants.data, principal->grants.length});
         return;
     }
     json_key(json, "grants");
     json_open(json, '{');
-    json_key(json, "/");
-    json_string(json, level_name(principal_level(principal, "/", 1, NULL)));
+    json_member_string(json, "/", level_name(principal_level(principal, "/", 1, NULL)));
     json_close(json, '}');
 }

@@ -72,8 +72,7 @@ static void tell(struct request *request, uint16_t leader)
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "id");
-    json_number(&json, leader);
+    json_member_number(&json, "id", leader);
     json_close(&json, '}');
     json_end(&json);
 }

@@ -87,12 +87,6 @@ static bool look(struct request *request, struct node_status *status, struct mem
 
 // ---- Telling -------------------------------------------------------------------------------------
 
-static void write_text(struct json_writer *json, const char *key, const char *text)
-{
-    json_key(json, key);
-    json_string(json, text);
-}
-
 // In the order of enum member_wish.
 static const char *const wishes[] = {"as-needed", "voter", "spare", "gone"};
 
@@ -117,28 +111,21 @@ static const char *state_of(const struct member_status *member, uint8_t wish)
 static void write_member(struct json_writer *json, const struct member_status *member, uint8_t wish)
 {
     json_open(json, '{');
-    json_key(json, "id");
-    json_number(json, member->id);
-    write_text(json, "peer", member->peer);
-    write_text(json, "role", member->spare ? "spare" : "voter");
-    write_text(json, "wanted", wishes[wish]);
-    write_text(json, "state", state_of(member, wish));
-    json_key(json, "lag_zxids");
-    json_number(json, member->lag_zxids);
-    json_key(json, "waiting_for");
-    if (member->reason[0] != '\0')
-        json_string(json, member->reason);
-    else
-        json_null(json);
+    json_member_number(json, "id", member->id);
+    json_member_string(json, "peer", member->peer);
+    json_member_string(json, "role", member->spare ? "spare" : "voter");
+    json_member_string(json, "wanted", wishes[wish]);
+    json_member_string(json, "state", state_of(member, wish));
+    json_member_number(json, "lag_zxids", member->lag_zxids);
+    json_known_string(json, "waiting_for", member->reason);
     json_close(json, '}');
 }
 
 static void write_invitation(struct json_writer *json, const struct invitation *invitation)
 {
     json_open(json, '{');
-    write_text(json, "peer", invitation->address);
-    json_key(json, "until");
-    json_number(json, invitation->until_ms);
+    json_member_string(json, "peer", invitation->address);
+    json_member_number(json, "until", invitation->until_ms);
     json_close(json, '}');
 }
 
@@ -307,10 +294,8 @@ static void finish_invite(struct request *request)
     struct member_op op = submit_last_op(request).member;
     struct json_writer json = reply_json(request, 201);
     json_open(&json, '{');
-    json_key(&json, "peer");
-    json_text(&json, op.address, op.address_length);
-    json_key(&json, "valid_ms");
-    json_number(&json, MEMBER_INVITATION_MS);
+    json_member_text(&json, "peer", op.address, op.address_length);
+    json_member_number(&json, "valid_ms", MEMBER_INVITATION_MS);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -428,9 +413,8 @@ static void finish_put(struct request *request)
     struct member_op op = submit_last_op(request).member;
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    json_key(&json, "id");
-    json_number(&json, op.node);
-    write_text(&json, "wanted", wishes[op.wish]);
+    json_member_number(&json, "id", op.node);
+    json_member_string(&json, "wanted", wishes[op.wish]);
     json_close(&json, '}');
     json_end(&json);
 }

@@ -36,11 +36,9 @@ static void write_result_head(struct json_writer *json, const struct op *op,
     bool named = (outcome->flags & RESULT_HAS_PATH) != 0;
 
     json_open(json, '{');
-    json_key(json, "op");
-    json_string(json, name_of(op->type));
-    json_key(json, "path");
-    json_text(json, named ? outcome->path : op->path,
-              named ? outcome->path_length : op->path_length);
+    json_member_string(json, "op", name_of(op->type));
+    json_member_text(json, "path", named ? outcome->path : op->path,
+                     named ? outcome->path_length : op->path_length);
 }
 
 // Of those that failed, or were taken back, the code; else what the znode has become.
@@ -56,8 +54,7 @@ static void write_results(struct json_writer *json, struct command command, stru
         command_next_op(&command, &op);
         write_result_head(json, &op, &outcome);
         if (result->error != ERROR_OK) {
-            json_key(json, "code");
-            json_string(json, error_entry(outcome.error)->code);
+            json_member_string(json, "code", error_entry(outcome.error)->code);
         } else if ((op.type == OP_CREATE || op.type == OP_SET || op.type == OP_SET_ACL) &&
                    (outcome.flags & RESULT_HAS_STAT) != 0) {
             reply_write_stat(json, &outcome.stat);
@@ -72,8 +69,7 @@ static void reply_results(struct request *request, struct result *result)
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "zxid");
-    json_number(&json, result->zxid);
+    json_member_number(&json, "zxid", result->zxid);
     write_results(&json, submit_last_command(request), result);
     json_close(&json, '}');
     json_end(&json);
@@ -106,8 +102,7 @@ static void reply_failure(struct request *request, struct result *result)
     access_explain(request, &problem);
     struct json_writer json = reply_problem_open(request, &problem);
     if (result->failed_op < result->op_count) {
-        json_key(&json, "failed_op");
-        json_number(&json, result->failed_op);
+        json_member_number(&json, "failed_op", result->failed_op);
         write_results(&json, command, result);
     }
     json_close(&json, '}');
@@ -132,20 +127,16 @@ static void refuse_op(struct request *request, const struct multi *multi, size_t
 {
     struct json_writer json = reply_problem_open(request, problem);
 
-    json_key(&json, "failed_op");
-    json_number(&json, refused);
+    json_member_number(&json, "failed_op", refused);
     json_key(&json, "results");
     json_open(&json, '[');
     for (size_t i = 0; i < multi->count; i++) {
         const struct op *op = &multi->ops[i].op;
         enum error error = i < refused ? ERROR_OK : ERROR_RUNTIME_INCONSISTENCY;
         json_open(&json, '{');
-        json_key(&json, "op");
-        json_string(&json, multi_op_name(multi->ops[i].type));
-        json_key(&json, "path");
-        json_text(&json, op->path, op->path_length);
-        json_key(&json, "code");
-        json_string(&json, error_entry(i == refused ? problem->error : error)->code);
+        json_member_string(&json, "op", multi_op_name(multi->ops[i].type));
+        json_member_text(&json, "path", op->path, op->path_length);
+        json_member_string(&json, "code", error_entry(i == refused ? problem->error : error)->code);
         json_close(&json, '}');
     }
     json_close(&json, ']');

@@ -14,28 +14,15 @@
 
 enum { BODY_VALUES_MAX = 8 };
 
-static void write_limit(struct json_writer *json, const char *name, uint64_t most)
-{
-    json_key(json, name);
-    if (most != UINT64_MAX)
-        json_number(json, most);
-    else
-        json_null(json);
-}
-
 static void write_quota(struct json_writer *json, const struct quota *quota)
 {
     json_open(json, '{');
-    json_key(json, "path");
-    json_text(json, quota->path, quota->path_length);
-    write_limit(json, "max_nodes", quota->max_nodes);
-    write_limit(json, "max_bytes", quota->max_bytes);
-    json_key(json, "nodes");
-    json_number(json, quota->nodes);
-    json_key(json, "bytes");
-    json_number(json, quota->bytes);
-    json_key(json, "counting");
-    json_boolean(json, quota->counting);
+    json_member_text(json, "path", quota->path, quota->path_length);
+    json_known_number(json, "max_nodes", quota->max_nodes, quota->max_nodes != UINT64_MAX);
+    json_known_number(json, "max_bytes", quota->max_bytes, quota->max_bytes != UINT64_MAX);
+    json_member_number(json, "nodes", quota->nodes);
+    json_member_number(json, "bytes", quota->bytes);
+    json_member_boolean(json, "counting", quota->counting);
     json_close(json, '}');
 }
 

@@ -78,32 +78,25 @@ static void write_example(struct buffer *into, size_t index, const char *place)
 
 // ---- For programs and terminals ----------------------------------------------------------------------
 
-static void write_member(struct json_writer *json, const char *key, const char *value)
-{
-    json_key(json, key);
-    json_string(json, value);
-}
-
 static void write_json(struct request *request, const char *place)
 {
     struct json_writer json = reply_json(request, 200);
     struct buffer example = {0};
 
     json_open(&json, '{');
-    write_member(&json, "name", "curlew");
-    write_member(&json, "version", PACKAGE_VERSION);
-    write_member(&json, "about", ABOUT);
+    json_member_string(&json, "name", "curlew");
+    json_member_string(&json, "version", PACKAGE_VERSION);
+    json_member_string(&json, "about", ABOUT);
     for (size_t i = 0; i < EXAMPLE_COUNT; i++) {
         buffer_clear(&example);
         write_example(&example, i, place);
-        json_key(&json, examples[i][0]);
-        json_text(&json, example.data, example.length);
+        json_member_text(&json, examples[i][0], example.data, example.length);
     }
     buffer_deinit(&example);
     json_key(&json, "resources");
     json_open(&json, '{');
     for (size_t i = 0; i < RESOURCE_COUNT; i++)
-        write_member(&json, resources[i].name, resources[i].path);
+        json_member_string(&json, resources[i].name, resources[i].path);
     json_close(&json, '}');
     json_close(&json, '}');
     json_end(&json);

@@ -19,18 +19,12 @@ static void get_status(struct request *request, struct node_status *status)
     reply_set_zxid(request, status->zxid);
 }
 
-static void write_member(struct json_writer *json, const char *key, const char *value)
-{
-    json_key(json, key);
-    json_string(json, value);
-}
-
 static void reply_health(struct request *request)
 {
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    write_member(&json, "status", "ok");
+    json_member_string(&json, "status", "ok");
     json_close(&json, '}');
     json_end(&json);
 }
@@ -67,15 +61,6 @@ void readyz_get(struct request *request)
     reply_problem(request, &problem);
 }
 
-static void write_known_text(struct json_writer *json, const char *key, const char *text)
-{
-    json_key(json, key);
-    if (text[0] != '\0')
-        json_string(json, text);
-    else
-        json_null(json);
-}
-
 static const char *role_of(const struct node_status *status, const struct member_status *member)
 {
     if (member->id == status->leader)
@@ -105,45 +90,36 @@ static void write_member_of_cluster(struct json_writer *json, const struct node_
                                     const struct member_status *member)
 {
     json_open(json, '{');
-    json_key(json, "id");
-    json_number(json, member->id);
-    write_member(json, "role", role_of(status, member));
-    write_known_text(json, "client", member->client);
-    write_member(json, "peer", member->peer);
-    write_known_text(json, "version", member->version);
+    json_member_number(json, "id", member->id);
+    json_member_string(json, "role", role_of(status, member));
+    json_known_string(json, "client", member->client);
+    json_member_string(json, "peer", member->peer);
+    json_known_string(json, "version", member->version);
     json_known_number(json, "newest_format", member->release.newest, member->release.newest != 0);
-    json_key(json, "ready");
-    json_boolean(json, member->reason[0] == '\0');
-    write_known_text(json, "reason", member->reason);
+    json_member_boolean(json, "ready", member->reason[0] == '\0');
+    json_known_string(json, "reason", member->reason);
     json_known_number(json, "replaced_in_ms", member->replaced_in_ms,
                       member->replaced_in_ms != UINT64_MAX);
-    json_key(json, "zxid");
-    json_number(json, member->zxid);
-    json_key(json, "lag_zxids");
-    json_number(json, member->lag_zxids);
+    json_member_number(json, "zxid", member->zxid);
+    json_member_number(json, "lag_zxids", member->lag_zxids);
     json_key(json, "rtt_ms");
     if (member->rtt_us != 0)
         json_thousandths(json, member->rtt_us);
     else
         json_null(json);
-    json_key(json, "disk_full");
-    json_boolean(json, member->disk_full);
+    json_member_boolean(json, "disk_full", member->disk_full);
     json_known_number(json, "disk_free_bytes", member->disk_free_bytes,
                       member->disk_free_bytes != UINT64_MAX);
-    json_key(json, "state_differs");
-    json_boolean(json, member->likeness == LIKENESS_DIFFERENT);
-    json_key(json, "certificate_expired");
-    json_boolean(json, has_expired(member));
-    write_known_text(json, "access", access_text(member->access));
+    json_member_boolean(json, "state_differs", member->likeness == LIKENESS_DIFFERENT);
+    json_member_boolean(json, "certificate_expired", has_expired(member));
+    json_known_string(json, "access", access_text(member->access));
     json_close(json, '}');
 }
 
 static void write_members(struct json_writer *json, const struct node_status *status)
 {
-    json_key(json, "voters");
-    json_number(json, status->voters);
-    json_key(json, "tolerates");
-    json_number(json, status->tolerates);
+    json_member_number(json, "voters", status->voters);
+    json_member_number(json, "tolerates", status->tolerates);
     json_key(json, "members");
     json_open(json, '[');
     for (size_t i = 0; i < status->member_count; i++)
@@ -199,7 +175,7 @@ static void write_cluster_id(struct json_writer *json, const uint8_t cluster[16]
 
     for (size_t i = 0; i < 16; i++)
         snprintf(text + 2 * i, 3, "%02x", cluster[i]);
-    write_member(json, "cluster_id", text);
+    json_member_string(json, "cluster_id", text);
 }
 
 void cluster_get(struct request *request)
@@ -211,15 +187,12 @@ void cluster_get(struct request *request)
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     write_cluster_id(&json, status.cluster);
-    json_key(&json, "node");
-    json_number(&json, status.node);
+    json_member_number(&json, "node", status.node);
     json_known_number(&json, "leader", status.leader, status.leader != 0);
     snprintf(ballot, sizeof ballot, "%" PRIu64 ".%u", status.ballot.round, status.ballot.node);
-    write_member(&json, "ballot", ballot);
-    json_key(&json, "config_epoch");
-    json_number(&json, status.config_epoch);
-    json_key(&json, "zxid");
-    json_number(&json, status.zxid);
+    json_member_string(&json, "ballot", ballot);
+    json_member_number(&json, "config_epoch", status.config_epoch);
+    json_member_number(&json, "zxid", status.zxid);
     write_members(&json, &status);
     json_key(&json, "upgrade");
     if (status.format != 0)

@@ -14,27 +14,12 @@
 
 static const int64_t ttl_max_ms = INT64_C(10) * 365 * 24 * 3600 * 1000;
 
-static void write_text(struct json_writer *json, const char *key, const char *text, size_t length)
-{
-    json_key(json, key);
-    json_text(json, text, length);
-}
-
 static void write_id(struct json_writer *json, uint64_t id)
 {
     char text[SESSION_ID_MAX];
 
     session_id_write(text, id);
-    write_text(json, "id", text, strlen(text));
-}
-
-static void write_expires(struct json_writer *json, uint64_t expires_ms)
-{
-    json_key(json, "expires");
-    if (expires_ms != 0)
-        json_number(json, expires_ms);
-    else
-        json_null(json);
+    json_member_string(json, "id", text);
 }
 
 // ---- Making --------------------------------------------------------------------------------------
@@ -55,8 +40,8 @@ static void write_made(struct request *request, struct json_writer *json,
     bool looks = live_acquire(live, &view) == ERROR_OK;
     if (looks && view_token(view.view, access->hash, &made) == ERROR_OK)
         token = made;
-    write_text(json, "label", token.label, token.label_length);
-    write_expires(json, expires_ms);
+    json_member_text(json, "label", token.label, token.label_length);
+    json_known_number(json, "expires", expires_ms, expires_ms != 0);
     if (token.narrowed)
         grants_json_write(json, token.grants);
     if (looks)
@@ -75,8 +60,8 @@ static void finish_post(struct request *request)
     json_open(&json, '{');
     write_id(&json, outcome.access.token);
     if (!access.chosen)
-        write_text(&json, "token", request->secret, strlen(request->secret));
-    write_text(&json, "user", access.user, access.user_length);
+        json_member_string(&json, "token", request->secret);
+    json_member_text(&json, "user", access.user, access.user_length);
     write_made(request, &json, &access, outcome.access.expires_ms);
     json_close(&json, '}');
     json_end(&json);
@@ -219,11 +204,10 @@ static bool write_token(void *context, const struct token *token)
 
     json_open(json, '{');
     write_id(json, token->id);
-    write_text(json, "user", listing->user->name, strlen(listing->user->name));
-    write_text(json, "label", token->label, token->label_length);
-    json_key(json, "ctime");
-    json_number(json, token->ctime);
-    write_expires(json, token->expires_ms);
+    json_member_string(json, "user", listing->user->name);
+    json_member_text(json, "label", token->label, token->label_length);
+    json_member_number(json, "ctime", token->ctime);
+    json_known_number(json, "expires", token->expires_ms, token->expires_ms != 0);
     if (token->narrowed)
         grants_json_write(json, token->grants);
     json_close(json, '}');

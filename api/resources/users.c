@@ -29,16 +29,14 @@ static void write_subject(struct json_writer *json, const char *subject, size_t 
 {
     if (length == 0)
         return;
-    json_key(json, "certificate");
-    json_text(json, subject, length);
+    json_member_text(json, "certificate", subject, length);
 }
 
 static void write_rate(struct json_writer *json, uint32_t requests_per_s)
 {
     if (requests_per_s == 0)
         return;
-    json_key(json, "requests_per_s");
-    json_number(json, requests_per_s);
+    json_member_number(json, "requests_per_s", requests_per_s);
 }
 
 static void finish_put(struct request *request)
@@ -51,14 +49,12 @@ static void finish_put(struct request *request)
     bool created = (outcome.flags & RESULT_CREATED) != 0;
     struct json_writer json = reply_json(request, created ? 201 : 200);
     json_open(&json, '{');
-    json_key(&json, "user");
-    json_text(&json, access.user, access.user_length);
+    json_member_text(&json, "user", access.user, access.user_length);
     grants_json_write(&json, (struct grants){access.grants, access.grants_length});
     write_subject(&json, access.subject, access.subject_length);
     write_rate(&json, access.requests_per_s);
     if (created && !access.chosen && outcome.access.token != 0) {
-        json_key(&json, "token");
-        json_string(&json, request->secret);
+        json_member_string(&json, "token", request->secret);
     }
     json_close(&json, '}');
     json_end(&json);
@@ -170,17 +166,13 @@ void user_delete(struct request *request)
 static void write_user(struct json_writer *json, const struct user *user)
 {
     json_open(json, '{');
-    json_key(json, "user");
-    json_string(json, user->name);
+    json_member_string(json, "user", user->name);
     grants_json_write(json, user->grants);
     write_subject(json, user->subject, user->subject_length);
     write_rate(json, user->requests_per_s);
-    json_key(json, "ctime");
-    json_number(json, user->ctime);
-    json_key(json, "mtime");
-    json_number(json, user->mtime);
-    json_key(json, "tokens");
-    json_number(json, user->token_count);
+    json_member_number(json, "ctime", user->ctime);
+    json_member_number(json, "mtime", user->mtime);
+    json_member_number(json, "tokens", user->token_count);
     json_close(json, '}');
 }
 

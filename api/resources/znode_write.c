@@ -79,13 +79,10 @@ void znode_written(struct request *request)
     size_t length = named ? outcome.path_length : request->path_length;
     struct json_writer json = reply_json(request, created ? 201 : 200);
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, path, length);
-    json_key(&json, "zxid");
-    json_number(&json, request->reply.zxid);
+    json_member_text(&json, "path", path, length);
+    json_member_number(&json, "zxid", request->reply.zxid);
     if (summed) {
-        json_key(&json, "number");
-        json_integer(&json, outcome.number);
+        json_member_integer(&json, "number", outcome.number);
     }
     reply_write_stat(&json, &outcome.stat);
     json_close(&json, '}');
@@ -107,10 +104,8 @@ static void finish_delete(struct request *request)
     }
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    json_key(&json, "deleted");
-    json_number(&json, outcome.deleted);
-    json_key(&json, "more");
-    json_boolean(&json, (outcome.flags & RESULT_MORE) != 0);
+    json_member_number(&json, "deleted", outcome.deleted);
+    json_member_boolean(&json, "more", (outcome.flags & RESULT_MORE) != 0);
     json_close(&json, '}');
     json_end(&json);
 }
