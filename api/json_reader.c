@@ -339,6 +339,11 @@ struct json_object *json_array_at(struct json_object *array, size_t index)
     return json_object_array_get_idx(array, index);
 }
 
+bool json_string_is(const struct json_string_value *value, const char *text)
+{
+    return value->length == strlen(text) && memcmp(value->text, text, value->length) == 0;
+}
+
 enum error json_get_string(struct json_object *object, const char *name, bool nullable,
                            const char *where, struct json_string_value *value,
                            enum json_presence *presence, struct problem *problem)

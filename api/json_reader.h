@@ -44,6 +44,7 @@ struct json_string_value {
     const char *text; // may hold NUL
     size_t length;
 };
+bool json_string_is(const struct json_string_value *value, const char *text);
 enum error json_get_string(struct json_object *object, const char *name, bool nullable,
                            const char *where, struct json_string_value *value,
                            enum json_presence *presence, struct problem *problem);

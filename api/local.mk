@@ -45,6 +45,7 @@ api_libapi_a_SOURCES = \
 	api/http/timing.c api/http/timing.h \
 	api/http/worker.c api/http/worker.h \
 	api/resources/access_op.c api/resources/access_op.h \
+	api/resources/body.c api/resources/body.h \
 	api/resources/commands.c \
 	api/resources/console.c api/resources/console.h \
 	api/resources/cursor.c api/resources/cursor.h \

@@ -9,24 +9,7 @@
 #include "api/submit.h"
 #include "edge/token.h"
 
-enum { BODY_VALUES_MAX = 4 * GRANTS_MAX };
-
 _Static_assert(TOKEN_MADE_MAX <= sizeof((struct request *)NULL)->secret, "a token fits");
-
-enum error access_parse_body(const struct request *request, const char *const *members,
-                             struct json_document **document, struct problem *problem)
-{
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "there can be 64 grants"};
-
-    _Static_assert(GRANTS_MAX == 64, "as the sentence says");
-    enum error error =
-        json_parse(request->body.data, request->body.length, &limits, document, problem);
-    return error == ERROR_OK ? json_check_object(json_root(*document), members, "the body", problem)
-                             : error;
-}
 
 enum error access_refuse_key(const struct request *request, struct problem *problem)
 {

@@ -2,12 +2,13 @@
 // What the resources of users and tokens share, from the body to the reply.
 #pragma once
 
-#include "api/json_reader.h"
-#include "api/request.h"
+#include "api/resources/body.h"
 
-// Parses a body that is an object with some of these members (NULL-terminated). Errors: BAD_JSON; json_free in every case.
-enum error access_parse_body(const struct request *request, const char *const *members,
-                             struct json_document **document, struct problem *problem);
+// The limits of a body_form that has grants.
+enum { ACCESS_VALUES_MAX = 4 * GRANTS_MAX };
+#define ACCESS_TOO_MANY "there can be 64 grants"
+_Static_assert(GRANTS_MAX == 64, "as the sentence says");
+
 // Refuses an Idempotency-Key: its outcome would be kept without the secret, which nobody but the first caller has seen.
 enum error access_refuse_key(const struct request *request, struct problem *problem);
 // Takes the text of a token that the member "token" gives, or makes one, which the reply is to tell: then request->secret has it.

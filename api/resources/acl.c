@@ -56,11 +56,11 @@ static void finish_put(struct request *request)
 static enum error parse(const struct request *request, struct buffer *list, struct op *op,
                         struct problem *problem)
 {
-    static const char *const members[] = {"acl", NULL};
+    static const struct body_form form = {{"acl"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
     struct json_document *document = NULL;
     enum json_presence presence = JSON_ABSENT;
 
-    enum error error = access_parse_body(request, members, &document, problem);
+    enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
         error = acl_json_read(json_root(document), "the body", &request->asker.principal, list,
                               &op->acl, &presence, problem);

@@ -2,10 +2,10 @@
 // The format of the cluster's state: where an upgrade stands, and the request to switch (edge/upgrade.h).
 #include "api/resources/format.h"
 
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 #include "edge/upgrade.h"
 
@@ -80,13 +80,10 @@ static enum error read_without(struct json_object *root, struct format_wish *wis
 static enum error read_wish(struct json_object *root, struct format_wish *wish,
                             struct problem *problem)
 {
-    static const char *const names[] = {"format", "without", NULL};
     enum json_presence presence;
     int64_t format = 0;
 
-    enum error error = json_check_object(root, names, "the body", problem);
-    if (error == ERROR_OK)
-        error = json_get_int64(root, "format", "the body", &format, &presence, problem);
+    enum error error = json_get_int64(root, "format", "the body", &format, &presence, problem);
     if (error != ERROR_OK)
         return error;
     if (format < FORMAT_FIRST || format > FORMAT_NEWEST)
@@ -100,15 +97,13 @@ static enum error read_wish(struct json_object *root, struct format_wish *wish,
 static enum error parse(const struct request *request, struct format_wish *wish,
                         struct problem *problem)
 {
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "the body has \"format\" and \"without\""};
+    static const struct body_form form = {
+        {"format", "without"}, BODY_VALUES_MAX, "the body has \"format\" and \"without\""};
     struct json_document *document = NULL;
 
     enum error error = precondition_refuse(&request->headers, problem);
     if (error == ERROR_OK)
-        error = json_parse(request->body.data, request->body.length, &limits, &document, problem);
+        error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
         error = read_wish(json_root(document), wish, problem);
     json_free(document);

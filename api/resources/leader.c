@@ -1,44 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who leads, for those who want another one: before the machine of the leader is worked on, or to have it nearer.
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 
 enum { BODY_VALUES_MAX = 20 };
 
-static enum error read_id(struct json_object *root, uint16_t *node, struct problem *problem)
+static enum error parse(const struct request *request, uint16_t *node, struct problem *problem)
 {
-    static const char *const names[] = {"id", NULL};
+    static const struct body_form form = {
+        {"id"}, BODY_VALUES_MAX, "the body has one member, \"id\""};
+    struct json_document *document = NULL;
     enum json_presence presence;
     int64_t id = 0;
 
-    enum error error = json_check_object(root, names, "the body", problem);
+    enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
-        error = json_get_int64(root, "id", "the body", &id, &presence, problem);
-    if (error != ERROR_OK)
-        return error;
-    if (presence != JSON_VALUE || id < 1 || id > UINT16_MAX)
+        error = json_get_int64(json_root(document), "id", "the body", &id, &presence, problem);
+    json_free(document);
+    if (error == ERROR_OK && (id < 1 || id > UINT16_MAX))
         return problem_set(problem, ERROR_BAD_JSON,
                            "\"id\" of the body must be the number of the node that is to lead");
     *node = (uint16_t)id;
-    return ERROR_OK;
-}
-
-static enum error parse(const struct request *request, uint16_t *node, struct problem *problem)
-{
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "the body has one member, \"id\""};
-    struct json_document *document = NULL;
-
-    enum error error =
-        json_parse(request->body.data, request->body.length, &limits, &document, problem);
-    if (error == ERROR_OK)
-        error = read_id(json_root(document), node, problem);
-    json_free(document);
     return error;
 }
 

@@ -3,10 +3,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 #include "api/result.h"
 #include "api/submit.h"
@@ -300,73 +300,56 @@ static void finish_invite(struct request *request)
     json_end(&json);
 }
 
-// The one text of a body.
-static enum error read_text(struct json_object *root, const char *name,
-                            struct json_string_value *text, struct problem *problem)
+// Reads the only member of the body, a text. It lies in the document, or is empty if missing.
+static enum error read_text(const struct request *request, const char *name,
+                            struct json_document **document, struct json_string_value *text,
+                            struct problem *problem)
 {
-    const char *const names[] = {name, NULL};
-    enum json_presence presence = JSON_ABSENT;
+    const struct body_form form = {{name}, BODY_VALUES_MAX, "the body has one member"};
+    enum json_presence presence;
 
-    *text = (struct json_string_value){0};
-    enum error error = json_check_object(root, names, "the body", problem);
+    *text = (struct json_string_value){.text = ""};
+    enum error error = precondition_refuse(&request->headers, problem);
     if (error == ERROR_OK)
-        error = json_get_string(root, name, false, "the body", text, &presence, problem);
-    if (error == ERROR_OK && presence != JSON_VALUE)
-        *text = (struct json_string_value){.text = ""};
+        error = body_parse(request, &form, document, problem);
+    if (error == ERROR_OK)
+        error = json_get_string(json_root(*document), name, false, "the body", text, &presence,
+                                problem);
     return error;
 }
 
-static enum error read_peer(struct json_object *root, void *into, struct problem *problem)
+static enum error read_peer(const struct request *request, char peer[MEMBER_ADDRESS_MAX],
+                            struct problem *problem)
 {
+    struct json_document *document = NULL;
     struct json_string_value text;
     struct host_port place;
 
-    enum error error = read_text(root, "peer", &text, problem);
-    if (error != ERROR_OK)
-        return error;
-    if (!host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &place))
-        return problem_set(problem, ERROR_BAD_JSON,
-                           "\"peer\" of the body must be the address of the new node, as HOST, "
-                           "HOST:PORT or [V6]:PORT");
-    host_port_text(place.host, place.port, into);
-    return ERROR_OK;
-}
-
-static enum error read_role(struct json_object *root, void *into, struct problem *problem)
-{
-    struct json_string_value text;
-    uint8_t *wish = into;
-
-    enum error error = read_text(root, "role", &text, problem);
-    if (error != ERROR_OK)
-        return error;
-    for (*wish = MEMBER_AS_NEEDED; *wish < MEMBER_LEAVES; (*wish)++) {
-        if (text.length == strlen(wishes[*wish]) &&
-            memcmp(text.text, wishes[*wish], text.length) == 0)
-            return ERROR_OK;
-    }
-    return problem_set(problem, ERROR_BAD_JSON,
-                       "\"role\" of the body must be \"voter\", \"spare\" or \"as-needed\"");
-}
-
-static enum error parse_body(const struct request *request,
-                             enum error (*read)(struct json_object *root, void *into,
-                                                struct problem *problem),
-                             void *into, struct problem *problem)
-{
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "the body has one member"};
-    struct json_document *document = NULL;
-
-    enum error error = precondition_refuse(&request->headers, problem);
-    if (error == ERROR_OK)
-        error = json_parse(request->body.data, request->body.length, &limits, &document, problem);
-    if (error == ERROR_OK)
-        error = read(json_root(document), into, problem);
+    enum error error = read_text(request, "peer", &document, &text, problem);
+    if (error == ERROR_OK && !host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &place))
+        error = problem_set(problem, ERROR_BAD_JSON,
+                            "\"peer\" of the body must be the address of the new node, as HOST, "
+                            "HOST:PORT or [V6]:PORT");
+    else if (error == ERROR_OK)
+        host_port_text(place.host, place.port, peer);
     json_free(document);
     return error;
+}
+
+static enum error read_role(const struct request *request, uint8_t *wish, struct problem *problem)
+{
+    struct json_document *document = NULL;
+    struct json_string_value text;
+
+    enum error error = read_text(request, "role", &document, &text, problem);
+    *wish = MEMBER_AS_NEEDED;
+    while (*wish < MEMBER_LEAVES && !json_string_is(&text, wishes[*wish]))
+        ++*wish;
+    json_free(document);
+    if (error != ERROR_OK || *wish < MEMBER_LEAVES)
+        return error;
+    return problem_set(problem, ERROR_BAD_JSON,
+                       "\"role\" of the body must be \"voter\", \"spare\" or \"as-needed\"");
 }
 
 // Whoever is invited would dial in vain, or find that somebody is there.
@@ -392,7 +375,7 @@ void members_post(struct request *request)
     char peer[MEMBER_ADDRESS_MAX];
     struct problem problem = {0};
 
-    enum error error = parse_body(request, read_peer, peer, &problem);
+    enum error error = read_peer(request, peer, &problem);
     if (error == ERROR_OK)
         error = judge_invitation(request, peer, &problem);
     if (error != ERROR_OK) {
@@ -426,7 +409,7 @@ void member_put(struct request *request)
     struct problem problem = {0};
     struct members members;
 
-    if (parse_body(request, read_role, &op.member.wish, &problem) != ERROR_OK) {
+    if (read_role(request, &op.member.wish, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }

@@ -59,8 +59,7 @@ static enum error parse_kind(struct json_object *object, const char *where,
     if (error != ERROR_OK)
         return error;
     for (unsigned i = 0; i < KINDS; i++) {
-        if (strlen(kinds[i].name) == name.length &&
-            memcmp(kinds[i].name, name.text, name.length) == 0) {
+        if (json_string_is(&name, kinds[i].name)) {
             *type = (enum multi_op_type)i;
             return ERROR_OK;
         }
@@ -122,8 +121,8 @@ static enum error parse_encoding(struct json_object *object, const char *where, 
     enum error error = json_get_string(object, "encoding", false, where, &name, &presence, problem);
     if (error != ERROR_OK || presence == JSON_ABSENT)
         return error;
-    *base64 = name.length == 6 && memcmp(name.text, "base64", 6) == 0;
-    if (*base64 || (name.length == 4 && memcmp(name.text, "utf8", 4) == 0))
+    *base64 = json_string_is(&name, "base64");
+    if (*base64 || json_string_is(&name, "utf8"))
         return ERROR_OK;
     return problem_set(problem, ERROR_BAD_JSON, "\"encoding\" of %s must be utf8 or base64", where);
 }

@@ -3,9 +3,9 @@
 #include "storage/state/quota.h"
 
 #include "api/access.h"
-#include "api/json_reader.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 #include "api/resources/list_page.h"
 #include "api/result.h"
@@ -188,17 +188,11 @@ static enum error read_limit(struct json_object *body, const char *name, uint64_
 static enum error parse(const struct request *request, struct quota_op *quota,
                         struct problem *problem)
 {
-    static const char *const members[] = {"max_nodes", "max_bytes", NULL};
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "there are max_nodes and max_bytes"};
+    static const struct body_form form = {
+        {"max_nodes", "max_bytes"}, BODY_VALUES_MAX, "there are max_nodes and max_bytes"};
     struct json_document *document = NULL;
 
-    enum error error =
-        json_parse(request->body.data, request->body.length, &limits, &document, problem);
-    if (error == ERROR_OK)
-        error = json_check_object(json_root(document), members, "the body", problem);
+    enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
         error = read_limit(json_root(document), "max_nodes", &quota->max_nodes, problem);
     if (error == ERROR_OK)

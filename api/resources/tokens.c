@@ -114,10 +114,11 @@ static enum error parse_post(struct request *request, struct json_document **doc
                              struct buffer *grants, uint8_t hash[TOKEN_HASH_BYTES],
                              struct access_op *access, struct problem *problem)
 {
-    static const char *const members[] = {"user", "label", "ttl_ms", "grants", "token", NULL};
+    static const struct body_form form = {
+        {"user", "label", "ttl_ms", "grants", "token"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
     enum json_presence presence = JSON_ABSENT;
 
-    enum error error = access_parse_body(request, members, document, problem);
+    enum error error = body_parse(request, &form, document, problem);
     if (error != ERROR_OK)
         return error;
     struct json_object *body = json_root(*document);

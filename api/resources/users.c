@@ -98,11 +98,12 @@ static enum error parse_put(struct request *request, struct json_document **docu
                             struct buffer *grants, uint8_t hash[TOKEN_HASH_BYTES], struct op *op,
                             struct problem *problem)
 {
-    static const char *const members[] = {"grants", "token", "certificate", "requests_per_s", NULL};
+    static const struct body_form form = {
+        {"grants", "token", "certificate", "requests_per_s"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
     bool has_tokens = strcmp(request_path(request), USER_ANONYMOUS) != 0;
     enum json_presence presence;
 
-    enum error error = access_parse_body(request, members, document, problem);
+    enum error error = body_parse(request, &form, document, problem);
     if (error != ERROR_OK)
         return error;
     struct json_object *body = json_root(*document);
