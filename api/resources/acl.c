@@ -22,25 +22,27 @@ static void write_reply(struct request *request, struct acl acl, bool plain, int
     json_end(&json);
 }
 
+static void reply_acl(struct request *request, struct view *view)
+{
+    struct problem problem = {0};
+    struct znode node;
+
+    problem.error = view_acl(view, request_path(request), request->path_length, &node);
+    if (problem.error == ERROR_NO_NODE)
+        problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
+    if (problem.error == ERROR_OK)
+        write_reply(request, node.acl, node.administered, node.stat.aversion);
+    else
+        reply_problem(request, &problem);
+}
+
 void acl_get(struct request *request)
 {
     struct problem problem = {0};
-    struct live_view view;
-    struct znode node;
 
-    if (znode_refuse_slash(request, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    problem.error = view_acl(view.view, request_path(request), request->path_length, &node);
-    if (problem.error == ERROR_OK)
-        write_reply(request, node.acl, node.administered, node.stat.aversion);
-    else if (problem.error == ERROR_NO_NODE)
-        problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
-    read_end(request, &view);
-    if (problem.error != ERROR_OK)
+    if (znode_refuse_slash(request, &problem) == ERROR_OK)
+        read_then(request, reply_acl);
+    else
         reply_problem(request, &problem);
 }
 

@@ -43,19 +43,20 @@ static void reply_format(struct request *request, const struct node_status *stat
     json_end(&json);
 }
 
-void format_get(struct request *request)
+static void answer_get(struct request *request, struct view *view)
 {
     struct node_status status = {0};
-    struct live_view view;
+    uint32_t format = view_position(view)->format;
 
-    if (!read_begin(request, &view))
-        return;
-    uint32_t format = view_position(view.view)->format;
-    read_end(request, &view);
     request->service->backend.status(request->service->backend.context, &status);
     if (format > status.format) // the apply thread tells the node after its commit
         status.format = format;
     reply_format(request, &status);
+}
+
+void format_get(struct request *request)
+{
+    read_then(request, answer_get);
 }
 
 // ---- The request to switch -----------------------------------------------------------------------
@@ -129,49 +130,56 @@ static enum error check_wish(const struct node_status *status, const struct form
     return ERROR_OK;
 }
 
-// A wish that has left this node may still be granted, so only a request that never sent it can be refused.
-static void ask_leader(struct request *request, const struct node_status *status,
-                       const struct format_wish *wish)
-{
-    struct problem problem = {0};
-    char why[UPGRADE_DETAIL_MAX] = "there is no leader";
-    bool possible = upgrade_is_possible(status, wish, why) && status->leader != 0;
+// What the request keeps while it waits.
+struct switching {
+    struct format_wish wish;
+    bool settled; // it has waited SETTLE_MS
+    bool sent;    // the wish has left this node and may still be granted, so it cannot be refused
+};
 
-    if (request->read_waited && request->read.wish.format != 0)
+// Replies, or waits and looks again.
+static void ask_leader(struct request *request)
+{
+    struct switching *switching = request->kept;
+    const struct format_wish *wish = &switching->wish;
+    char why[UPGRADE_DETAIL_MAX] = "there is no leader";
+    struct node_status status = {0};
+    struct problem problem = {0};
+
+    request->service->backend.status(request->service->backend.context, &status);
+    if (check_wish(&status, wish, &problem) != ERROR_OK) {
+        reply_problem(request, &problem);
+        return;
+    }
+    bool possible = upgrade_is_possible(&status, wish, why) && status.leader != 0;
+    if (wish->format == status.format || (possible && request->query.value[QUERY_DRY])) {
+        reply_format(request, &status);
+    } else if (switching->sent) {
         problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
                     "this node has not seen the switch to format %u in time, and it may still "
                     "happen; some nodes may already refuse an older release; ask again",
                     wish->format);
-    else if (possible && request->query.value[QUERY_DRY])
-        reply_format(request, status);
-    else if (possible)
-        read_until_format(request, wish);
-    else if (!read_has_paused(request))
-        read_pause(request, SETTLE_MS);
-    else
+    } else if (possible) {
+        switching->sent = true;
+        read_await(request, (struct read_wait){.wish = *wish}, ask_leader);
+    } else if (!switching->settled) {
+        switching->settled = true;
+        read_sleep(request, SETTLE_MS, ask_leader);
+    } else {
         problem_set(&problem, ERROR_UPGRADE_UNFINISHED,
                     "the cluster cannot switch to format %u: %s", wish->format, why);
+    }
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
 }
 
 void format_put(struct request *request)
 {
-    struct node_status status = {0};
-    struct format_wish wish = {0};
+    struct switching *switching = request_keep(request, sizeof *switching, NULL);
     struct problem problem = {0};
 
-    if (parse(request, &wish, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_admit(request))
-        return;
-    request->service->backend.status(request->service->backend.context, &status);
-    if (check_wish(&status, &wish, &problem) != ERROR_OK)
-        reply_problem(request, &problem);
-    else if (wish.format == status.format)
-        reply_format(request, &status);
+    if (parse(request, &switching->wish, &problem) == ERROR_OK)
+        read_check_session(request, ask_leader);
     else
-        ask_leader(request, &status, &wish);
+        reply_problem(request, &problem);
 }

@@ -62,35 +62,40 @@ static void tell(struct request *request, uint16_t leader)
     json_end(&json);
 }
 
-// Whether it has waited for this node, not for a barrier.
-static bool has_waited(const struct request *request, uint16_t node)
+// What the request keeps while it waits.
+struct handing {
+    uint16_t node;
+    bool waited; // for that node to lead
+};
+
+// Replies, or waits and looks again.
+static void hand_over(struct request *request)
 {
-    return request->read_waited && request->read.leader == node;
+    struct handing *handing = request->kept;
+    struct node_status status = {0};
+    struct problem problem = {0};
+
+    request->service->backend.status(request->service->backend.context, &status);
+    if (status.leader == handing->node) {
+        tell(request, handing->node);
+        return;
+    }
+    problem.error = judge(&status, handing->node, handing->waited, &problem);
+    handing->waited = true;
+    if (problem.error == ERROR_OK)
+        read_await(request, (struct read_wait){.leader = handing->node}, hand_over);
+    else
+        reply_problem(request, &problem);
 }
 
 void leader_put(struct request *request)
 {
-    struct node_status status = {0};
+    struct handing *handing = request_keep(request, sizeof *handing, NULL);
     struct problem problem = {0};
-    uint16_t node = 0;
 
-    problem.error = precondition_refuse(&request->headers, &problem);
-    if (problem.error == ERROR_OK)
-        problem.error = parse(request, &node, &problem);
-    if (problem.error != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_admit(request))
-        return;
-    request->service->backend.status(request->service->backend.context, &status);
-    if (status.leader == node) {
-        tell(request, node);
-        return;
-    }
-    problem.error = judge(&status, node, has_waited(request, node), &problem);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (precondition_refuse(&request->headers, &problem) == ERROR_OK &&
+        parse(request, &handing->node, &problem) == ERROR_OK)
+        read_check_session(request, hand_over);
     else
-        read_until_leads(request, node);
+        reply_problem(request, &problem);
 }

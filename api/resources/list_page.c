@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // It ends with its items or its bytes, whichever are too many first.
+#include "api/read.h"
 #include "api/resources/list_page.h"
 
 #include "api/resources/cursor.h"
 
 enum { ITEMS_DEFAULT = 1000 };
 
-enum error list_page_parse(const struct request *request, struct list_page *page,
-                           struct problem *problem)
+static enum error parse(const struct request *request, struct list_page *page,
+                        struct problem *problem)
 {
     const struct query *query = &request->query;
     uint32_t most = request->service->limits.list_items;
@@ -25,15 +26,41 @@ enum error list_page_parse(const struct request *request, struct list_page *page
     return ERROR_OK;
 }
 
-void list_page_deinit(struct list_page *page)
+static void deinit(void *kept)
 {
+    struct list_page *page = kept;
+
     buffer_deinit(&page->after);
     buffer_deinit(&page->last);
 }
 
-bool list_page_takes(struct list_page *page, const struct request *request, const char *name,
-                     size_t length)
+void list_page_read(struct request *request, read_answer answer)
 {
+    struct list_page *page = request_keep(request, sizeof *page, deinit);
+    struct problem problem = {0};
+
+    if (parse(request, page, &problem) == ERROR_OK)
+        read_then(request, answer);
+    else
+        reply_problem(request, &problem);
+}
+
+struct list_page *list_page_open(struct request *request, const char *name)
+{
+    struct list_page *page = request->kept;
+
+    page->request = request;
+    page->json = reply_json(request, 200);
+    json_open(&page->json, '{');
+    json_key(&page->json, name);
+    json_open(&page->json, '[');
+    return page;
+}
+
+bool list_page_takes(struct list_page *page, const char *name, size_t length)
+{
+    const struct request *request = page->request;
+
     page->more = page->count == page->most ||
                  request->reply.body.length >= request->service->limits.page_bytes;
     if (page->more)
@@ -44,14 +71,19 @@ bool list_page_takes(struct list_page *page, const struct request *request, cons
     return true;
 }
 
-void list_page_write_next(const struct list_page *page, struct json_writer *json)
+void list_page_close(struct list_page *page, enum error error)
 {
+    struct problem problem = {.error = error};
     struct buffer next = {0};
 
-    if (!page->more)
-        return;
-    cursor_encode(&next, page->last.data, page->last.length);
-    json_key(json, "next");
-    json_text(json, next.data, next.length);
-    buffer_deinit(&next);
+    json_close(&page->json, ']');
+    if (page->more) {
+        cursor_encode(&next, page->last.data, page->last.length);
+        json_member_text(&page->json, "next", next.data, next.length);
+        buffer_deinit(&next);
+    }
+    json_close(&page->json, '}');
+    json_end(&page->json);
+    if (error != ERROR_OK)
+        reply_problem(page->request, &problem);
 }

@@ -70,15 +70,12 @@ static void refuse_unknown(struct request *request, const struct node_status *st
 }
 
 // Behind the barrier of the read the status knows of every change that was acknowledged before.
-static bool look(struct request *request, struct node_status *status, struct members *members)
+static bool look(struct request *request, struct view *view, struct node_status *status,
+                 struct members *members)
 {
     struct problem problem = {0};
-    struct live_view view;
 
-    if (!read_begin(request, &view))
-        return false;
-    problem.error = view_members(view.view, members);
-    read_end(request, &view);
+    problem.error = view_members(view, members);
     request->service->backend.status(request->service->backend.context, status);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
@@ -129,12 +126,12 @@ static void write_invitation(struct json_writer *json, const struct invitation *
     json_close(json, '}');
 }
 
-void members_get(struct request *request)
+static void reply_members(struct request *request, struct view *view)
 {
     struct node_status status = {0};
     struct members members;
 
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
@@ -152,12 +149,17 @@ void members_get(struct request *request)
     json_end(&json);
 }
 
-void member_get(struct request *request)
+void members_get(struct request *request)
+{
+    read_then(request, reply_members);
+}
+
+static void reply_member(struct request *request, struct view *view)
 {
     struct node_status status = {0};
     struct members members;
 
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL) {
@@ -167,6 +169,11 @@ void member_get(struct request *request)
     struct json_writer json = reply_json(request, 200);
     write_member(&json, member, wish_of(&members, member->id));
     json_end(&json);
+}
+
+void member_get(struct request *request)
+{
+    read_then(request, reply_member);
 }
 
 // ---- Changing ------------------------------------------------------------------------------------
@@ -254,18 +261,14 @@ static void finish_delete(struct request *request)
 
 // Who is not there may have left by this very request, which is repeated: the state knows its key. So does who is
 // leaving already.
-void member_delete(struct request *request)
+static void submit_delete(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_MEMBER_GONE, .member.address = ""};
     struct node_status status = {0};
     struct problem problem = {0};
     struct members members;
 
-    if (precondition_refuse(&request->headers, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL && request->headers.value[HEADER_IDEMPOTENCY_KEY] == NULL) {
@@ -283,6 +286,16 @@ void member_delete(struct request *request)
     }
     op.member.node = member != NULL ? member->id : 0;
     submit_op(request, &op, true, finish_delete);
+}
+
+void member_delete(struct request *request)
+{
+    struct problem problem = {0};
+
+    if (precondition_refuse(&request->headers, &problem) == ERROR_OK)
+        read_then(request, submit_delete);
+    else
+        reply_problem(request, &problem);
 }
 
 static void finish_invite(struct request *request)
@@ -402,18 +415,15 @@ static void finish_put(struct request *request)
     json_end(&json);
 }
 
-void member_put(struct request *request)
+static void submit_wish(struct request *request, struct view *view)
 {
-    struct op op = {.type = OP_MEMBER_WISH, .member.address = ""};
+    const uint8_t *wish = request->kept;
+    struct op op = {.type = OP_MEMBER_WISH, .member = {.address = "", .wish = *wish}};
     struct node_status status = {0};
     struct problem problem = {0};
     struct members members;
 
-    if (read_role(request, &op.member.wish, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL) {
@@ -428,4 +438,15 @@ void member_put(struct request *request)
     }
     op.member.node = member->id;
     submit_op(request, &op, false, finish_put);
+}
+
+void member_put(struct request *request)
+{
+    uint8_t *wish = request_keep(request, sizeof *wish, NULL);
+    struct problem problem = {0};
+
+    if (read_role(request, wish, &problem) == ERROR_OK)
+        read_then(request, submit_wish);
+    else
+        reply_problem(request, &problem);
 }

@@ -5,6 +5,7 @@
 #include "api/resources/multi_parse.h"
 #include "api/resources/multi_read.h"
 #include "api/precondition.h"
+#include "api/read.h"
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
@@ -122,11 +123,14 @@ static void finish_multi(struct request *request)
 }
 
 // What execution would say of it, before anything is looked at.
-static void refuse_op(struct request *request, const struct multi *multi, size_t refused,
-                      const struct problem *problem)
+static void refuse_op(struct request *request, const struct multi *multi, size_t refused)
 {
-    struct json_writer json = reply_problem_open(request, problem);
+    const struct op *denied = &multi->ops[refused].op;
+    enum level needed = multi->reads || denied->type == OP_CHECK ? LEVEL_READ : LEVEL_WRITE;
+    struct problem problem = {0};
 
+    access_refuse(request, denied->path, denied->path_length, needed, &problem);
+    struct json_writer json = reply_problem_open(request, &problem);
     json_member_number(&json, "failed_op", refused);
     json_key(&json, "results");
     json_open(&json, '[');
@@ -136,7 +140,7 @@ static void refuse_op(struct request *request, const struct multi *multi, size_t
         json_open(&json, '{');
         json_member_string(&json, "op", multi_op_name(multi->ops[i].type));
         json_member_text(&json, "path", op->path, op->path_length);
-        json_member_string(&json, "code", error_entry(i == refused ? problem->error : error)->code);
+        json_member_string(&json, "code", error_entry(i == refused ? problem.error : error)->code);
         json_close(&json, '}');
     }
     json_close(&json, ']');
@@ -151,21 +155,16 @@ static bool may(const struct request *request, const struct multi *multi, const 
     return principal_permits(&request->asker.principal, op) == ERROR_OK;
 }
 
+static void run(struct request *request);
+
 // Each operation by itself. False: one is refused, and the reply says which; or others are asked first.
 static bool is_permitted(struct request *request, const struct multi *multi)
 {
-    struct problem problem = {0};
-
     for (size_t i = 0; i < multi->count; i++) {
-        const struct op *op = &multi->ops[i].op;
-        bool reads = multi->reads || op->type == OP_CHECK;
-        if (may(request, multi, op))
+        if (may(request, multi, &multi->ops[i].op))
             continue;
-        if (access_ask(request))
-            return false;
-        access_refuse(request, op->path, op->path_length, reads ? LEVEL_READ : LEVEL_WRITE,
-                      &problem);
-        refuse_op(request, multi, i, &problem);
+        if (!read_ask_rights(request, run))
+            refuse_op(request, multi, i);
         return false;
     }
     return true;
@@ -204,7 +203,8 @@ static void submit_writes(struct request *request, const struct multi *multi)
     submit_command(request, encoded, shrinks, finish_multi);
 }
 
-void multi_post(struct request *request)
+// Parses the body, unless that is done. False: the reply is a problem.
+static bool parse(struct request *request, struct multi *multi)
 {
     const struct api_limits *limits = &request->service->limits;
     const struct multi_limits bounds = {.json_depth = limits->json_depth,
@@ -213,14 +213,43 @@ void multi_post(struct request *request)
                                         .container_retention_ms = limits->container_retention_ms,
                                         .asker = &request->asker.principal};
     struct problem problem = {0};
-    struct multi multi = {0};
 
-    enum error error = precondition_refuse(&request->headers, &problem);
-    if (error == ERROR_OK)
-        error = multi_parse(request->body.data, request->body.length, &bounds, &multi, &problem);
-    if (error != ERROR_OK)
-        reply_problem(request, &problem);
-    else if (is_permitted(request, &multi))
-        (multi.reads ? multi_read : submit_writes)(request, &multi);
-    multi_free(&multi);
+    if (multi->count > 0)
+        return true;
+    if (precondition_refuse(&request->headers, &problem) == ERROR_OK &&
+        multi_parse(request->body.data, request->body.length, &bounds, multi, &problem) == ERROR_OK)
+        return true;
+    reply_problem(request, &problem);
+    return false;
+}
+
+// The user's rights are checked again, because the view may have changed them.
+static void reply_reads(struct request *request, struct view *view)
+{
+    struct multi *multi = request->kept;
+
+    if (parse(request, multi) && is_permitted(request, multi))
+        multi_read_all(request, view, multi);
+    multi_free(multi);
+}
+
+// A parsed body takes many times the memory that the budget counts for its text. So it is freed
+// while the request waits, and parsed again afterwards.
+static void run(struct request *request)
+{
+    struct multi *multi = request->kept;
+
+    if (parse(request, multi) && is_permitted(request, multi)) {
+        if (multi->reads)
+            read_then(request, reply_reads);
+        else
+            submit_writes(request, multi);
+    }
+    multi_free(multi);
+}
+
+void multi_post(struct request *request)
+{
+    request_keep(request, sizeof(struct multi), NULL);
+    run(request);
 }

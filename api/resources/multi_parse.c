@@ -333,4 +333,5 @@ void multi_free(struct multi *multi)
     free(multi->lists);
     free(multi->ops);
     json_free(multi->document);
+    *multi = (struct multi){0};
 }

@@ -41,5 +41,6 @@ struct multi_limits {
 // Errors: BAD_JSON, BAD_ARGUMENTS, INVALID_ACL, BODY_TOO_LARGE; multi_free in every case.
 enum error multi_parse(const void *text, size_t length, const struct multi_limits *limits,
                        struct multi *multi, struct problem *problem);
+// Leaves the multi empty.
 void multi_free(struct multi *multi);
 const char *multi_op_name(enum multi_op_type type);

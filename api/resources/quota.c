@@ -64,20 +64,12 @@ static enum error check_path(const struct request *request, struct problem *prob
     return problem_set(problem, ERROR_BAD_PATH, "the path is not valid: %s", reason);
 }
 
-void quota_get(struct request *request)
+static void answer_get(struct request *request, struct view *view)
 {
     struct problem problem = {0};
-    struct live_view view;
     struct quota quota;
 
-    if (check_path(request, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    enum error error = view_quota(view.view, request_path(request), request->path_length, &quota);
-    read_end(request, &view);
+    enum error error = view_quota(view, request_path(request), request->path_length, &quota);
     if (error != ERROR_OK) {
         refuse(request, error);
     } else if (access_level(request, quota.path, quota.path_length) < LEVEL_READ) {
@@ -88,58 +80,42 @@ void quota_get(struct request *request)
     }
 }
 
-// ---- The list ------------------------------------------------------------------------------------
+void quota_get(struct request *request)
+{
+    struct problem problem = {0};
 
-struct listing {
-    struct request *request;
-    struct json_writer json;
-    struct list_page page;
-};
+    if (check_path(request, &problem) == ERROR_OK)
+        read_then(request, answer_get);
+    else
+        reply_problem(request, &problem);
+}
+
+// ---- The list ------------------------------------------------------------------------------------
 
 static bool write_item(void *context, const struct quota *quota)
 {
-    struct listing *listing = context;
+    struct list_page *page = context;
 
-    if (access_level(listing->request, quota->path, quota->path_length) < LEVEL_READ)
+    if (access_level(page->request, quota->path, quota->path_length) < LEVEL_READ)
         return true;
-    if (!list_page_takes(&listing->page, listing->request, quota->path, quota->path_length))
+    if (!list_page_takes(page, quota->path, quota->path_length))
         return false;
-    write_quota(&listing->json, quota);
+    write_quota(&page->json, quota);
     return true;
 }
 
-static void reply_quotas(struct request *request, struct view *view, struct listing *listing)
+static void reply_quotas(struct request *request, struct view *view)
 {
-    const struct buffer *after = &listing->page.after;
-    struct problem problem = {0};
+    struct list_page *page = list_page_open(request, "quotas");
 
-    listing->json = reply_json(request, 200);
-    json_open(&listing->json, '{');
-    json_key(&listing->json, "quotas");
-    json_open(&listing->json, '[');
-    problem.error =
-        view_quotas(view, (const char *)after->data, after->length, write_item, listing);
-    json_close(&listing->json, ']');
-    list_page_write_next(&listing->page, &listing->json);
-    json_close(&listing->json, '}');
-    json_end(&listing->json);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    enum error error =
+        view_quotas(view, (const char *)page->after.data, page->after.length, write_item, page);
+    list_page_close(page, error);
 }
 
 void quotas_get(struct request *request)
 {
-    struct listing listing = {.request = request};
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (list_page_parse(request, &listing.page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        reply_quotas(request, view.view, &listing);
-        read_end(request, &view);
-    }
-    list_page_deinit(&listing.page);
+    list_page_read(request, reply_quotas);
 }
 
 // ---- Changing ------------------------------------------------------------------------------------

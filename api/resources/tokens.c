@@ -233,24 +233,30 @@ static enum error list(struct request *request, struct view *view, const char *n
     return error;
 }
 
-void tokens_get(struct request *request)
+// The user's rights are checked again, because the view may have changed them.
+static void reply_tokens(struct request *request, struct view *view)
 {
     struct problem problem = {0};
-    struct live_view view;
     const char *name;
     size_t length;
 
-    if (find_user(request, &name, &length, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    problem.error = list(request, view.view, name, length);
-    read_end(request, &view);
+    if (find_user(request, &name, &length, &problem) == ERROR_OK)
+        problem.error = list(request, view, name, length);
     if (problem.error == ERROR_NOT_FOUND)
         problem_set(&problem, ERROR_NOT_FOUND, "there is no user %.*s",
                     (int)(length < USER_NAME_MAX ? length : USER_NAME_MAX), name);
     if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+}
+
+void tokens_get(struct request *request)
+{
+    struct problem problem = {0};
+    const char *name;
+    size_t length;
+
+    if (find_user(request, &name, &length, &problem) == ERROR_OK)
+        read_then(request, reply_tokens);
+    else
         reply_problem(request, &problem);
 }

@@ -196,66 +196,43 @@ static void reply_user(struct request *request, struct view *view)
     reply_check_unchanged(request);
 }
 
-void user_get(struct request *request)
+static bool may_see(struct request *request)
 {
-    bool himself = strcmp(request->asker.principal.name, request_path(request)) == 0;
     struct problem problem = {0};
-    struct live_view view;
 
-    if (!himself && !access_is_admin(request)) {
-        access_refuse(request, "/", 1, LEVEL_ADMIN, &problem);
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        reply_user(request, view.view);
-        read_end(request, &view);
-    }
+    if (strcmp(request->asker.principal.name, request_path(request)) == 0 ||
+        access_is_admin(request))
+        return true;
+    access_refuse(request, "/", 1, LEVEL_ADMIN, &problem);
+    reply_problem(request, &problem);
+    return false;
 }
 
-struct listing {
-    const struct request *request;
-    struct json_writer json;
-    struct list_page page;
-};
+void user_get(struct request *request)
+{
+    read_if(request, may_see, reply_user);
+}
 
 static bool write_item(void *context, const struct user *user)
 {
-    struct listing *listing = context;
+    struct list_page *page = context;
 
-    if (!list_page_takes(&listing->page, listing->request, user->name, strlen(user->name)))
+    if (!list_page_takes(page, user->name, strlen(user->name)))
         return false;
-    write_user(&listing->json, user);
+    write_user(&page->json, user);
     return true;
 }
 
-static void reply_users(struct request *request, struct view *view, struct listing *listing)
+static void reply_users(struct request *request, struct view *view)
 {
-    const struct buffer *after = &listing->page.after;
-    struct problem problem = {0};
+    struct list_page *page = list_page_open(request, "users");
 
-    listing->json = reply_json(request, 200);
-    json_open(&listing->json, '{');
-    json_key(&listing->json, "users");
-    json_open(&listing->json, '[');
-    problem.error = view_users(view, (const char *)after->data, after->length, write_item, listing);
-    json_close(&listing->json, ']');
-    list_page_write_next(&listing->page, &listing->json);
-    json_close(&listing->json, '}');
-    json_end(&listing->json);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    enum error error =
+        view_users(view, (const char *)page->after.data, page->after.length, write_item, page);
+    list_page_close(page, error);
 }
 
 void users_get(struct request *request)
 {
-    struct listing listing = {.request = request};
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (list_page_parse(request, &listing.page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        reply_users(request, view.view, &listing);
-        read_end(request, &view);
-    }
-    list_page_deinit(&listing.page);
+    list_page_read(request, reply_users);
 }
