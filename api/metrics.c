@@ -187,7 +187,7 @@ static void write_audit(struct buffer *text, const struct audit *audit)
                        counter_read(&audit->refused));
     exposition_counter(text, "curlew_audit_lines_lost_total",
                        "Lines of the audit log that could not be written.",
-                       audit->file != NULL ? audit_file_lost(audit->file) : 0);
+                       audit->file != NULL ? line_queue_lost(audit->file) : 0);
 }
 
 static void write_certificate(struct buffer *text, const struct tls_front *tls)

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log_json.h"
 #include "base/timestamp.h"
+#include "edge/audit_file.h"
 #include "edge/credential.h"
 
 enum {
@@ -31,7 +32,7 @@ enum error audit_open(struct audit *audit, const char *path, struct failure *fai
 void audit_drain(struct audit *audit)
 {
     if (audit->file != NULL)
-        audit_file_drain(audit->file);
+        line_queue_drain(audit->file);
 }
 
 void audit_tick(struct audit *audit)
@@ -223,7 +224,7 @@ static void write_line(struct audit *audit, const struct audit_entry *entry,
     if (left_out > 0)
         buffer_printf(&line, ",\"refusals_left_out\":%" PRIu64, left_out);
     buffer_text(&line, "}\n");
-    audit_file_put(audit->file, (const char *)line.data, line.length);
+    line_queue_put(audit->file, (const char *)line.data, line.length);
     buffer_deinit(&line);
 }
 

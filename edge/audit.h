@@ -5,15 +5,16 @@
 // Without a file (--audit) the ordinary log tells of changes of users and tokens, and how many requests were refused.
 #pragma once
 
+#include "base/failure.h"
+#include "base/line_queue.h"
 #include "base/log.h"
 #include "base/metrics.h"
-#include "edge/audit_file.h"
 #include "edge/client_address.h"
 #include "storage/state/access.h"
 
 // One node's, part of the lobby. Zeroed it has no file.
 struct audit {
-    struct audit_file *file; // NULL: none
+    struct line_queue *file; // NULL: none
     atomic_uint node;        // its number; 0: it has none yet
     struct counter refused;
     struct log_pace pace; // of lines about refusals

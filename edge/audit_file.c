@@ -11,17 +11,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/line_queue.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/timestamp.h"
 
 enum { ROOM_BYTES = 1 << 20, MODE = 0640, LOST_MAX = 96 };
 
+// Only the thread of the queue uses it.
 struct audit_file {
     const char *path; // NULL: standard output. Owned
-    struct line_queue *lines;
-    // The thread's:
     int fd;
     struct log_pace troubles; // that were logged
 };
@@ -113,7 +111,7 @@ static bool tell_lost(void *context, uint64_t lost)
     return write_lines(context, line, (size_t)length) == 0;
 }
 
-enum error audit_file_open(const char *path, struct audit_file **file, struct failure *failure)
+enum error audit_file_open(const char *path, struct line_queue **lines, struct failure *failure)
 {
     bool output = strcmp(path, "-") == 0;
     int fd = output ? STDOUT_FILENO : open_path(path);
@@ -121,25 +119,10 @@ enum error audit_file_open(const char *path, struct audit_file **file, struct fa
     if (fd < 0)
         return failure_set(failure, ERROR_IO, "--audit %s cannot be opened to append: %s", path,
                            strerror(errno));
-    *file = memory_zalloc(sizeof **file);
-    (*file)->path = output ? NULL : memory_string(path);
-    (*file)->fd = fd;
-    const struct line_sink sink = {.context = *file, .write = write_lines, .tell_lost = tell_lost};
-    (*file)->lines = line_queue_start("audit", ROOM_BYTES, &sink);
+    struct audit_file *file = memory_zalloc(sizeof *file);
+    file->path = output ? NULL : memory_string(path);
+    file->fd = fd;
+    const struct line_sink sink = {.context = file, .write = write_lines, .tell_lost = tell_lost};
+    *lines = line_queue_start("audit", ROOM_BYTES, &sink);
     return ERROR_OK;
-}
-
-void audit_file_put(struct audit_file *file, const char *line, size_t length)
-{
-    line_queue_put(file->lines, line, length);
-}
-
-void audit_file_drain(struct audit_file *file)
-{
-    line_queue_drain(file->lines);
-}
-
-uint64_t audit_file_lost(const struct audit_file *file)
-{
-    return line_queue_lost(file->lines);
 }
