@@ -9,27 +9,8 @@
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "base/assert.h"
 
 enum { RESULT_BYTES = 256 }; // of an operation in the reply, about
-
-static const char *name_of(uint8_t type)
-{
-    switch (type) {
-    case OP_CHECK:
-        return multi_op_name(MULTI_CHECK);
-    case OP_CREATE:
-        return multi_op_name(MULTI_CREATE);
-    case OP_SET:
-        return multi_op_name(MULTI_SET);
-    case OP_DELETE:
-        return multi_op_name(MULTI_DELETE);
-    case OP_SET_ACL:
-        return multi_op_name(MULTI_SET_ACL);
-    default:
-        UNREACHABLE();
-    }
-}
 
 static void write_result_head(struct json_writer *json, const struct op *op,
                               const struct op_result *outcome)
@@ -37,7 +18,7 @@ static void write_result_head(struct json_writer *json, const struct op *op,
     bool named = (outcome->flags & RESULT_HAS_PATH) != 0;
 
     json_open(json, '{');
-    json_member_string(json, "op", name_of(op->type));
+    json_member_string(json, "op", multi_write_name(op->type));
     json_member_text(json, "path", named ? outcome->path : op->path,
                      named ? outcome->path_length : op->path_length);
 }

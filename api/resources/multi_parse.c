@@ -9,6 +9,7 @@
 
 #include "api/acl_json.h"
 #include "api/resources/lifetime.h"
+#include "base/assert.h"
 #include "base/memory.h"
 
 enum {
@@ -47,6 +48,15 @@ static const struct kind kinds[KINDS] = {
 const char *multi_op_name(enum multi_op_type type)
 {
     return kinds[type].name;
+}
+
+const char *multi_write_name(uint8_t type)
+{
+    for (unsigned i = 0; i < KINDS; i++) {
+        if (kinds[i].type == type)
+            return kinds[i].name;
+    }
+    UNREACHABLE();
 }
 
 static enum error parse_kind(struct json_object *object, const char *where,
@@ -153,16 +163,6 @@ static enum error parse_data(struct json_object *object, const char *where, bool
     return error;
 }
 
-static enum error check_value(const struct op *op, const char *where, uint32_t most,
-                              struct problem *problem)
-{
-    if (op->data_length <= most)
-        return ERROR_OK;
-    return problem_set(problem, ERROR_BODY_TOO_LARGE,
-                       "the value of %s has %zu bytes, the limit is %u (--max-body-bytes)", where,
-                       op->data_length, most);
-}
-
 static enum error parse_flag(struct json_object *object, const char *name, enum op_flag flag,
                              const char *where, struct op *op, struct problem *problem)
 {
@@ -226,7 +226,7 @@ static enum error parse_lifetime(struct json_object *object, const char *where,
 
 static enum error parse_op(struct json_object *object, const char *where,
                            const struct multi_limits *limits, struct multi_op *into,
-                           struct buffer *decoded, struct buffer *list, struct problem *problem)
+                           struct problem *problem)
 {
     static const char *const any[] = {
         "op",         "path",          "data",      "encoding",  "parents",
@@ -258,13 +258,18 @@ static enum error parse_op(struct json_object *object, const char *where,
     if (error == ERROR_OK && into->type == MULTI_CREATE)
         error = parse_lifetime(object, where, limits, &into->op, problem);
     if (error == ERROR_OK)
-        error =
-            acl_json_read(object, where, limits->asker, list, &into->op.acl, &presence, problem);
+        error = acl_json_read(object, where, limits->asker, &into->list, &into->op.acl, &presence,
+                              problem);
     if (error == ERROR_OK && into->type == MULTI_SET_ACL && presence == JSON_ABSENT)
         error = problem_set(problem, ERROR_BAD_JSON, "%s has no \"acl\"", where);
     if (error == ERROR_OK && (into->type == MULTI_CREATE || into->type == MULTI_SET))
-        error = parse_data(object, where, into->type == MULTI_SET, &into->op, decoded, problem);
-    return error == ERROR_OK ? check_value(&into->op, where, limits->value_bytes, problem) : error;
+        error =
+            parse_data(object, where, into->type == MULTI_SET, &into->op, &into->decoded, problem);
+    if (error == ERROR_OK && into->op.data_length > limits->value_bytes)
+        error = problem_set(problem, ERROR_BODY_TOO_LARGE,
+                            "the value of %s has %zu bytes, the limit is %u (--max-body-bytes)",
+                            where, into->op.data_length, limits->value_bytes);
+    return error;
 }
 
 static enum error parse_ops(struct json_object *array, const struct multi_limits *limits,
@@ -274,13 +279,10 @@ static enum error parse_ops(struct json_object *array, const struct multi_limits
     enum error error = ERROR_OK;
 
     multi->ops = memory_zalloc(multi->count * sizeof *multi->ops);
-    multi->decoded = memory_zalloc(multi->count * sizeof *multi->decoded);
-    multi->lists = memory_zalloc(multi->count * sizeof *multi->lists);
     for (size_t i = 0; i < multi->count && error == ERROR_OK; i++) {
         struct multi_op *op = &multi->ops[i];
         snprintf(where, sizeof where, "ops[%zu]", i);
-        error = parse_op(json_array_at(array, i), where, limits, op, &multi->decoded[i],
-                         &multi->lists[i], problem);
+        error = parse_op(json_array_at(array, i), where, limits, op, problem);
         if (i == 0)
             multi->reads = kinds[op->type].read;
         if (error == ERROR_OK && multi->reads != kinds[op->type].read)
@@ -325,12 +327,10 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
 
 void multi_free(struct multi *multi)
 {
-    for (size_t i = 0; multi->decoded != NULL && i < multi->count; i++)
-        buffer_deinit(&multi->decoded[i]);
-    for (size_t i = 0; multi->lists != NULL && i < multi->count; i++)
-        buffer_deinit(&multi->lists[i]);
-    free(multi->decoded);
-    free(multi->lists);
+    for (size_t i = 0; i < multi->count; i++) {
+        buffer_deinit(&multi->ops[i].decoded);
+        buffer_deinit(&multi->ops[i].list);
+    }
     free(multi->ops);
     json_free(multi->document);
     *multi = (struct multi){0};

@@ -19,15 +19,15 @@ enum multi_op_type {
 struct multi_op {
     enum multi_op_type type;
     struct op op; // for writes all of it, for reads the path; strings point into the document
+    struct buffer decoded; // the data, if it came as base64; owned
+    struct buffer list;    // the access list; owned
 };
 
 struct multi {
     struct json_document *document; // keeps the strings
     struct multi_op *ops;           // owned
     size_t count;
-    struct buffer *decoded; // data of the ops that came as base64, owned; one per op or NULL
-    struct buffer *lists;   // access lists, likewise
-    bool reads;             // all ops read; else all write
+    bool reads; // all ops read; else all write
 };
 
 struct multi_limits {
@@ -44,3 +44,5 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
 // Leaves the multi empty.
 void multi_free(struct multi *multi);
 const char *multi_op_name(enum multi_op_type type);
+// The name of a write, from its enum op_type.
+const char *multi_write_name(uint8_t type);
