@@ -65,13 +65,18 @@ bool etag_next(const char **at, struct etag_member *member)
     return true;
 }
 
+bool etag_is_star(const char *list)
+{
+    list = skip_blanks(list);
+    return list[0] == '*' && *skip_blanks(list + 1) == '\0';
+}
+
 bool etag_list_has(const char *list, const char *etag)
 {
     struct etag_member member;
     size_t length = strlen(etag);
 
-    list = skip_blanks(list);
-    if (list[0] == '*' && *skip_blanks(list + 1) == '\0')
+    if (etag_is_star(list))
         return true;
     while (etag_next(&list, &member)) {
         if (member.length + 2 == length && memcmp(member.opaque, etag + 1, member.length) == 0)

@@ -26,6 +26,8 @@ struct etag_member {
 };
 bool etag_next(const char **at, struct etag_member *member);
 
+// Whether the value of If-Match or If-None-Match is "*".
+bool etag_is_star(const char *list);
 // Whether the value of If-None-Match, "*" or a list, has the tag (weak comparison).
 bool etag_list_has(const char *list, const char *etag);
 // The mzxid in a tag: the digits before the first dot, the end, or the hyphen with which Apache adds the coding

@@ -9,11 +9,6 @@
 
 enum { GROUP_BYTES = 64, ESCAPE_BYTES = 6 };
 
-static void put(struct json_writer *json, const char *text, size_t length)
-{
-    buffer_append(json->into, text, length);
-}
-
 static void put_byte(struct json_writer *json, char byte)
 {
     *buffer_reserve(json->into, 1) = (uint8_t)byte;
@@ -123,10 +118,10 @@ static const uint8_t *put_sequence(struct json_writer *json, const uint8_t *at, 
     uint32_t code_point;
 
     if (utf8_next(&next, end, &code_point)) {
-        put(json, (const char *)at, (size_t)(next - at));
+        buffer_append(json->into, at, (size_t)(next - at));
         return next;
     }
-    put(json, "\xef\xbf\xbd", 3);
+    buffer_append(json->into, "\xef\xbf\xbd", 3);
     return at + 1;
 }
 
@@ -141,7 +136,7 @@ void json_text(struct json_writer *json, const void *text, size_t length)
     while (at < end) {
         const uint8_t *run = at;
         at = skip_plain(at, end);
-        put(json, (const char *)run, (size_t)(at - run));
+        buffer_append(json->into, run, (size_t)(at - run));
         if (at < end)
             at = *at < 0x80 ? put_escaped(json, at, end) : put_sequence(json, at, end);
     }
@@ -200,7 +195,7 @@ void json_boolean(struct json_writer *json, bool value)
 void json_null(struct json_writer *json)
 {
     separate(json);
-    put(json, "null", 4);
+    buffer_append(json->into, "null", 4);
 }
 
 void json_end(struct json_writer *json)

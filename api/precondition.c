@@ -8,12 +8,6 @@
 
 #include "api/etag.h"
 
-static bool is_star(const char *value)
-{
-    return strspn(value, " \t*") == strlen(value) && strchr(value, '*') == strrchr(value, '*') &&
-           strchr(value, '*') != NULL;
-}
-
 static enum error parse_match(const char *value, struct op *op, struct problem *problem)
 {
     struct etag_member member;
@@ -46,14 +40,14 @@ enum error precondition_parse(const struct headers *headers, struct op *op, stru
         return problem_set(problem, ERROR_BAD_HEADER,
                            "If-Match and If-None-Match exclude each other");
     if (none_match != NULL) {
-        if (!is_star(none_match))
+        if (!etag_is_star(none_match))
             return problem_set(problem, ERROR_BAD_HEADER,
                                "If-None-Match on a write must be *: the znode must not exist");
         op->flags |= OP_MUST_NOT_EXIST;
     }
     if (match == NULL)
         return ERROR_OK;
-    if (!is_star(match))
+    if (!etag_is_star(match))
         return parse_match(match, op, problem);
     op->flags |= OP_MUST_EXIST;
     return ERROR_OK;
@@ -74,7 +68,7 @@ enum error precondition_read(const struct headers *headers, const struct stat_fi
     const char *value = headers->value[HEADER_IF_MATCH];
     struct op op = {0};
 
-    if (value == NULL || is_star(value))
+    if (value == NULL || etag_is_star(value))
         return ERROR_OK;
     enum error error = parse_match(value, &op, problem);
     for (unsigned i = 0; error == ERROR_OK && i < op.match_count; i++) {

@@ -88,87 +88,70 @@ bool result_take(struct request *request, struct op_result *outcome, result_expl
     return false;
 }
 
-struct subject {
-    int length;
-    const char *text;
-};
-
-static struct subject subject_of(const struct op *op)
+// How much of a path a sentence shows.
+static int shown_of(size_t length)
 {
-    size_t shown = op->path_length < SHOWN_BYTES ? op->path_length : SHOWN_BYTES;
-
-    return (struct subject){.length = (int)shown, .text = op->path};
+    return (int)(length < SHOWN_BYTES ? length : SHOWN_BYTES);
 }
 
 static void explain_no_node(struct problem *problem, const struct op *op, bool multi)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
     bool creates = op->type == OP_CREATE || (op->type == OP_PUT && !(op->flags & OP_HAS_VERSION));
 
     if (creates)
-        problem_set(problem, ERROR_NO_NODE, "the parent of %.*s does not exist%s", path.length,
-                    path.text, multi ? "" : "; ?parents creates missing ancestors");
+        problem_set(problem, ERROR_NO_NODE, "the parent of %.*s does not exist%s", shown, op->path,
+                    multi ? "" : "; ?parents creates missing ancestors");
     else
-        problem_set(problem, ERROR_NO_NODE, "%.*s does not exist", path.length, path.text);
+        problem_set(problem, ERROR_NO_NODE, "%.*s does not exist", shown, op->path);
 }
 
 static void explain_precondition(struct problem *problem, const struct op *op)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
     char etag[ETAG_MAX];
 
     etag_raw(etag, problem->current_mzxid);
     if (op->flags & OP_MUST_NOT_EXIST) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s exists, and If-None-Match: * says that it must not", path.length,
-                    path.text);
+                    "%.*s exists, and If-None-Match: * says that it must not", shown, op->path);
     } else if (problem->has_current && op->match[0] == UINT64_MAX) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
                     "%.*s has the entity tag %s, and If-Match has none that a write can be bound "
                     "to: one with W/ "
                     "is weak, as a proxy that compresses makes it; ?version= with the version that "
                     "was read does the same",
-                    path.length, path.text, etag);
+                    shown, op->path, etag);
     } else if (problem->has_current) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s has the entity tag %s, which is not in If-Match", path.length, path.text,
-                    etag);
+                    "%.*s has the entity tag %s, which is not in If-Match", shown, op->path, etag);
     } else {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s does not exist, and If-Match says that it must", path.length, path.text);
+                    "%.*s does not exist, and If-Match says that it must", shown, op->path);
     }
-}
-
-static void explain_mzxid(struct problem *problem, const struct op *op)
-{
-    struct subject path = subject_of(op);
-
-    problem_set(problem, ERROR_PRECONDITION_FAILED,
-                "%.*s has been changed or deleted since mzxid %" PRIu64, path.length, path.text,
-                op->match[0]);
 }
 
 static void explain_version(struct problem *problem, const struct op *op)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
 
     if (op->type == OP_SET_ACL)
         problem_set(problem, ERROR_BAD_VERSION,
                     "the access list of %.*s is not at version %" PRId32
                     ": GET /v1/acl/... shows its \"aversion\"",
-                    path.length, path.text, op->version);
+                    shown, op->path, op->version);
     else if (problem->has_current)
         problem_set(problem, ERROR_BAD_VERSION, "%.*s is at version %" PRId32 ", you gave %" PRId32,
-                    path.length, path.text, problem->current_version, op->version);
+                    shown, op->path, problem->current_version, op->version);
     else
-        problem_set(problem, ERROR_BAD_VERSION, "%.*s is not at version %" PRId32, path.length,
-                    path.text, op->version);
+        problem_set(problem, ERROR_BAD_VERSION, "%.*s is not at version %" PRId32, shown, op->path,
+                    op->version);
 }
 
 // A result does not name its format. If the newest one allows the path, an older one has refused it.
 static void explain_path(struct problem *problem, const struct op *op)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
     const char *reason = NULL;
 
     for (uint32_t format = FORMAT_NEWEST; format >= FORMAT_FIRST && reason == NULL; format--) {
@@ -177,7 +160,7 @@ static void explain_path(struct problem *problem, const struct op *op)
         else
             path_validate(op->path, op->path_length, format, &reason);
     }
-    problem_set(problem, ERROR_BAD_PATH, "%.*s is not a valid path%s%s", path.length, path.text,
+    problem_set(problem, ERROR_BAD_PATH, "%.*s is not a valid path%s%s", shown, op->path,
                 reason != NULL ? ": " : "", reason != NULL ? reason : "");
 }
 
@@ -191,32 +174,31 @@ static void explain_list(struct problem *problem, const struct op *op)
                          : op->type == OP_CHECK   ? "r"
                          : op->type == OP_SET_ACL ? "a"
                                                   : "w";
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
 
     problem_set(problem, ERROR_NO_AUTH,
                 "the access list of %s%.*s does not permit it (\"%s\"%s): GET /v1/acl/... tells it",
-                above ? "the znode above " : "", path.length, path.text, needed,
+                above ? "the znode above " : "", shown, op->path, needed,
                 op->type == OP_PUT ? ", or \"c\" above it" : "");
 }
 
 static void explain_arguments(struct problem *problem, enum error error, const struct op *op)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
 
     if (path_is_reserved(op->path, op->path_length))
-        problem_set(problem, error, "%.*s is read-only: clients cannot change /zookeeper",
-                    path.length, path.text);
+        problem_set(problem, error, "%.*s is read-only: clients cannot change /zookeeper", shown,
+                    op->path);
     else if (error == ERROR_NO_AUTH)
         explain_list(problem, op);
     else if (path_is_special(op->path, op->path_length))
-        problem_set(problem, error, "%.*s always exists and cannot be deleted", path.length,
-                    path.text);
+        problem_set(problem, error, "%.*s always exists and cannot be deleted", shown, op->path);
 }
 
 // Large values and long names count as several znodes, so there may be fewer znodes.
 static void explain_too_many(struct problem *problem, const struct op *op, bool multi)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
 
     if (op->type == OP_DELETE_TREE)
         problem_set(problem, ERROR_TOO_MANY_NODES,
@@ -224,29 +206,29 @@ static void explain_too_many(struct problem *problem, const struct op *op, bool 
                     " znodes of one transaction (16 KiB of a value or 500 bytes of a name count as "
                     "one); &limit=%" PRIu32
                     " deletes them in parts: repeat it while \"more\" is true",
-                    path.length, path.text, op->limit, op->limit);
+                    shown, op->path, op->limit, op->limit);
     else if ((op->flags & OP_SEQUENTIAL) != 0 && !multi && op->kind != ZNODE_EPHEMERAL)
         problem_set(
             problem, ERROR_TOO_MANY_NODES,
             "no number is left for %.*s: the parent's counter is at its end, and the parent "
             "has too many children or one with the last number; use another parent",
-            path.length, path.text);
+            shown, op->path);
     else if (multi && op->kind != ZNODE_EPHEMERAL)
         problem_set(problem, ERROR_TOO_MANY_NODES,
                     "at %.*s the multi has changed more znodes, or larger values, than one "
                     "transaction may: send it in parts (--max-transaction-nodes)",
-                    path.length, path.text);
+                    shown, op->path);
     else
         problem_set(problem, ERROR_TOO_MANY_NODES,
                     "with %.*s the session owns more znodes, or larger values, than can end in one "
                     "transaction: spread them over several sessions (--max-transaction-nodes)",
-                    path.length, path.text);
+                    shown, op->path);
 }
 
 void result_explain(struct problem *problem, enum error error, const struct op *op,
                     const struct op_result *outcome, bool multi)
 {
-    struct subject path = subject_of(op);
+    int shown = shown_of(op->path_length);
 
     problem->error = error;
     problem->path = op->path;
@@ -255,16 +237,17 @@ void result_explain(struct problem *problem, enum error error, const struct op *
     if (error == ERROR_NO_NODE)
         explain_no_node(problem, op, multi);
     else if (error == ERROR_NODE_EXISTS)
-        problem_set(problem, error, "%.*s exists already", path.length, path.text);
+        problem_set(problem, error, "%.*s exists already", shown, op->path);
     else if (error == ERROR_NOT_EMPTY)
-        problem_set(problem, error, "%.*s has children%s", path.length, path.text,
+        problem_set(problem, error, "%.*s has children%s", shown, op->path,
                     multi ? "" : "; ?recursive deletes them too");
     else if (error == ERROR_TOO_MANY_NODES)
         explain_too_many(problem, op, multi);
     else if (error == ERROR_BAD_VERSION)
         explain_version(problem, op);
     else if (error == ERROR_PRECONDITION_FAILED && multi && op->match_count > 0)
-        explain_mzxid(problem, op);
+        problem_set(problem, error, "%.*s has been changed or deleted since mzxid %" PRIu64, shown,
+                    op->path, op->match[0]);
     else if (error == ERROR_PRECONDITION_FAILED)
         explain_precondition(problem, op);
     else if (error == ERROR_BAD_PATH)
@@ -272,12 +255,12 @@ void result_explain(struct problem *problem, enum error error, const struct op *
     else if (error == ERROR_WRONG_VALUE)
         problem_set(problem, error,
                     "%.*s is no whole number, or would leave the range from -2^53 + 1 to 2^53 - 1",
-                    path.length, path.text);
+                    shown, op->path);
     else if (error == ERROR_QUOTA_EXCEEDED)
         problem_set(problem, error,
                     "%.*s would be more than the quota there allows: GET /v1/quotas%.*s tells how "
                     "much there is; what becomes less is never refused",
-                    path.length, path.text, path.length, path.text);
+                    shown, op->path, shown, op->path);
     else if (error == ERROR_BAD_ARGUMENTS || error == ERROR_NO_AUTH)
         explain_arguments(problem, error, op);
 }
@@ -303,8 +286,7 @@ void result_tell_owner(const struct request *request, struct problem *problem)
     problem->current_owner = node.stat.owner;
     session_id_write(owner, node.stat.owner);
     problem_set(problem, problem->error, "%.*s exists already, and ends with session %s",
-                (int)(problem->path_length < SHOWN_BYTES ? problem->path_length : SHOWN_BYTES),
-                problem->path, owner);
+                shown_of(problem->path_length), problem->path, owner);
 }
 
 // The result has only the operation. If the quota has been removed since, the sentence stays.
@@ -320,7 +302,7 @@ void result_name_quota(const struct request *request, struct problem *problem)
     live_release(request->service->live, &live);
     if (error != ERROR_OK)
         return;
-    int shown = (int)(quota.path_length < SHOWN_BYTES ? quota.path_length : SHOWN_BYTES);
+    int shown = shown_of(quota.path_length);
     problem_set(problem, problem->error,
                 "the transaction would exceed the quota of %.*s: GET /v1/quotas%.*s shows its "
                 "limits and usage",

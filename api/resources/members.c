@@ -178,24 +178,21 @@ void member_get(struct request *request)
 
 // ---- Changing ------------------------------------------------------------------------------------
 
-// A voter that is not ready; 0: all are. `except` does not count.
-static uint16_t find_missing(const struct node_status *status, uint16_t except)
-{
-    for (size_t i = 0; i < status->member_count; i++) {
-        const struct member_status *member = &status->members[i];
-        if (!member->spare && member->id != except && member->reason[0] != '\0')
-            return member->id;
-    }
-    return 0;
-}
-
-static size_t count_ready_voters(const struct node_status *status, uint16_t except)
+// Counts the voters but `except` that are ready. *missing is the first that is not; 0: all are.
+static size_t count_ready_voters(const struct node_status *status, uint16_t except,
+                                 unsigned *missing)
 {
     size_t count = 0;
 
+    *missing = 0;
     for (size_t i = 0; i < status->member_count; i++) {
         const struct member_status *member = &status->members[i];
-        count += !member->spare && member->id != except && member->reason[0] == '\0';
+        if (member->spare || member->id == except)
+            continue;
+        if (member->reason[0] == '\0')
+            count++;
+        else if (*missing == 0)
+            *missing = member->id;
     }
     return count;
 }
@@ -217,7 +214,8 @@ static enum error judge_loss(const struct node_status *status, const struct memb
                              uint16_t node, struct problem *problem)
 {
     size_t voters = status->voters - 1;
-    size_t ready = count_ready_voters(status, node);
+    unsigned missing;
+    size_t ready = count_ready_voters(status, node, &missing);
 
     if (status->voters == 1)
         return problem_set(problem, ERROR_LAST_VOTER,
@@ -231,8 +229,7 @@ static enum error judge_loss(const struct node_status *status, const struct memb
     return problem_set(problem, ERROR_QUORUM_AT_RISK,
                        "n%u is not ready: without n%u only %zu of %zu voters would be, and %zu are "
                        "needed. Bring n%u back or remove it first",
-                       (unsigned)find_missing(status, node), (unsigned)node, ready, voters,
-                       voters / 2 + 1, (unsigned)find_missing(status, node));
+                       missing, (unsigned)node, ready, voters, voters / 2 + 1, missing);
 }
 
 static void explain(struct request *request, struct problem *problem)

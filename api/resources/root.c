@@ -19,11 +19,15 @@ enum { PLACE_MAX = 300 };
     "color-scheme:light dark}pre{padding:1em;overflow:auto;border:1px solid #8888;"                \
     "border-radius:4px}"
 
-static const char *const examples[][2] = {
-    {"write", "curl -X PUT -d hello http://%s/v1/znodes/greeting"},
-    {"read", "curl http://%s/v1/znodes/greeting"},
-    {"list", "curl 'http://%s/v1/znodes?view=children'"},
-    {"follow", "curl -N 'http://%s/v1/watch?recursive'"},
+static const struct {
+    const char *name;
+    const char *command; // up to the host
+    const char *target;  // the rest
+} examples[] = {
+    {"write", "curl -X PUT -d hello http://", "/v1/znodes/greeting"},
+    {"read", "curl http://", "/v1/znodes/greeting"},
+    {"list", "curl 'http://", "/v1/znodes?view=children'"},
+    {"follow", "curl -N 'http://", "/v1/watch?recursive'"},
 };
 
 static const struct {
@@ -67,15 +71,6 @@ static void find_place(const struct request *request, char place[PLACE_MAX])
         snprintf(place, PLACE_MAX, "%.*s", (int)length, host);
 }
 
-static void write_example(struct buffer *into, size_t index, const char *place)
-{
-    const char *gap = strstr(examples[index][1], "%s");
-
-    buffer_append(into, examples[index][1], (size_t)(gap - examples[index][1]));
-    buffer_text(into, place);
-    buffer_text(into, gap + 2);
-}
-
 // ---- For programs and terminals ----------------------------------------------------------------------
 
 static void write_json(struct request *request, const char *place)
@@ -89,8 +84,8 @@ static void write_json(struct request *request, const char *place)
     json_member_string(&json, "about", ABOUT);
     for (size_t i = 0; i < EXAMPLE_COUNT; i++) {
         buffer_clear(&example);
-        write_example(&example, i, place);
-        json_member_text(&json, examples[i][0], example.data, example.length);
+        buffer_printf(&example, "%s%s%s", examples[i].command, place, examples[i].target);
+        json_member_text(&json, examples[i].name, example.data, example.length);
     }
     buffer_deinit(&example);
     json_key(&json, "resources");
@@ -145,12 +140,10 @@ static void write_page(struct request *request, const char *place)
     write_state(body, request);
     buffer_text(body, "<pre>");
     for (size_t i = 0; i < EXAMPLE_COUNT; i++) {
-        struct buffer example = {0};
-        write_example(&example, i, place);
-        buffer_u8(&example, '\0');
-        write_escaped(body, (const char *)example.data);
+        write_escaped(body, examples[i].command);
+        write_escaped(body, place);
+        write_escaped(body, examples[i].target);
         buffer_text(body, "\n");
-        buffer_deinit(&example);
     }
     buffer_text(body, "</pre>\n<ul>\n");
     for (size_t i = 0; i < RESOURCE_COUNT; i++)

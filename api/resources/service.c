@@ -19,7 +19,7 @@ static void get_status(struct request *request, struct node_status *status)
     reply_set_zxid(request, status->zxid);
 }
 
-static void reply_health(struct request *request)
+void livez_get(struct request *request)
 {
     struct json_writer json = reply_json(request, 200);
 
@@ -27,11 +27,6 @@ static void reply_health(struct request *request)
     json_member_string(&json, "status", "ok");
     json_close(&json, '}');
     json_end(&json);
-}
-
-void livez_get(struct request *request)
-{
-    reply_health(request);
 }
 
 static enum error readiness(const struct request *request, const struct node_status *status)
@@ -53,7 +48,7 @@ void readyz_get(struct request *request)
     get_status(request, &status);
     problem.error = readiness(request, &status);
     if (problem.error == ERROR_OK) {
-        reply_health(request);
+        livez_get(request);
         return;
     }
     if (status.reason[0] != '\0')

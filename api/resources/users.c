@@ -25,18 +25,15 @@ static enum error check_name(const struct request *request, struct problem *prob
 
 // ---- Making and changing -------------------------------------------------------------------------
 
-static void write_subject(struct json_writer *json, const char *subject, size_t length)
+// The members that a PUT sets.
+static void write_settings(struct json_writer *json, struct grants grants, const char *subject,
+                           size_t subject_length, uint32_t requests_per_s)
 {
-    if (length == 0)
-        return;
-    json_member_text(json, "certificate", subject, length);
-}
-
-static void write_rate(struct json_writer *json, uint32_t requests_per_s)
-{
-    if (requests_per_s == 0)
-        return;
-    json_member_number(json, "requests_per_s", requests_per_s);
+    grants_json_write(json, grants);
+    if (subject_length > 0)
+        json_member_text(json, "certificate", subject, subject_length);
+    if (requests_per_s > 0)
+        json_member_number(json, "requests_per_s", requests_per_s);
 }
 
 static void finish_put(struct request *request)
@@ -50,12 +47,10 @@ static void finish_put(struct request *request)
     struct json_writer json = reply_json(request, created ? 201 : 200);
     json_open(&json, '{');
     json_member_text(&json, "user", access.user, access.user_length);
-    grants_json_write(&json, (struct grants){access.grants, access.grants_length});
-    write_subject(&json, access.subject, access.subject_length);
-    write_rate(&json, access.requests_per_s);
-    if (created && !access.chosen && outcome.access.token != 0) {
+    write_settings(&json, (struct grants){access.grants, access.grants_length}, access.subject,
+                   access.subject_length, access.requests_per_s);
+    if (created && !access.chosen && outcome.access.token != 0)
         json_member_string(&json, "token", request->secret);
-    }
     json_close(&json, '}');
     json_end(&json);
     request->reply.no_store = true;
@@ -168,9 +163,7 @@ static void write_user(struct json_writer *json, const struct user *user)
 {
     json_open(json, '{');
     json_member_string(json, "user", user->name);
-    grants_json_write(json, user->grants);
-    write_subject(json, user->subject, user->subject_length);
-    write_rate(json, user->requests_per_s);
+    write_settings(json, user->grants, user->subject, user->subject_length, user->requests_per_s);
     json_member_number(json, "ctime", user->ctime);
     json_member_number(json, "mtime", user->mtime);
     json_member_number(json, "tokens", user->token_count);

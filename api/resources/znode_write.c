@@ -162,22 +162,16 @@ static enum error set_lifetime(const struct request *request, struct op *op,
 
 void znode_post(struct request *request)
 {
+    bool sequential = request->query.value[QUERY_SEQUENTIAL] != 0;
     struct op op = znode_op(request, OP_CREATE);
-    const struct query *query = &request->query;
     struct problem problem = {0};
-    enum error error = ERROR_OK;
 
-    if (!query->value[QUERY_SEQUENTIAL])
-        error = znode_refuse_slash(request, &problem);
-    if (error != ERROR_OK || precondition_parse(&request->headers, &op, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (query->value[QUERY_PARENTS])
-        op.flags |= OP_PARENTS;
-    if (query->value[QUERY_SEQUENTIAL])
+    znode_take_query(&request->query, &op);
+    if (sequential)
         op.flags |= OP_SEQUENTIAL;
-    if (set_lifetime(request, &op, &problem) != ERROR_OK) {
+    if ((!sequential && znode_refuse_slash(request, &problem) != ERROR_OK) ||
+        precondition_parse(&request->headers, &op, &problem) != ERROR_OK ||
+        set_lifetime(request, &op, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
