@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // /v1/acl: the access list of one znode.
-#include "api/access.h"
 #include "api/acl_json.h"
 #include "api/precondition.h"
 #include "api/read.h"
@@ -16,69 +15,54 @@ static void write_reply(struct request *request, struct acl acl, bool plain, int
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
+    json_member_text(&json, "path", request_path(request), request->path_length);
     acl_json_write(&json, acl, plain);
-    json_key(&json, "aversion");
-    json_integer(&json, aversion);
+    json_member_integer(&json, "aversion", aversion);
     json_close(&json, '}');
     json_end(&json);
+}
+
+static void reply_acl(struct request *request, struct view *view)
+{
+    struct problem problem = {0};
+    struct znode node;
+
+    problem.error = view_acl(view, request_path(request), request->path_length, &node);
+    if (problem.error == ERROR_NO_NODE)
+        problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
+    if (problem.error == ERROR_OK)
+        write_reply(request, node.acl, node.administered, node.stat.aversion);
+    else
+        reply_problem(request, &problem);
 }
 
 void acl_get(struct request *request)
 {
     struct problem problem = {0};
-    struct live_view view;
-    struct znode node;
 
-    if (znode_refuse_slash(request, &problem) != ERROR_OK) {
+    if (znode_refuse_slash(request, &problem) == ERROR_OK)
+        read_then(request, reply_acl);
+    else
         reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    problem.error = view_acl(view.view, request_path(request), request->path_length, &node);
-    if (problem.error == ERROR_OK)
-        write_reply(request, node.acl, node.administered, node.stat.aversion);
-    else if (problem.error == ERROR_NO_NODE)
-        problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
-    read_end(request, &view);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
-}
-
-static void refuse(struct request *request, const struct op *op, enum error error)
-{
-    struct problem problem = {0};
-
-    result_explain(&problem, error, op, NULL, false);
-    access_explain(request, &problem);
-    reply_problem(request, &problem);
 }
 
 static void finish_put(struct request *request)
 {
     struct op_result outcome;
-    enum error error;
 
-    if (!result_open_single(request, &error, &outcome))
-        return;
-    const struct op op = access_submitted(request);
-    if (error == ERROR_OK)
-        write_reply(request, op.acl, true, outcome.stat.aversion);
-    else
-        refuse(request, &op, error);
+    if (result_take(request, &outcome, znode_explain))
+        write_reply(request, submit_last_op(request).acl, true, outcome.stat.aversion);
 }
 
 // Fills in the op, whose list lies in `list`.
 static enum error parse(const struct request *request, struct buffer *list, struct op *op,
                         struct problem *problem)
 {
-    static const char *const members[] = {"acl", NULL};
+    static const struct body_form form = {{"acl"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
     struct json_document *document = NULL;
     enum json_presence presence = JSON_ABSENT;
 
-    enum error error = access_parse_body(request, members, &document, problem);
+    enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
         error = acl_json_read(json_root(document), "the body", &request->asker.principal, list,
                               &op->acl, &presence, problem);

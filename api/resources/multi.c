@@ -5,30 +5,12 @@
 #include "api/resources/multi_parse.h"
 #include "api/resources/multi_read.h"
 #include "api/precondition.h"
+#include "api/read.h"
 #include "api/reply.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "base/assert.h"
 
 enum { RESULT_BYTES = 256 }; // of an operation in the reply, about
-
-static const char *name_of(uint8_t type)
-{
-    switch (type) {
-    case OP_CHECK:
-        return multi_op_name(MULTI_CHECK);
-    case OP_CREATE:
-        return multi_op_name(MULTI_CREATE);
-    case OP_SET:
-        return multi_op_name(MULTI_SET);
-    case OP_DELETE:
-        return multi_op_name(MULTI_DELETE);
-    case OP_SET_ACL:
-        return multi_op_name(MULTI_SET_ACL);
-    default:
-        UNREACHABLE();
-    }
-}
 
 static void write_result_head(struct json_writer *json, const struct op *op,
                               const struct op_result *outcome)
@@ -36,21 +18,9 @@ static void write_result_head(struct json_writer *json, const struct op *op,
     bool named = (outcome->flags & RESULT_HAS_PATH) != 0;
 
     json_open(json, '{');
-    json_key(json, "op");
-    json_string(json, name_of(op->type));
-    json_key(json, "path");
-    json_text(json, named ? outcome->path : op->path,
-              named ? outcome->path_length : op->path_length);
-}
-
-// The ops that were submitted; they borrow from the submission.
-static struct command submitted_command(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-
-    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
-    return command;
+    json_member_string(json, "op", multi_write_name(op->type));
+    json_member_text(json, "path", named ? outcome->path : op->path,
+                     named ? outcome->path_length : op->path_length);
 }
 
 // Of those that failed, or were taken back, the code; else what the znode has become.
@@ -66,8 +36,7 @@ static void write_results(struct json_writer *json, struct command command, stru
         command_next_op(&command, &op);
         write_result_head(json, &op, &outcome);
         if (result->error != ERROR_OK) {
-            json_key(json, "code");
-            json_string(json, error_entry(outcome.error)->code);
+            json_member_string(json, "code", error_entry(outcome.error)->code);
         } else if ((op.type == OP_CREATE || op.type == OP_SET || op.type == OP_SET_ACL) &&
                    (outcome.flags & RESULT_HAS_STAT) != 0) {
             reply_write_stat(json, &outcome.stat);
@@ -82,9 +51,8 @@ static void reply_results(struct request *request, struct result *result)
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "zxid");
-    json_number(&json, result->zxid);
-    write_results(&json, submitted_command(request), result);
+    json_member_number(&json, "zxid", result->zxid);
+    write_results(&json, submit_last_command(request), result);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -107,7 +75,7 @@ static void explain_failure(struct result result, struct command command, struct
 
 static void reply_failure(struct request *request, struct result *result)
 {
-    struct command command = submitted_command(request);
+    struct command command = submit_last_command(request);
     struct problem problem = {0};
 
     explain_failure(*result, command, &problem);
@@ -116,8 +84,7 @@ static void reply_failure(struct request *request, struct result *result)
     access_explain(request, &problem);
     struct json_writer json = reply_problem_open(request, &problem);
     if (result->failed_op < result->op_count) {
-        json_key(&json, "failed_op");
-        json_number(&json, result->failed_op);
+        json_member_number(&json, "failed_op", result->failed_op);
         write_results(&json, command, result);
     }
     json_close(&json, '}');
@@ -128,7 +95,6 @@ static void finish_multi(struct request *request)
 {
     struct result result;
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return;
     if (result.error == ERROR_OK)
@@ -138,25 +104,24 @@ static void finish_multi(struct request *request)
 }
 
 // What execution would say of it, before anything is looked at.
-static void refuse_op(struct request *request, const struct multi *multi, size_t refused,
-                      const struct problem *problem)
+static void refuse_op(struct request *request, const struct multi *multi, size_t refused)
 {
-    struct json_writer json = reply_problem_open(request, problem);
+    const struct op *denied = &multi->ops[refused].op;
+    enum level needed = multi->reads || denied->type == OP_CHECK ? LEVEL_READ : LEVEL_WRITE;
+    struct problem problem = {0};
 
-    json_key(&json, "failed_op");
-    json_number(&json, refused);
+    access_refuse(request, denied->path, denied->path_length, needed, &problem);
+    struct json_writer json = reply_problem_open(request, &problem);
+    json_member_number(&json, "failed_op", refused);
     json_key(&json, "results");
     json_open(&json, '[');
     for (size_t i = 0; i < multi->count; i++) {
         const struct op *op = &multi->ops[i].op;
         enum error error = i < refused ? ERROR_OK : ERROR_RUNTIME_INCONSISTENCY;
         json_open(&json, '{');
-        json_key(&json, "op");
-        json_string(&json, multi_op_name(multi->ops[i].type));
-        json_key(&json, "path");
-        json_text(&json, op->path, op->path_length);
-        json_key(&json, "code");
-        json_string(&json, error_entry(i == refused ? problem->error : error)->code);
+        json_member_string(&json, "op", multi_op_name(multi->ops[i].type));
+        json_member_text(&json, "path", op->path, op->path_length);
+        json_member_string(&json, "code", error_entry(i == refused ? problem.error : error)->code);
         json_close(&json, '}');
     }
     json_close(&json, ']');
@@ -171,21 +136,16 @@ static bool may(const struct request *request, const struct multi *multi, const 
     return principal_permits(&request->asker.principal, op) == ERROR_OK;
 }
 
+static void run(struct request *request);
+
 // Each operation by itself. False: one is refused, and the reply says which; or others are asked first.
 static bool is_permitted(struct request *request, const struct multi *multi)
 {
-    struct problem problem = {0};
-
     for (size_t i = 0; i < multi->count; i++) {
-        const struct op *op = &multi->ops[i].op;
-        bool reads = multi->reads || op->type == OP_CHECK;
-        if (may(request, multi, op))
+        if (may(request, multi, &multi->ops[i].op))
             continue;
-        if (access_ask(request))
-            return false;
-        access_refuse(request, op->path, op->path_length, reads ? LEVEL_READ : LEVEL_WRITE,
-                      &problem);
-        refuse_op(request, multi, i, &problem);
+        if (!read_ask_rights(request, run))
+            refuse_op(request, multi, i);
         return false;
     }
     return true;
@@ -224,7 +184,8 @@ static void submit_writes(struct request *request, const struct multi *multi)
     submit_command(request, encoded, shrinks, finish_multi);
 }
 
-void multi_post(struct request *request)
+// Parses the body, unless that is done. False: the reply is a problem.
+static bool parse(struct request *request, struct multi *multi)
 {
     const struct api_limits *limits = &request->service->limits;
     const struct multi_limits bounds = {.json_depth = limits->json_depth,
@@ -233,14 +194,43 @@ void multi_post(struct request *request)
                                         .container_retention_ms = limits->container_retention_ms,
                                         .asker = &request->asker.principal};
     struct problem problem = {0};
-    struct multi multi = {0};
 
-    enum error error = precondition_refuse(&request->headers, &problem);
-    if (error == ERROR_OK)
-        error = multi_parse(request->body.data, request->body.length, &bounds, &multi, &problem);
-    if (error != ERROR_OK)
-        reply_problem(request, &problem);
-    else if (is_permitted(request, &multi))
-        (multi.reads ? multi_read : submit_writes)(request, &multi);
-    multi_free(&multi);
+    if (multi->count > 0)
+        return true;
+    if (precondition_refuse(&request->headers, &problem) == ERROR_OK &&
+        multi_parse(request->body.data, request->body.length, &bounds, multi, &problem) == ERROR_OK)
+        return true;
+    reply_problem(request, &problem);
+    return false;
+}
+
+// The user's rights are checked again, because the view may have changed them.
+static void reply_reads(struct request *request, struct view *view)
+{
+    struct multi *multi = request->kept;
+
+    if (parse(request, multi) && is_permitted(request, multi))
+        multi_read_all(request, view, multi);
+    multi_free(multi);
+}
+
+// A parsed body takes many times the memory that the budget counts for its text. So it is freed
+// while the request waits, and parsed again afterwards.
+static void run(struct request *request)
+{
+    struct multi *multi = request->kept;
+
+    if (parse(request, multi) && is_permitted(request, multi)) {
+        if (multi->reads)
+            read_then(request, reply_reads);
+        else
+            submit_writes(request, multi);
+    }
+    multi_free(multi);
+}
+
+void multi_post(struct request *request)
+{
+    request_keep(request, sizeof(struct multi), NULL);
+    run(request);
 }

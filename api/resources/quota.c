@@ -3,9 +3,9 @@
 #include "storage/state/quota.h"
 
 #include "api/access.h"
-#include "api/json_reader.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 #include "api/resources/list_page.h"
 #include "api/result.h"
@@ -14,28 +14,15 @@
 
 enum { BODY_VALUES_MAX = 8 };
 
-static void write_limit(struct json_writer *json, const char *name, uint64_t most)
-{
-    json_key(json, name);
-    if (most != UINT64_MAX)
-        json_number(json, most);
-    else
-        json_null(json);
-}
-
 static void write_quota(struct json_writer *json, const struct quota *quota)
 {
     json_open(json, '{');
-    json_key(json, "path");
-    json_text(json, quota->path, quota->path_length);
-    write_limit(json, "max_nodes", quota->max_nodes);
-    write_limit(json, "max_bytes", quota->max_bytes);
-    json_key(json, "nodes");
-    json_number(json, quota->nodes);
-    json_key(json, "bytes");
-    json_number(json, quota->bytes);
-    json_key(json, "counting");
-    json_boolean(json, quota->counting);
+    json_member_text(json, "path", quota->path, quota->path_length);
+    json_known_number(json, "max_nodes", quota->max_nodes, quota->max_nodes != UINT64_MAX);
+    json_known_number(json, "max_bytes", quota->max_bytes, quota->max_bytes != UINT64_MAX);
+    json_member_number(json, "nodes", quota->nodes);
+    json_member_number(json, "bytes", quota->bytes);
+    json_member_boolean(json, "counting", quota->counting);
     json_close(json, '}');
 }
 
@@ -47,18 +34,23 @@ static void reply_quota(struct request *request, int status, const struct quota 
     json_end(&json);
 }
 
+static void explain(struct request *request, struct problem *problem)
+{
+    if (problem->error == ERROR_MISSING || problem->error == ERROR_NOT_FOUND)
+        problem_set(problem, ERROR_NOT_FOUND, "there is no quota for %.300s",
+                    request_path(request));
+    if (problem->error == ERROR_BAD_ARGUMENTS)
+        problem_set(problem, ERROR_BAD_ARGUMENTS,
+                    "there can be %d quotas, none inside another, none on / or of /zookeeper, and "
+                    "of paths of up to %d bytes",
+                    QUOTAS_MAX, QUOTA_PATH_MAX);
+}
+
 static void refuse(struct request *request, enum error error)
 {
     struct problem problem = {.error = error};
 
-    if (error == ERROR_MISSING || error == ERROR_NOT_FOUND)
-        problem_set(&problem, ERROR_NOT_FOUND, "there is no quota for %.300s",
-                    request_path(request));
-    if (error == ERROR_BAD_ARGUMENTS)
-        problem_set(&problem, error,
-                    "there can be %d quotas, none inside another, none on / or of /zookeeper, and "
-                    "of paths of up to %d bytes",
-                    QUOTAS_MAX, QUOTA_PATH_MAX);
+    explain(request, &problem);
     reply_problem(request, &problem);
 }
 
@@ -72,20 +64,12 @@ static enum error check_path(const struct request *request, struct problem *prob
     return problem_set(problem, ERROR_BAD_PATH, "the path is not valid: %s", reason);
 }
 
-void quota_get(struct request *request)
+static void answer_get(struct request *request, struct view *view)
 {
     struct problem problem = {0};
-    struct live_view view;
     struct quota quota;
 
-    if (check_path(request, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    enum error error = view_quota(view.view, request_path(request), request->path_length, &quota);
-    read_end(request, &view);
+    enum error error = view_quota(view, request_path(request), request->path_length, &quota);
     if (error != ERROR_OK) {
         refuse(request, error);
     } else if (access_level(request, quota.path, quota.path_length) < LEVEL_READ) {
@@ -96,72 +80,45 @@ void quota_get(struct request *request)
     }
 }
 
-// ---- The list ------------------------------------------------------------------------------------
+void quota_get(struct request *request)
+{
+    struct problem problem = {0};
 
-struct listing {
-    struct request *request;
-    struct json_writer json;
-    struct list_page page;
-};
+    if (check_path(request, &problem) == ERROR_OK)
+        read_then(request, answer_get);
+    else
+        reply_problem(request, &problem);
+}
+
+// ---- The list ------------------------------------------------------------------------------------
 
 static bool write_item(void *context, const struct quota *quota)
 {
-    struct listing *listing = context;
+    struct list_page *page = context;
 
-    if (access_level(listing->request, quota->path, quota->path_length) < LEVEL_READ)
+    if (access_level(page->request, quota->path, quota->path_length) < LEVEL_READ)
         return true;
-    if (!list_page_takes(&listing->page, listing->request, quota->path, quota->path_length))
+    if (!list_page_takes(page, quota->path, quota->path_length))
         return false;
-    write_quota(&listing->json, quota);
+    write_quota(&page->json, quota);
     return true;
 }
 
-static void reply_quotas(struct request *request, struct view *view, struct listing *listing)
+static void reply_quotas(struct request *request, struct view *view)
 {
-    const struct buffer *after = &listing->page.after;
-    struct problem problem = {0};
+    struct list_page *page = list_page_open(request, "quotas");
 
-    listing->json = reply_json(request, 200);
-    json_open(&listing->json, '{');
-    json_key(&listing->json, "quotas");
-    json_open(&listing->json, '[');
-    problem.error =
-        view_quotas(view, (const char *)after->data, after->length, write_item, listing);
-    json_close(&listing->json, ']');
-    list_page_write_next(&listing->page, &listing->json);
-    json_close(&listing->json, '}');
-    json_end(&listing->json);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    enum error error =
+        view_quotas(view, (const char *)page->after.data, page->after.length, write_item, page);
+    list_page_close(page, error);
 }
 
 void quotas_get(struct request *request)
 {
-    struct listing listing = {.request = request};
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (list_page_parse(request, &listing.page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        reply_quotas(request, view.view, &listing);
-        read_end(request, &view);
-    }
-    list_page_deinit(&listing.page);
+    list_page_read(request, reply_quotas);
 }
 
 // ---- Changing ------------------------------------------------------------------------------------
-
-static bool take_result(struct request *request, struct op_result *outcome)
-{
-    enum error error;
-
-    if (!result_open_single(request, &error, outcome))
-        return false;
-    if (error != ERROR_OK)
-        refuse(request, error);
-    return error == ERROR_OK;
-}
 
 // What it counts is read behind the change; it may be gone again by then.
 static void finish_put(struct request *request)
@@ -170,7 +127,7 @@ static void finish_put(struct request *request)
     struct live_view view;
     struct quota quota;
 
-    if (!take_result(request, &outcome))
+    if (!result_take(request, &outcome, explain))
         return;
     enum error error = live_acquire(request->service->live, &view);
     if (error == ERROR_OK) {
@@ -187,7 +144,7 @@ static void finish_delete(struct request *request)
 {
     struct op_result outcome;
 
-    if (take_result(request, &outcome))
+    if (result_take(request, &outcome, explain))
         request->reply.status = 204;
 }
 
@@ -207,17 +164,11 @@ static enum error read_limit(struct json_object *body, const char *name, uint64_
 static enum error parse(const struct request *request, struct quota_op *quota,
                         struct problem *problem)
 {
-    static const char *const members[] = {"max_nodes", "max_bytes", NULL};
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "there are max_nodes and max_bytes"};
+    static const struct body_form form = {
+        {"max_nodes", "max_bytes"}, BODY_VALUES_MAX, "there are max_nodes and max_bytes"};
     struct json_document *document = NULL;
 
-    enum error error =
-        json_parse(request->body.data, request->body.length, &limits, &document, problem);
-    if (error == ERROR_OK)
-        error = json_check_object(json_root(document), members, "the body", problem);
+    enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
         error = read_limit(json_root(document), "max_nodes", &quota->max_nodes, problem);
     if (error == ERROR_OK)

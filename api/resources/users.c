@@ -25,20 +25,15 @@ static enum error check_name(const struct request *request, struct problem *prob
 
 // ---- Making and changing -------------------------------------------------------------------------
 
-static void write_subject(struct json_writer *json, const char *subject, size_t length)
+// The members that a PUT sets.
+static void write_settings(struct json_writer *json, struct grants grants, const char *subject,
+                           size_t subject_length, uint32_t requests_per_s)
 {
-    if (length == 0)
-        return;
-    json_key(json, "certificate");
-    json_text(json, subject, length);
-}
-
-static void write_rate(struct json_writer *json, uint32_t requests_per_s)
-{
-    if (requests_per_s == 0)
-        return;
-    json_key(json, "requests_per_s");
-    json_number(json, requests_per_s);
+    grants_json_write(json, grants);
+    if (subject_length > 0)
+        json_member_text(json, "certificate", subject, subject_length);
+    if (requests_per_s > 0)
+        json_member_number(json, "requests_per_s", requests_per_s);
 }
 
 static void finish_put(struct request *request)
@@ -47,19 +42,15 @@ static void finish_put(struct request *request)
 
     if (!access_open_result(request, &outcome))
         return;
-    const struct access_op access = access_submitted(request).access;
+    const struct access_op access = submit_last_op(request).access;
     bool created = (outcome.flags & RESULT_CREATED) != 0;
     struct json_writer json = reply_json(request, created ? 201 : 200);
     json_open(&json, '{');
-    json_key(&json, "user");
-    json_text(&json, access.user, access.user_length);
-    grants_json_write(&json, (struct grants){access.grants, access.grants_length});
-    write_subject(&json, access.subject, access.subject_length);
-    write_rate(&json, access.requests_per_s);
-    if (created && !access.chosen && outcome.access.token != 0) {
-        json_key(&json, "token");
-        json_string(&json, request->secret);
-    }
+    json_member_text(&json, "user", access.user, access.user_length);
+    write_settings(&json, (struct grants){access.grants, access.grants_length}, access.subject,
+                   access.subject_length, access.requests_per_s);
+    if (created && !access.chosen && outcome.access.token != 0)
+        json_member_string(&json, "token", request->secret);
     json_close(&json, '}');
     json_end(&json);
     request->reply.no_store = true;
@@ -102,11 +93,12 @@ static enum error parse_put(struct request *request, struct json_document **docu
                             struct buffer *grants, uint8_t hash[TOKEN_HASH_BYTES], struct op *op,
                             struct problem *problem)
 {
-    static const char *const members[] = {"grants", "token", "certificate", "requests_per_s", NULL};
+    static const struct body_form form = {
+        {"grants", "token", "certificate", "requests_per_s"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
     bool has_tokens = strcmp(request_path(request), USER_ANONYMOUS) != 0;
     enum json_presence presence;
 
-    enum error error = access_parse_body(request, members, document, problem);
+    enum error error = body_parse(request, &form, document, problem);
     if (error != ERROR_OK)
         return error;
     struct json_object *body = json_root(*document);
@@ -151,14 +143,6 @@ void user_put(struct request *request)
     buffer_deinit(&grants);
 }
 
-static void finish_delete(struct request *request)
-{
-    struct op_result outcome = {0};
-
-    if (access_open_result(request, &outcome))
-        request->reply.status = 204;
-}
-
 void user_delete(struct request *request)
 {
     struct op op = {.type = OP_USER_DELETE,
@@ -170,7 +154,7 @@ void user_delete(struct request *request)
         precondition_parse(&request->headers, &op, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        submit_op(request, &op, true, finish_delete);
+        submit_op(request, &op, true, access_finish_delete);
 }
 
 // ---- Reading -------------------------------------------------------------------------------------
@@ -178,17 +162,11 @@ void user_delete(struct request *request)
 static void write_user(struct json_writer *json, const struct user *user)
 {
     json_open(json, '{');
-    json_key(json, "user");
-    json_string(json, user->name);
-    grants_json_write(json, user->grants);
-    write_subject(json, user->subject, user->subject_length);
-    write_rate(json, user->requests_per_s);
-    json_key(json, "ctime");
-    json_number(json, user->ctime);
-    json_key(json, "mtime");
-    json_number(json, user->mtime);
-    json_key(json, "tokens");
-    json_number(json, user->token_count);
+    json_member_string(json, "user", user->name);
+    write_settings(json, user->grants, user->subject, user->subject_length, user->requests_per_s);
+    json_member_number(json, "ctime", user->ctime);
+    json_member_number(json, "mtime", user->mtime);
+    json_member_number(json, "tokens", user->token_count);
     json_close(json, '}');
 }
 
@@ -211,66 +189,43 @@ static void reply_user(struct request *request, struct view *view)
     reply_check_unchanged(request);
 }
 
-void user_get(struct request *request)
+static bool may_see(struct request *request)
 {
-    bool himself = strcmp(request->asker.principal.name, request_path(request)) == 0;
     struct problem problem = {0};
-    struct live_view view;
 
-    if (!himself && !access_is_admin(request)) {
-        access_refuse(request, "/", 1, LEVEL_ADMIN, &problem);
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        reply_user(request, view.view);
-        read_end(request, &view);
-    }
+    if (strcmp(request->asker.principal.name, request_path(request)) == 0 ||
+        access_is_admin(request))
+        return true;
+    access_refuse(request, "/", 1, LEVEL_ADMIN, &problem);
+    reply_problem(request, &problem);
+    return false;
 }
 
-struct listing {
-    const struct request *request;
-    struct json_writer json;
-    struct list_page page;
-};
+void user_get(struct request *request)
+{
+    read_if(request, may_see, reply_user);
+}
 
 static bool write_item(void *context, const struct user *user)
 {
-    struct listing *listing = context;
+    struct list_page *page = context;
 
-    if (!list_page_takes(&listing->page, listing->request, user->name, strlen(user->name)))
+    if (!list_page_takes(page, user->name, strlen(user->name)))
         return false;
-    write_user(&listing->json, user);
+    write_user(&page->json, user);
     return true;
 }
 
-static void reply_users(struct request *request, struct view *view, struct listing *listing)
+static void reply_users(struct request *request, struct view *view)
 {
-    const struct buffer *after = &listing->page.after;
-    struct problem problem = {0};
+    struct list_page *page = list_page_open(request, "users");
 
-    listing->json = reply_json(request, 200);
-    json_open(&listing->json, '{');
-    json_key(&listing->json, "users");
-    json_open(&listing->json, '[');
-    problem.error = view_users(view, (const char *)after->data, after->length, write_item, listing);
-    json_close(&listing->json, ']');
-    list_page_write_next(&listing->page, &listing->json);
-    json_close(&listing->json, '}');
-    json_end(&listing->json);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    enum error error =
+        view_users(view, (const char *)page->after.data, page->after.length, write_item, page);
+    list_page_close(page, error);
 }
 
 void users_get(struct request *request)
 {
-    struct listing listing = {.request = request};
-    struct problem problem = {0};
-    struct live_view view;
-
-    if (list_page_parse(request, &listing.page, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-    } else if (read_begin(request, &view)) {
-        reply_users(request, view.view, &listing);
-        read_end(request, &view);
-    }
-    list_page_deinit(&listing.page);
+    list_page_read(request, reply_users);
 }

@@ -15,7 +15,6 @@
 #include "api/result.h"
 #include "api/submit.h"
 #include "storage/state/path.h"
-#include "base/assert.h"
 
 struct op znode_op(const struct request *request, enum op_type type)
 {
@@ -30,38 +29,13 @@ struct op znode_op(const struct request *request, enum op_type type)
     };
 }
 
-// The op that was submitted; it borrows from the submission.
-static struct op submitted_op(const struct request *request)
+void znode_explain(struct request *request, struct problem *problem)
 {
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
+    const struct op op = submit_last_op(request);
 
-    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
-    command_next_op(&command, &op);
-    return op;
-}
-
-// Takes the op's result, or makes the reply a problem and returns false.
-static bool open_op_result(struct request *request, struct op_result *outcome)
-{
-    struct problem problem = {0};
-    struct result result;
-
-    buffer_clear(&request->reply.body);
-    if (!result_open(request, &result))
-        return false;
-    if (result.op_count > 0)
-        result_next_op(&result, outcome);
-    if (result.error == ERROR_OK && result.op_count > 0)
-        return true;
-    struct op op = submitted_op(request);
-    enum error error = result.error != ERROR_OK ? result.error : ERROR_CORRUPT;
-    result_explain(&problem, error, &op, result.op_count > 0 ? outcome : NULL, false);
-    result_tell_owner(request, &problem);
-    access_explain(request, &problem);
-    reply_problem(request, &problem);
-    return false;
+    result_explain(problem, problem->error, &op, NULL, false);
+    result_tell_owner(request, problem);
+    access_explain(request, problem);
 }
 
 // The head of a reply has room for any name of format 18, percent-encoded.
@@ -90,9 +64,9 @@ static void write_number(struct request *request, int64_t number)
 
 void znode_written(struct request *request)
 {
-    struct op_result outcome = {0};
+    struct op_result outcome;
 
-    if (!open_op_result(request, &outcome))
+    if (!result_take(request, &outcome, znode_explain))
         return;
     bool summed = (outcome.flags & RESULT_HAS_NUMBER) != 0;
     if (summed && request->query.value[QUERY_RAW]) {
@@ -105,13 +79,10 @@ void znode_written(struct request *request)
     size_t length = named ? outcome.path_length : request->path_length;
     struct json_writer json = reply_json(request, created ? 201 : 200);
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, path, length);
-    json_key(&json, "zxid");
-    json_number(&json, request->reply.zxid);
+    json_member_text(&json, "path", path, length);
+    json_member_number(&json, "zxid", request->reply.zxid);
     if (summed) {
-        json_key(&json, "number");
-        json_integer(&json, outcome.number);
+        json_member_integer(&json, "number", outcome.number);
     }
     reply_write_stat(&json, &outcome.stat);
     json_close(&json, '}');
@@ -123,9 +94,9 @@ void znode_written(struct request *request)
 
 static void finish_delete(struct request *request)
 {
-    struct op_result outcome = {0};
+    struct op_result outcome;
 
-    if (!open_op_result(request, &outcome))
+    if (!result_take(request, &outcome, znode_explain))
         return;
     if (!query_has(&request->query, QUERY_LIMIT)) {
         request->reply.status = 204;
@@ -133,10 +104,8 @@ static void finish_delete(struct request *request)
     }
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    json_key(&json, "deleted");
-    json_number(&json, outcome.deleted);
-    json_key(&json, "more");
-    json_boolean(&json, (outcome.flags & RESULT_MORE) != 0);
+    json_member_number(&json, "deleted", outcome.deleted);
+    json_member_boolean(&json, "more", (outcome.flags & RESULT_MORE) != 0);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -193,22 +162,16 @@ static enum error set_lifetime(const struct request *request, struct op *op,
 
 void znode_post(struct request *request)
 {
+    bool sequential = request->query.value[QUERY_SEQUENTIAL] != 0;
     struct op op = znode_op(request, OP_CREATE);
-    const struct query *query = &request->query;
     struct problem problem = {0};
-    enum error error = ERROR_OK;
 
-    if (!query->value[QUERY_SEQUENTIAL])
-        error = znode_refuse_slash(request, &problem);
-    if (error != ERROR_OK || precondition_parse(&request->headers, &op, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (query->value[QUERY_PARENTS])
-        op.flags |= OP_PARENTS;
-    if (query->value[QUERY_SEQUENTIAL])
+    znode_take_query(&request->query, &op);
+    if (sequential)
         op.flags |= OP_SEQUENTIAL;
-    if (set_lifetime(request, &op, &problem) != ERROR_OK) {
+    if ((!sequential && znode_refuse_slash(request, &problem) != ERROR_OK) ||
+        precondition_parse(&request->headers, &op, &problem) != ERROR_OK ||
+        set_lifetime(request, &op, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
