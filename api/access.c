@@ -9,10 +9,9 @@
 #include <string.h>
 
 #include "api/cookie.h"
-#include "api/read.h"
-#include "api/reply.h"
 #include "base/host_port.h"
 #include "base/log.h"
+#include "storage/state/session.h"
 
 enum { SHOWN_BYTES = 200 };
 
@@ -349,17 +348,14 @@ void access_explain(struct request *request, struct problem *problem)
         access_refuse(request, path, length, LEVEL_WRITE, problem);
 }
 
-bool access_is_final(const struct request *request, enum error error)
+bool access_is_in_doubt(const struct request *request, enum error error)
 {
     const struct backend *backend = &request->service->backend;
-
-    if (error == ERROR_STARTING)
-        return false;
-    if (error != ERROR_UNAUTHENTICATED && error != ERROR_NO_AUTH)
-        return true;
+    bool refusal = error == ERROR_UNAUTHENTICATED || error == ERROR_NO_AUTH;
     bool nobody = request->asker.stranger && request->asker.subject == NULL;
-    return nobody || request->access_asked || !atomic_load(&request->service->open) ||
-           backend->read_at_once(backend->context);
+
+    return refusal && !nobody && !request->rights_asked && atomic_load(&request->service->open) &&
+           !backend->read_at_once(backend->context);
 }
 
 static enum error postpone(struct request *request, struct problem *problem)
@@ -373,7 +369,7 @@ static enum error postpone(struct request *request, struct problem *problem)
             "than %d bytes until then, with Content-Length: send a small request first",
             ACCESS_BODY_MAX);
     problem->error = ERROR_OK;
-    request->access = ACCESS_POSTPONED;
+    request->postponed = true;
     return ERROR_OK;
 }
 
@@ -402,10 +398,7 @@ static enum error keep_pace(struct request *request, struct problem *problem)
 {
     const struct principal *principal = principal_of(request);
 
-    if (principal->requests_per_s == 0 || request->paced || !is_paced(request->route))
-        return ERROR_OK;
-    request->paced = true;
-    if (is_in_time(request))
+    if (principal->requests_per_s == 0 || !is_paced(request->route) || is_in_time(request))
         return ERROR_OK;
     enum error error = look(request, problem);
     if (error != ERROR_OK || is_in_time(request))
@@ -429,53 +422,28 @@ enum error access_check(struct request *request, struct problem *problem)
     enum error error = look(request, problem);
     if (error == ERROR_OK)
         return keep_pace(request, problem);
-    return access_is_final(request, error) ? error : postpone(request, problem);
+    bool undecided = error == ERROR_STARTING || access_is_in_doubt(request, error);
+    return undecided ? postpone(request, problem) : error;
 }
 
 // Reads are decided once more in the view that they look at, writes when they are executed.
-static bool is_looked_at_later(const struct request *request)
+bool access_is_settled(const struct request *request)
 {
     enum need needs = request->route->needs;
 
-    return request->access != ACCESS_POSTPONED && request->access != ACCESS_ASKED &&
+    return !request->postponed &&
            (needs == NEEDS_NOTHING || needs == NEEDS_READ || needs == NEEDS_WRITE ||
             principal_of(request)->who.kind == WHO_OPEN);
 }
 
-static void wait_for_barrier(struct request *request)
+enum error access_admit(struct request *request, struct problem *problem)
 {
-    request->access = ACCESS_ASKED;
-    request->access_asked = true;
-    read_first(request);
-}
+    enum error error = look(request, problem);
 
-bool access_admit(struct request *request)
-{
-    struct problem problem = {0};
-
-    if (request->access == ACCESS_GIVEN)
-        return true;
-    enum error error = is_looked_at_later(request) ? ERROR_OK : look(request, &problem);
-    if (error == ERROR_OK && request->access != ACCESS_UNKNOWN)
-        error = keep_pace(request, &problem);
-    if (error == ERROR_OK) {
-        request->access = ACCESS_GIVEN;
-        return true;
-    }
-    if (error != ERROR_STARTING && !access_is_final(request, error)) {
-        wait_for_barrier(request);
-    } else {
-        reply_problem(request, &problem);
-    }
-    return false;
-}
-
-bool access_ask(struct request *request)
-{
-    if (access_is_final(request, ERROR_NO_AUTH))
-        return false;
-    wait_for_barrier(request);
-    return true;
+    if (error != ERROR_OK || !request->postponed)
+        return error;
+    request->postponed = false;
+    return keep_pace(request, problem);
 }
 
 enum error access_renew(struct request *request, struct view *view, struct problem *problem)
@@ -490,7 +458,8 @@ enum error access_renew(struct request *request, struct view *view, struct probl
     return error == ERROR_OK && other ? check_needs(request, problem) : error;
 }
 
-bool access_is_known(struct request *request, struct view *view)
+// Whether the client is a user in this view, even on a route that needs none.
+static bool is_known(struct request *request, struct view *view)
 {
     struct problem problem = {0};
 
@@ -498,4 +467,19 @@ bool access_is_known(struct request *request, struct view *view)
         cookie_read(request, &problem) != ERROR_OK)
         return false;
     return find(request, view, &problem) == ERROR_OK && request->asker.found;
+}
+
+// A session that this node does not know is not kept alive here anyway.
+bool access_may_keep_alive(struct request *request)
+{
+    struct live *live = request->service->live;
+    struct session_info info;
+    struct live_view view;
+
+    if (live_acquire(live, &view) != ERROR_OK)
+        return false;
+    bool may = view_session(view.view, request->session.id, &info) != ERROR_OK ||
+               (is_known(request, view.view) && session_belongs(&info, principal_of(request)));
+    live_release(live, &view);
+    return may;
 }

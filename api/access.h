@@ -14,26 +14,26 @@ enum {
 
 // From the head alone. Errors: UNAUTHENTICATED, NO_AUTH, CORRUPT, STARTING.
 enum error access_check(struct request *request, struct problem *problem);
-// Before the handler. False: the reply is a problem, or the request is parked and dispatch_run comes again.
-bool access_admit(struct request *request);
-// Whether a refusal with this error stands, because no other node can know better.
-bool access_is_final(const struct request *request, enum error error);
+// Whether the handler may run on what the head has decided. If not, access_admit comes first.
+bool access_is_settled(const struct request *request);
+// Looks the user up again and decides. Errors: as above, and RATE_LIMITED.
+enum error access_admit(struct request *request, struct problem *problem);
+// Whether this error is a refusal that newer rights could overturn, which other nodes may know of.
+bool access_is_in_doubt(const struct request *request, enum error error);
 // Whether it still holds in this view, which then reads for who asks. Errors: as above.
 enum error access_renew(struct request *request, struct view *view, struct problem *problem);
 // Who asks; NULL if nobody has found that out, or he has shown a wrong credential.
 const struct principal *access_principal(const struct request *request);
-// Whether who asks is somebody in this view, also where nothing is needed and so nobody has looked yet.
-bool access_is_known(struct request *request, struct view *view);
+// Whether the request may keep its session alive. A credential is of no use to another user, or to
+// one whose token has ended.
+bool access_may_keep_alive(struct request *request);
 
-// For handlers, which are called behind access_admit.
+// For handlers.
 enum level access_level(const struct request *request, const char *path, size_t length);
 // Fills in a problem that says what he may there and what he would need, and returns its error: NO_AUTH, or UNAUTHENTICATED
 // if he has shown no credential. The path is borrowed.
 enum error access_refuse(const struct request *request, const char *path, size_t length,
                          enum level needed, struct problem *problem);
-// For a handler that is about to refuse by itself: whether others may know better than this node. Then the request is parked,
-// and the handler runs again behind a barrier. Once.
-bool access_ask(struct request *request);
 // Makes a refusal that execution has found as telling as those of this file; leaves all else.
 void access_explain(struct request *request, struct problem *problem);
 // Whether he has admin on /.

@@ -170,19 +170,19 @@ bool dispatch_head(struct request *request, const char *method, const char *http
     return true;
 }
 
-// Once per request: one that waits proves nothing about its client later. Who has not been let in yet is not heard.
+// A session is heard at most once, because a request that waits proves nothing about its client
+// later. A client that is not admitted yet is not heard.
 void dispatch_hear(struct request *request)
 {
     const struct backend *backend = &request->service->backend;
     const struct credential *session = &request->session;
 
     bool refused = request->reply.status == error_entry(ERROR_UNAUTHENTICATED)->status;
-    if (session->id == 0 || request->session_heard || !atomic_load(&request->service->open) ||
-        refused || request->access == ACCESS_POSTPONED || request->access == ACCESS_ASKED)
+    if (session->id == 0 || request->session_known || !atomic_load(&request->service->open) ||
+        refused || request->postponed)
         return;
-    request->session_heard = true;
-    request->session_known =
-        read_may_hear(request) && backend->touch(backend->context, session->id, session->proof);
+    request->session_known = access_may_keep_alive(request) &&
+                             backend->touch(backend->context, session->id, session->proof);
 }
 
 bool dispatch_is_urgent(const struct request *request)
@@ -195,16 +195,31 @@ bool dispatch_is_urgent(const struct request *request)
     return renews || strncmp(pattern, "/v1/", 4) != 0 || strncmp(pattern, "/v1/sessions", 12) == 0;
 }
 
+static void run_handler(struct request *request)
+{
+    dispatch_hear(request);
+    handlers[request->route - route_at(0)](request);
+}
+
+static void admit(struct request *request)
+{
+    struct problem problem = {0};
+    enum error error = access_admit(request, &problem);
+
+    if (error == ERROR_OK)
+        run_handler(request);
+    else if (!access_is_in_doubt(request, error) || !read_ask_rights(request, run_handler))
+        reply_problem(request, &problem);
+}
+
 void dispatch_run(struct request *request)
 {
     if (request->reply.status != STATUS_NONE)
         return;
-    if (early_is(request)) {
+    if (early_is(request))
         early_hold(request, dispatch_run);
-        return;
-    }
-    if (!access_admit(request))
-        return;
-    dispatch_hear(request);
-    handlers[request->route - route_at(0)](request);
+    else if (access_is_settled(request))
+        run_handler(request);
+    else
+        admit(request);
 }

@@ -83,8 +83,7 @@ void request_reset(struct request *request)
     request_hold(request, 0);
     request->expected = 0;
     request->route = NULL;
-    request->access = ACCESS_UNKNOWN;
-    request->access_asked = request->paced = false;
+    request->postponed = request->rights_asked = false;
     request->parts = (struct target){0}; // it points into the target
     request->query.given = 0;
     request->path_length = 0;
@@ -94,10 +93,9 @@ void request_reset(struct request *request)
     request->may = NULL;
     request->revises = false;
     free_kept(request);
-    request->read_waited = false;
     request->partly_done = 0;
     request->session.id = 0;
-    request->session_heard = request->session_known = request->for_event_source = false;
+    request->session_known = request->for_event_source = false;
     request->deadline_ns = 0;
     free(request->early);
     request->early = NULL;

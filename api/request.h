@@ -99,21 +99,13 @@ struct reply {
     uint64_t staleness_ms; // ... its value; UINT64_MAX: unknown
 };
 
-enum access_stage {
-    ACCESS_UNKNOWN,
-    ACCESS_POSTPONED, // the head could not decide it
-    ACCESS_ASKED,     // nor this node alone: a barrier has passed, or is awaited
-    ACCESS_GIVEN,
-};
-
 struct request {
     struct service *service;             // borrowed
     const struct client_address *client; // who is connected; borrowed
     struct asker asker;                  // of the last request, until this one's head was seen
-    enum access_stage access;
     uint32_t access_changes; // of the asker, when what the route needs was last found to be granted
-    bool access_asked;       // the barrier before a refusal has passed, or is awaited
-    bool paced;              // it was counted among those that the user may make
+    bool postponed;          // the head could not decide that, and the request is not admitted yet
+    bool rights_asked;       // the barrier before a refusal has passed, or is awaited
     struct buffer
         cookie; // its token as Authorization would have it, NUL-terminated; empty: none. Owned
     char id[REQUEST_ID_MAX];
@@ -127,8 +119,7 @@ struct request {
     struct headers headers; // values belong to the HTTP library, valid while the request is
     struct query query;
     struct credential session; // of the header Curlew-Session
-    bool session_heard;        // and the backend was told
-    bool session_known;        // and it knew the session, and the secret was right
+    bool session_known;        // the backend has heard of it, knew it, and the secret was right
     bool revises;              // it reads in order to write, and only the write checks the session
     bool for_event_source;     // what will pass closes the connection instead of being answered
     char secret[TOKEN_MADE_MAX];       // of a session that is opened, or a token that is made
@@ -149,7 +140,6 @@ struct request {
     void *kept;                           // see request_keep; owned
     void (*deinit_kept)(void *kept);
     struct loan_wait borrowing;
-    bool read_waited;     // and it has been completed
     uint64_t partly_done; // how much the earlier commands of this request have changed
     uint64_t
         deadline_ns; // of all that it waits for, if it came before the node served or may have to try

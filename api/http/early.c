@@ -20,7 +20,7 @@ struct early {
 static bool can_begin(const struct request *request)
 {
     return strncmp(request->route->pattern, "/v1/watch", 9) == 0 && request->session.id == 0 &&
-           request->access != ACCESS_POSTPONED;
+           !request->postponed;
 }
 
 bool early_is(const struct request *request)

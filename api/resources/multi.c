@@ -210,7 +210,7 @@ static void reply_reads(struct request *request, struct view *view)
     struct multi *multi = request->kept;
 
     if (parse(request, multi) && is_permitted(request, multi))
-        multi_read_all(request, view, multi);
+        multi_read(request, view, multi);
     multi_free(multi);
 }
 

@@ -3,7 +3,6 @@
 // reply is bounded by page_bytes, because nothing else bounds what 1,000 gets could add up to.
 #include "api/resources/multi_read.h"
 
-#include "api/read.h"
 #include "api/reply.h"
 
 struct listing {
@@ -68,7 +67,7 @@ static enum error write_result(const struct request *request, struct json_writer
     return error;
 }
 
-void multi_read_all(struct request *request, struct view *view, const struct multi *multi)
+void multi_read(struct request *request, struct view *view, const struct multi *multi)
 {
     struct problem problem = {0};
     struct json_writer json = reply_json(request, 200);
@@ -91,14 +90,4 @@ void multi_read_all(struct request *request, struct view *view, const struct mul
     json_end(&json);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
-}
-
-void multi_read(struct request *request, const struct multi *multi)
-{
-    struct live_view view;
-
-    if (!read_begin(request, &view))
-        return;
-    multi_read_all(request, view.view, multi);
-    read_end(request, &view);
 }

@@ -5,6 +5,5 @@
 #include "api/resources/multi_parse.h"
 #include "api/request.h"
 
-void multi_read(struct request *request, const struct multi *multi);
 // Makes the reply from this view.
-void multi_read_all(struct request *request, struct view *view, const struct multi *multi);
+void multi_read(struct request *request, struct view *view, const struct multi *multi);
