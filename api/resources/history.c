@@ -65,20 +65,14 @@ static bool is_full(const struct history_page *page)
 static void open_item(struct json_writer *json, const struct change *change)
 {
     json_open(json, '{');
-    json_key(json, "zxid");
-    json_number(json, change->zxid);
-    json_key(json, "time");
-    json_number(json, change->time_ms);
+    json_member_number(json, "zxid", change->zxid);
+    json_member_number(json, "time", change->time_ms);
     if (change->user_length > 0) {
-        json_key(json, "user");
-        json_text(json, change->user, change->user_length);
+        json_member_text(json, "user", change->user, change->user_length);
     }
-    json_key(json, "event");
-    json_string(json, event_name(change->kind));
-    json_key(json, "path");
-    json_text(json, change->path, change->path_length);
-    json_key(json, "version");
-    json_integer(json, change->stat.version);
+    json_member_string(json, "event", event_name(change->kind));
+    json_member_text(json, "path", change->path, change->path_length);
+    json_member_integer(json, "version", change->stat.version);
 }
 
 // ---- The history of the watchers -----------------------------------------------------------------
@@ -256,8 +250,7 @@ static void write_kept(struct history_page *page, const struct past_change *chan
 
     open_item(&json, &item);
     if (change->erased) {
-        json_key(&json, "data_omitted");
-        json_boolean(&json, true);
+        json_member_boolean(&json, "data_omitted", true);
     } else if (change->kind != CHANGE_CREATED) {
         reply_write_data(&json, &change->before, ENCODING_AUTO);
     }
@@ -401,19 +394,15 @@ static void answer(struct request *request, struct view *view)
         page->before = newest; // anybody can make a cursor of any zxid
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
-    json_key(&json, "from");
-    json_number(&json, page->first);
-    json_key(&json, "kept");
-    json_boolean(&json, kept.id != 0);
+    json_member_text(&json, "path", request_path(request), request->path_length);
+    json_member_number(&json, "from", page->first);
+    json_member_boolean(&json, "kept", kept.id != 0);
     json_key(&json, "changes");
     json_open(&json, '[');
     if (error == ERROR_OK)
         error = kept.id != 0 ? take_kept(page, view, &kept) : take_windows(page, view);
     json_close(&json, ']');
-    json_key(&json, "complete");
-    json_boolean(&json, page->complete);
+    json_member_boolean(&json, "complete", page->complete);
     buffer_printf(&page->list.last, "%" PRIu64 ".%" PRIu32, page->before.zxid, page->before.index);
     list_page_write_next(&page->list, &json);
     json_close(&json, '}');

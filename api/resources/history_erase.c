@@ -15,8 +15,7 @@ static void reply_erased(struct request *request)
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "erased");
-    json_number(&json, request->partly_done);
+    json_member_number(&json, "erased", request->partly_done);
     json_close(&json, '}');
     json_end(&json);
 }

@@ -6,23 +6,15 @@
 #include "api/submit.h"
 #include "storage/state/history.h"
 
-static bool take_result(struct request *request, struct op_result *outcome)
+static void explain(struct request *request, struct problem *problem)
 {
-    struct problem problem = {0};
-
-    if (!result_open_single(request, &problem.error, outcome))
-        return false;
-    if (problem.error == ERROR_OK)
-        return true;
-    if (problem.error == ERROR_BAD_ARGUMENTS)
-        problem_set(&problem, ERROR_BAD_ARGUMENTS,
+    if (problem->error == ERROR_BAD_ARGUMENTS)
+        problem_set(problem, ERROR_BAD_ARGUMENTS,
                     "%d histories can be kept, none inside another, and none of /zookeeper",
                     PASTS_MAX);
-    if (problem.error == ERROR_HISTORY_GONE)
-        problem_set(&problem, ERROR_HISTORY_GONE, "no history of %.300s is kept",
+    if (problem->error == ERROR_HISTORY_GONE)
+        problem_set(problem, ERROR_HISTORY_GONE, "no history of %.300s is kept",
                     request_path(request));
-    reply_problem(request, &problem);
-    return false;
 }
 
 static void finish_keep(struct request *request)
@@ -32,7 +24,7 @@ static void finish_keep(struct request *request)
     struct op_result outcome;
     struct live_view view;
 
-    if (!take_result(request, &outcome))
+    if (!result_take(request, &outcome, explain))
         return;
     problem.error = live_acquire(request->service->live, &view);
     if (problem.error == ERROR_OK) {
@@ -47,10 +39,8 @@ static void finish_keep(struct request *request)
     bool made = (outcome.flags & RESULT_NO_EFFECT) == 0;
     struct json_writer json = reply_json(request, made ? 201 : 200);
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
-    json_key(&json, "from");
-    json_number(&json, made ? request->reply.zxid : history.from);
+    json_member_text(&json, "path", request_path(request), request->path_length);
+    json_member_number(&json, "from", made ? request->reply.zxid : history.from);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -59,7 +49,7 @@ static void finish_forget(struct request *request)
 {
     struct op_result outcome;
 
-    if (take_result(request, &outcome))
+    if (result_take(request, &outcome, explain))
         request->reply.status = 204;
 }
 

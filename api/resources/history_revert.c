@@ -10,6 +10,7 @@
 #include "api/resources/history_trail.h"
 #include "api/resources/revision.h"
 #include "api/result.h"
+#include "api/submit.h"
 #include "api/watching/event.h"
 #include "base/memory.h"
 #include "storage/state/access.h"
@@ -246,14 +247,10 @@ static struct json_writer open_reply(struct request *request, const uint32_t *co
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "zxid");
-    json_number(&json, request->reply.zxid);
-    json_key(&json, "created");
-    json_number(&json, counts[OP_CREATE]);
-    json_key(&json, "changed");
-    json_number(&json, counts[OP_SET]);
-    json_key(&json, "deleted");
-    json_number(&json, counts[OP_DELETE]);
+    json_member_number(&json, "zxid", request->reply.zxid);
+    json_member_number(&json, "created", counts[OP_CREATE]);
+    json_member_number(&json, "changed", counts[OP_SET]);
+    json_member_number(&json, "deleted", counts[OP_DELETE]);
     return json;
 }
 
@@ -288,17 +285,14 @@ static void reply_plan(const struct plan *plan)
 {
     struct json_writer json = open_reply(plan->request, plan->counts);
 
-    json_key(&json, "at");
-    json_number(&json, plan->trail.at);
+    json_member_number(&json, "at", plan->trail.at);
     if (plan->counts[0] > 0) {
-        json_key(&json, "since");
-        json_number(&json, first_time_ms(plan));
+        json_member_number(&json, "since", first_time_ms(plan));
     }
     write_list(plan, &json, true);
     write_list(plan, &json, false);
     if (plan->trail.history == 0 && plan->counts[OP_CREATE] > 0) {
-        json_key(&json, "ttl_unknown");
-        json_boolean(&json, true);
+        json_member_boolean(&json, "ttl_unknown", true);
     }
     json_close(&json, '}');
     json_end(&json);
@@ -321,12 +315,10 @@ static void reply_done(struct request *request, struct result *result)
 // What failed, with the names of the operation that did.
 static void refuse(struct request *request, const struct result *result)
 {
-    const struct blob *blob = request->submission.command;
     struct problem problem = {.error = result->error};
-    struct command command;
+    struct command command = submit_last_command(request);
     struct op op;
 
-    command_decode(blob->data, blob->length, &command);
     for (uint32_t i = 0; i <= result->failed_op && i < command.op_count; i++)
         command_next_op(&command, &op);
     if (result->failed_op < command.op_count)
@@ -339,7 +331,6 @@ static void finish(struct request *request)
 {
     struct result result;
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return;
     if (result.error == ERROR_OK)

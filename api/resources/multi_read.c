@@ -53,14 +53,11 @@ static enum error write_result(const struct request *request, struct json_writer
     const struct op *op = &multi_op->op;
 
     json_open(json, '{');
-    json_key(json, "op");
-    json_string(json, multi_op_name(multi_op->type));
-    json_key(json, "path");
-    json_text(json, op->path, op->path_length);
+    json_member_string(json, "op", multi_op_name(multi_op->type));
+    json_member_text(json, "path", op->path, op->path_length);
     enum error error = write_znode(request, json, view, multi_op);
     if (error == ERROR_NO_NODE || error == ERROR_NO_AUTH) {
-        json_key(json, "code");
-        json_string(json, error_entry(error)->code);
+        json_member_string(json, "code", error_entry(error)->code);
         error = ERROR_OK;
     }
     json_close(json, '}');
@@ -73,8 +70,7 @@ void multi_read(struct request *request, struct view *view, const struct multi *
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "zxid");
-    json_number(&json, request->reply.zxid);
+    json_member_number(&json, "zxid", request->reply.zxid);
     json_key(&json, "results");
     json_open(&json, '[');
     for (size_t i = 0; i < multi->count && problem.error == ERROR_OK; i++) {

@@ -63,10 +63,8 @@ static void write_level(struct json_writer *json, const struct principal *princi
     struct grant because;
     enum level level = principal_level(principal, path, strlen(path), &because);
 
-    json_key(json, "path");
-    json_string(json, path);
-    json_key(json, "may");
-    json_string(json, level_name(level));
+    json_member_string(json, "path", path);
+    json_member_string(json, "may", level_name(level));
     json_key(json, "because");
     if (principal->who.kind != WHO_USER)
         json_string(json, "/");
@@ -88,8 +86,7 @@ static void write_permissions(const struct request *request, struct json_writer 
         view_permissions(view, principal, path, strlen(path), &permissions) != ERROR_OK)
         return;
     acl_write_letters(&text, permissions);
-    json_key(json, "acl");
-    json_text(json, text.data, text.length);
+    json_member_text(json, "acl", text.data, text.length);
     buffer_deinit(&text);
 }
 
@@ -101,8 +98,7 @@ static void reply_who(struct request *request, struct view *view, const struct p
     json_open(&json, '{');
     grants_json_write_asker(&json, principal);
     write_token(&json, principal->who.token);
-    json_key(&json, "access");
-    json_string(&json, request->service->entry->closed ? "closed" : "open");
+    json_member_string(&json, "access", request->service->entry->closed ? "closed" : "open");
     if (query_has(&request->query, QUERY_PATH)) {
         write_level(&json, principal, path);
         write_permissions(request, &json, view, principal, path);

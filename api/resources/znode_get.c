@@ -91,8 +91,7 @@ static void write_json(struct request *request, const struct znode *node, bool w
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
+    json_member_text(&json, "path", request_path(request), request->path_length);
     if (with_data)
         reply_write_data(&json, node, (enum encoding_kind)request->query.value[QUERY_ENCODING]);
     reply_write_stat(&json, &node->stat);

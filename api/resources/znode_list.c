@@ -117,8 +117,7 @@ static void write_node(struct page *page, const struct znode *node, bool denied)
         return;
     }
     json_open(&page->nodes, '{');
-    json_key(&page->nodes, "path");
-    json_text(&page->nodes, page->path.data, page->path.length);
+    json_member_text(&page->nodes, "path", page->path.data, page->path.length);
     if (page->with_data)
         reply_write_data(&page->nodes, node, encoding);
     reply_write_stat(&page->nodes, &node->stat);
@@ -196,8 +195,7 @@ static struct json_writer begin_document(struct page *page)
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
+    json_member_text(&json, "path", request_path(request), request->path_length);
     json_key(&json, page->children ? "children" : "nodes");
     json_open(&json, '[');
     page->names.into = json.into;

@@ -128,18 +128,13 @@ static void merge(struct request *request, struct view *view)
 // Whether somebody has written between the look and the write. Without its parent the znode is gone, too.
 static bool was_overtaken(const struct request *request)
 {
-    struct command command;
     struct result result;
-    struct op op;
 
     if (request->outcome != ERROR_OK ||
         result_decode(request->result->data, request->result->length, &result) != ERROR_OK)
         return false;
-    command_decode(request->submission.command->data, request->submission.command->length,
-                   &command);
-    command_next_op(&command, &op);
     return result.error == ERROR_PRECONDITION_FAILED ||
-           (result.error == ERROR_NO_NODE && op.match_count > 0);
+           (result.error == ERROR_NO_NODE && submit_last_op(request).match_count > 0);
 }
 
 static void finish_merge(struct request *request)

@@ -29,11 +29,9 @@ void event_open(struct event_writer *writer, const char *kind, const char *path,
 {
     begin(writer, kind);
     if (path != NULL) {
-        json_key(&writer->json, "path");
-        json_text(&writer->json, path, length);
+        json_member_text(&writer->json, "path", path, length);
     }
-    json_key(&writer->json, "zxid");
-    json_number(&writer->json, zxid);
+    json_member_number(&writer->json, "zxid", zxid);
     writer->zxid = zxid;
 }
 
@@ -57,8 +55,7 @@ void event_data_omitted(struct event_writer *writer)
 
 void event_text(struct event_writer *writer, const char *name, const char *text)
 {
-    json_key(&writer->json, name);
-    json_string(&writer->json, text);
+    json_member_string(&writer->json, name, text);
 }
 
 void event_origin(struct event_writer *writer, const struct change *change)
@@ -66,20 +63,17 @@ void event_origin(struct event_writer *writer, const struct change *change)
     event_number(writer, "time", change->time_ms);
     if (change->user_length == 0)
         return;
-    json_key(&writer->json, "user");
-    json_text(&writer->json, change->user, change->user_length);
+    json_member_text(&writer->json, "user", change->user, change->user_length);
 }
 
 void event_boolean(struct event_writer *writer, const char *name, bool value)
 {
-    json_key(&writer->json, name);
-    json_boolean(&writer->json, value);
+    json_member_boolean(&writer->json, name, value);
 }
 
 void event_number(struct event_writer *writer, const char *name, uint64_t number)
 {
-    json_key(&writer->json, name);
-    json_number(&writer->json, number);
+    json_member_number(&writer->json, name, number);
 }
 
 void event_close(struct event_writer *writer, bool with_id)
