@@ -55,7 +55,12 @@ check_PROGRAMS += tests/unit/api/watching/test_watch_parts
 tests_unit_api_watching_test_watch_parts_SOURCES = tests/unit/api/watching/test_watch_parts.c $(API_CHECK)
 tests_unit_api_watching_test_watch_parts_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 
-# This one has a state behind it.
+# These have a state behind them.
+check_PROGRAMS += tests/unit/api/test_read
+tests_unit_api_test_read_SOURCES = tests/unit/api/test_read.c \
+	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
+tests_unit_api_test_read_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/api/http/test_http
 tests_unit_api_http_test_http_SOURCES = tests/unit/api/http/test_http.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
