@@ -50,24 +50,17 @@ void request_forget_submission(struct request *request)
 
 static void reset_reply(struct reply *reply)
 {
-    struct buffer body = reply->body;
-    struct buffer location = reply->location;
-    struct buffer set_cookie = reply->set_cookie;
-
-    recycle(&body);
-    recycle(&location);
-    recycle(&set_cookie);
+    recycle(&reply->body);
+    recycle(&reply->location);
+    recycle(&reply->set_cookie);
     reply->status = STATUS_NONE;
     reply->error = ERROR_OK;
     reply->content_type = NULL;
-    reply->body = body;
     reply->policy = NULL;
     reply->fixed = NULL;
     reply->has_zxid = false;
     reply->etag[0] = '\0';
     reply->curlew_stat[0] = '\0';
-    reply->location = location;
-    reply->set_cookie = set_cookie;
     reply->allow = 0;
     reply->retry_after_s = 0;
     stream_unref(reply->stream);

@@ -66,10 +66,7 @@ static void open_item(struct json_writer *json, const struct change *change)
 {
     json_open(json, '{');
     json_member_number(json, "zxid", change->zxid);
-    json_member_number(json, "time", change->time_ms);
-    if (change->user_length > 0) {
-        json_member_text(json, "user", change->user, change->user_length);
-    }
+    event_origin(json, change);
     json_member_string(json, "event", event_name(change->kind));
     json_member_text(json, "path", change->path, change->path_length);
     json_member_integer(json, "version", change->stat.version);

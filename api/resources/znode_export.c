@@ -56,14 +56,9 @@ bool znode_export_wanted(const struct request *request)
            accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
 }
 
-static bool is_exported(const char *top, size_t top_length, const struct znode *node)
+bool znode_is_exported(const char *top, size_t top_length, const struct znode *node)
 {
     return !path_is_reserved(node->name, node->name_length) || path_is_reserved(top, top_length);
-}
-
-bool znode_is_exported(const struct request *request, const struct znode *node)
-{
-    return is_exported(request_path(request), request->path_length, node);
 }
 
 // ---- Lines -------------------------------------------------------------------------------------
@@ -75,7 +70,7 @@ static bool write_line(void *context, const struct znode *node, bool denied)
 
     if (lines->piece.length >= PIECE_BYTES)
         return false;
-    if (is_exported((const char *)lines->top.data, lines->top.length, node)) {
+    if (znode_is_exported((const char *)lines->top.data, lines->top.length, node)) {
         if (denied)
             reply_write_denied(&json, node->name, node->name_length);
         else

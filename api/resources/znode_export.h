@@ -11,4 +11,4 @@ bool znode_export_wanted(const struct request *request);
 // what is there is never taken for the whole. A read_answer.
 void znode_export(struct request *request, struct view *view);
 // /zookeeper is in every cluster and read-only: it is left out, unless it is asked for. node->name is the path.
-bool znode_is_exported(const struct request *request, const struct znode *node);
+bool znode_is_exported(const char *top, size_t top_length, const struct znode *node);

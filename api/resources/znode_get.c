@@ -35,7 +35,7 @@ static enum error check_fits(const struct request *request, enum view_kind view,
     if (query_has(query, QUERY_AT) && (list || poll_wanted(request)))
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"at\" is for one znode: it takes neither a list nor \"wait\"");
-    if (znode_export_wanted(request) &&
+    if (list && znode_export_wanted(request) &&
         (query_has(query, QUERY_LIMIT) || query_has(query, QUERY_CURSOR) ||
          query_has(query, QUERY_MATCH)))
         return problem_set(
@@ -82,6 +82,7 @@ static void write_raw(struct request *request, const struct znode *node)
     reply->status = 200;
     reply->content_type = "application/octet-stream";
     reply->raw = true;
+    etag_raw(reply->etag, node->stat.mzxid);
     buffer_append(&reply->body, node->data, node->stat.data_length);
     reply_set_curlew_stat(request, &node->stat);
 }
@@ -97,6 +98,7 @@ static void write_json(struct request *request, const struct znode *node, bool w
     reply_write_stat(&json, &node->stat);
     json_close(&json, '}');
     json_end(&json);
+    etag_node(request->reply.etag, &node->stat);
     if (request->method == METHOD_HEAD)
         reply_set_curlew_stat(request, &node->stat);
 }
@@ -120,8 +122,16 @@ static enum error read_node(const struct request *request, struct view *view, bo
     return error;
 }
 
-static void get_node(struct request *request, struct view *view, bool raw, bool with_data)
+static bool wants_raw(const struct request *request)
 {
+    return query_has(&request->query, QUERY_RAW)
+               ? request->query.value[QUERY_RAW] != 0
+               : accept_prefers_bytes(request->headers.value[HEADER_ACCEPT]);
+}
+
+static void answer(struct request *request, struct view *view)
+{
+    bool with_data = request->query.value[QUERY_VIEW] == VIEW_DATA;
     struct problem problem = {0};
     struct znode node;
 
@@ -136,29 +146,11 @@ static void get_node(struct request *request, struct view *view, bool raw, bool 
         reply_problem(request, &problem);
         return;
     }
-    if (raw)
-        etag_raw(request->reply.etag, node.stat.mzxid);
-    else
-        etag_node(request->reply.etag, &node.stat);
-    if (raw)
+    if (with_data && wants_raw(request))
         write_raw(request, &node);
     else
         write_json(request, &node, with_data);
     reply_check_unchanged(request);
-}
-
-static bool wants_raw(const struct request *request)
-{
-    return query_has(&request->query, QUERY_RAW)
-               ? request->query.value[QUERY_RAW] != 0
-               : accept_prefers_bytes(request->headers.value[HEADER_ACCEPT]);
-}
-
-static void answer(struct request *request, struct view *view)
-{
-    bool with_data = request->query.value[QUERY_VIEW] == VIEW_DATA;
-
-    get_node(request, view, with_data && wants_raw(request), with_data);
 }
 
 void znode_get(struct request *request)

@@ -164,7 +164,8 @@ static bool visit(void *context, const struct znode *node, bool denied)
         note_last(page, node);
         return true;
     }
-    if (!page->children && page->with_data && !znode_is_exported(request, node))
+    if (!page->children && page->with_data &&
+        !znode_is_exported(request_path(request), request->path_length, node))
         return true;
     if (page_full(page))
         return end_before(page, node);

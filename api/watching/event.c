@@ -35,11 +35,6 @@ void event_open(struct event_writer *writer, const char *kind, const char *path,
     writer->zxid = zxid;
 }
 
-void event_stat(struct event_writer *writer, const struct stat_fields *stat)
-{
-    reply_write_stat(&writer->json, stat);
-}
-
 void event_data(struct event_writer *writer, const uint8_t *data, size_t length, bool null_data)
 {
     struct znode node = {
@@ -48,22 +43,16 @@ void event_data(struct event_writer *writer, const uint8_t *data, size_t length,
     reply_write_data(&writer->json, &node, ENCODING_AUTO);
 }
 
-void event_data_omitted(struct event_writer *writer)
-{
-    event_boolean(writer, "data_omitted", true);
-}
-
 void event_text(struct event_writer *writer, const char *name, const char *text)
 {
     json_member_string(&writer->json, name, text);
 }
 
-void event_origin(struct event_writer *writer, const struct change *change)
+void event_origin(struct json_writer *json, const struct change *change)
 {
-    event_number(writer, "time", change->time_ms);
-    if (change->user_length == 0)
-        return;
-    json_member_text(&writer->json, "user", change->user, change->user_length);
+    json_member_number(json, "time", change->time_ms);
+    if (change->user_length > 0)
+        json_member_text(json, "user", change->user, change->user_length);
 }
 
 void event_boolean(struct event_writer *writer, const char *name, bool value)

@@ -25,13 +25,11 @@ const char *event_name(uint8_t kind);
 // closed without an id.
 void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
                 uint64_t zxid);
-void event_stat(struct event_writer *writer, const struct stat_fields *stat);
-// `data` and `encoding`; of a value that is no longer known: `data_omitted`.
+// `data` and `encoding`.
 void event_data(struct event_writer *writer, const uint8_t *data, size_t length, bool null_data);
-void event_data_omitted(struct event_writer *writer);
 void event_text(struct event_writer *writer, const char *name, const char *text);
 // When it happened, and by whom if he has a name.
-void event_origin(struct event_writer *writer, const struct change *change);
+void event_origin(struct json_writer *json, const struct change *change);
 void event_boolean(struct event_writer *writer, const char *name, bool value);
 void event_number(struct event_writer *writer, const char *name, uint64_t number);
 // Closes the event that is open, if one is.

@@ -42,7 +42,7 @@ static void watch_unref(struct watch *watch)
     buffer_deinit(&watch->names);
     buffer_deinit(&watch->cursor);
     pthread_mutex_destroy(&watch->lock);
-    free(watch->keys);
+    free(watch->wait.keys);
     free(watch);
 }
 
@@ -309,7 +309,6 @@ static void make_keys(struct watch *watch)
         if (!filter->recursive)
             keys[count++] = key;
     }
-    watch->keys = keys;
     watch->wait =
         (struct hub_wait){.keys = keys,
                           .key_count = count,
@@ -324,7 +323,7 @@ static enum error hold_paths(struct watch *watch, struct problem *problem)
 {
     struct budget *budget = &watch->service->lobby->budget;
     const struct request *request = watch->request;
-    size_t each = sizeof *watch->filter.paths + 2 * sizeof *watch->keys;
+    size_t each = sizeof *watch->filter.paths + 2 * sizeof *watch->wait.keys;
     uint64_t bytes = request->target.length + request->query.paths.length + watch->names.length +
                      watch->filter.count * each;
 

@@ -35,10 +35,9 @@ enum barrier_state { BARRIER_NONE, BARRIER_PENDING, BARRIER_PASSED };
 struct watch {
     struct service *service; // not to be used once `stream` is NULL
     struct request *request; // that the stream answers, and that outlives it
-    struct hub_wait wait;
-    struct hub_key *keys; // owned
-    bool waiting;         // `wait` was added
-    atomic_uint reasons;  // why the hub woke it
+    struct hub_wait wait;    // owns its keys
+    bool waiting;            // `wait` was added
+    atomic_uint reasons;     // why the hub woke it
     atomic_int references;
     // What was asked for.
     struct buffer names; // the filter's paths

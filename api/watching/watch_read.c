@@ -60,7 +60,7 @@ static void write_value(struct watch *watch, const uint8_t *data, size_t length,
         before.into->length = written;
         watch->writer = before;
     }
-    event_data_omitted(&watch->writer);
+    event_boolean(&watch->writer, "data_omitted", true);
 }
 
 // ---- Samples -------------------------------------------------------------------------------------
@@ -207,7 +207,7 @@ static void write_left_out(struct reading *reading, const struct change *change)
         node.stat.mzxid == change->zxid && node.stat.version == change->stat.version)
         write_value(reading->watch, node.data, node.stat.data_length, node.null_data);
     else
-        event_data_omitted(&reading->watch->writer);
+        event_boolean(&reading->watch->writer, "data_omitted", true);
 }
 
 static void write_node(struct reading *reading, const struct change *change)
@@ -216,8 +216,8 @@ static void write_node(struct reading *reading, const struct change *change)
 
     event_open(&watch->writer, event_name(change->kind), change->path, change->path_length,
                change->zxid);
-    event_origin(&watch->writer, change);
-    event_stat(&watch->writer, &change->stat);
+    event_origin(&watch->writer.json, change);
+    reply_write_stat(&watch->writer.json, &change->stat);
     counter_add(&watch->service->metrics.events, 1);
     if (!watch->with_data || change->kind == CHANGE_DELETED)
         return;
@@ -230,8 +230,8 @@ static void write_node(struct reading *reading, const struct change *change)
 static void write_children(struct watch *watch, const struct change *change, size_t parent_length)
 {
     event_open(&watch->writer, "children", change->path, parent_length, change->zxid);
-    event_origin(&watch->writer, change);
-    event_stat(&watch->writer, &change->parent);
+    event_origin(&watch->writer.json, change);
+    reply_write_stat(&watch->writer.json, &change->parent);
     counter_add(&watch->service->metrics.events, 1);
 }
 
@@ -313,7 +313,7 @@ static void write_snapshot(struct watch *watch, const char *path, size_t length,
                            const struct znode *node)
 {
     event_open(&watch->writer, "snapshot", path, length, watch->position);
-    event_stat(&watch->writer, &node->stat);
+    reply_write_stat(&watch->writer.json, &node->stat);
     if (watch->with_data) {
         write_value(watch, node->data, node->stat.data_length, node->null_data);
         reply_write_origin(&watch->writer.json, node);
