@@ -303,23 +303,15 @@ static enum error read_changes(struct watch *watch, struct view *view, bool *ful
 
 // ---- Snapshots ---------------------------------------------------------------------------------
 
-static void move_cursor(struct watch *watch, const char *path, size_t length)
+static void write_snapshot(struct watch *watch, const struct znode *node)
 {
-    buffer_clear(&watch->cursor);
-    buffer_append(&watch->cursor, path, length);
-}
-
-static void write_snapshot(struct watch *watch, const char *path, size_t length,
-                           const struct znode *node)
-{
-    event_open(&watch->writer, "snapshot", path, length, watch->position);
+    event_open(&watch->writer, "snapshot", node->name, node->name_length, watch->position);
     reply_write_stat(&watch->writer.json, &node->stat);
     if (watch->with_data) {
         write_value(watch, node->data, node->stat.data_length, node->null_data);
         reply_write_origin(&watch->writer.json, node);
     }
     event_close(&watch->writer, false);
-    move_cursor(watch, path, length);
 }
 
 static bool visit_node(void *context, const struct znode *node, bool denied)
@@ -328,12 +320,12 @@ static bool visit_node(void *context, const struct znode *node, bool denied)
 
     if (is_full(watch) || watch->passed >= PASSED_MAX)
         return false;
-    if (denied) {
+    if (denied)
         watch->passed++;
-        move_cursor(watch, node->name, node->name_length);
-    } else {
-        write_snapshot(watch, node->name, node->name_length, node);
-    }
+    else
+        write_snapshot(watch, node);
+    buffer_clear(&watch->cursor);
+    buffer_append(&watch->cursor, node->name, node->name_length);
     return true;
 }
 
@@ -343,7 +335,7 @@ static enum error list_tree(struct watch *watch, struct view *view, bool *more)
     const struct visible_tree tree = {.principal = &watch->request->asker.principal,
                                       .top = root->path,
                                       .top_length = root->length,
-                                      .depth = UINT32_MAX,
+                                      .depth = watch->filter.recursive ? UINT32_MAX : 0,
                                       .with_data = watch->with_data,
                                       .visit = visit_node,
                                       .context = watch};
@@ -351,28 +343,13 @@ static enum error list_tree(struct watch *watch, struct view *view, bool *more)
     return visible_list(&tree, view, &watch->cursor, more);
 }
 
-static enum error list_node(struct watch *watch, struct view *view, bool *more)
-{
-    const struct filter_path *root = &watch->filter.paths[watch->root];
-    struct znode node;
-
-    *more = is_full(watch);
-    if (*more)
-        return ERROR_OK;
-    enum error error = view_get(view, root->path, root->length, watch->with_data, &node);
-    if (error == ERROR_OK)
-        write_snapshot(watch, root->path, root->length, &node);
-    return error;
-}
-
 // Lists what fits; *more tells that something is left.
 static enum error list_page(struct watch *watch, struct view *view, bool *more)
 {
     *more = false;
     while (watch->root < watch->filter.count) {
-        enum error error =
-            watch->filter.recursive ? list_tree(watch, view, more) : list_node(watch, view, more);
-        if (error != ERROR_OK && error != ERROR_NO_NODE && error != ERROR_NO_AUTH)
+        enum error error = list_tree(watch, view, more);
+        if (error != ERROR_OK && error != ERROR_NO_NODE)
             return error;
         if (*more)
             return ERROR_OK;
