@@ -10,7 +10,7 @@
 
 #include "api/request.h"
 
-// ---- Steps that get a view -----------------------------------------------------------------------
+// ---- Steps that get a view ----------------------------------------------------------------------
 
 // Waits as ?consistency and ?min_zxid demand, and calls `answer` with a view that is closed when it
 // returns. The reply has the zxid of that view. The user's rights are those of the view, and cover
@@ -27,7 +27,7 @@ void read_after_renewal(struct request *request, uint64_t session, read_answer a
 // For an `answer` that needs its view for longer. The caller closes it, with live_release.
 struct live_view read_take_view(struct request *request);
 
-// ---- Steps without a view ------------------------------------------------------------------------
+// ---- Steps without a view -----------------------------------------------------------------------
 
 // Calls `next` if the request has no session, or one that lives.
 void read_check_session(struct request *request, request_step next);
@@ -41,7 +41,7 @@ void read_sleep(struct request *request, uint64_t ms, request_step next);
 // From then on the result is false.
 bool read_ask_rights(struct request *request, request_step next);
 
-// ---- For waits of another kind -------------------------------------------------------------------
+// ---- For waits of another kind ------------------------------------------------------------------
 
 // Whether read_then would wait at a barrier.
 bool read_needs_barrier(const struct request *request);

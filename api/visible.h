@@ -22,7 +22,7 @@ struct visible_tree {
     visible_visit visit;
     void *context;
 };
-// Lists what follows the path in `after`, or everything if that is empty. The visitor may change it.
+// Lists what follows the path in `after`, or all if that is empty. The visitor may change it.
 enum error visible_list(const struct visible_tree *tree, struct view *view,
                         const struct buffer *after, bool *more);
 

@@ -72,7 +72,7 @@ static void open_item(struct json_writer *json, const struct change *change)
     json_member_integer(json, "version", change->stat.version);
 }
 
-// ---- The history of the watchers -----------------------------------------------------------------
+// ---- The history of the watchers ----------------------------------------------------------------
 
 // A page is put together from windows of zxids. Each is read twice, from old to new: to count its
 // changes, and to write those that there is room for.
@@ -195,7 +195,7 @@ static enum error take_windows(struct history_page *page, struct view *view)
     return error;
 }
 
-// ---- Kept histories ------------------------------------------------------------------------------
+// ---- Kept histories -----------------------------------------------------------------------------
 
 // The places of all changes that match are collected first. Values are read only for those that the
 // page has room for.
@@ -297,7 +297,7 @@ enum error history_explain_gone(const char *path, size_t length, struct problem 
         (int)(length < 300 ? length : 300), path);
 }
 
-// ---- The request ---------------------------------------------------------------------------------
+// ---- The request --------------------------------------------------------------------------------
 
 static bool read_cursor(struct buffer *text, struct history_place *before)
 {
