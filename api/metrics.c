@@ -30,8 +30,7 @@ enum {
     KIND_OF_history_post = KIND_MULTI,
     KIND_OF_root_history_post = KIND_MULTI,
     KIND_OF_history_delete = KIND_DELETE,
-    KIND_OF_old_values_delete = KIND_DELETE,
-    KIND_OF_old_changes_delete = KIND_DELETE,
+    KIND_OF_old_delete = KIND_DELETE,
     KIND_OF_quotas_get = KIND_READ,
     KIND_OF_quota_get = KIND_READ,
     KIND_OF_quota_put = KIND_WRITE,
@@ -187,7 +186,7 @@ static void write_audit(struct buffer *text, const struct audit *audit)
                        counter_read(&audit->refused));
     exposition_counter(text, "curlew_audit_lines_lost_total",
                        "Lines of the audit log that could not be written.",
-                       audit->file != NULL ? audit_file_lost(audit->file) : 0);
+                       audit->file != NULL ? line_queue_lost(audit->file) : 0);
 }
 
 static void write_certificate(struct buffer *text, const struct tls_front *tls)

@@ -8,7 +8,9 @@
 
 #include "api/decimal.h"
 #include "api/precondition.h"
+#include "base/assert.h"
 #include "base/clock.h"
+#include "base/memory.h"
 
 enum { KEPT_CAPACITY = 2048, MULTI_SPARE_BYTES = 64 << 10, NS_PER_MS = 1000000 };
 
@@ -18,6 +20,22 @@ static void recycle(struct buffer *buffer)
         buffer_deinit(buffer);
     else
         buffer_clear(buffer);
+}
+
+void *request_keep(struct request *request, size_t size, void (*deinit)(void *kept))
+{
+    ASSERT(request->kept == NULL);
+    request->kept = memory_zalloc(size);
+    request->deinit_kept = deinit;
+    return request->kept;
+}
+
+static void free_kept(struct request *request)
+{
+    if (request->kept != NULL && request->deinit_kept != NULL)
+        request->deinit_kept(request->kept);
+    free(request->kept);
+    request->kept = NULL;
 }
 
 void request_forget_submission(struct request *request)
@@ -32,24 +50,17 @@ void request_forget_submission(struct request *request)
 
 static void reset_reply(struct reply *reply)
 {
-    struct buffer body = reply->body;
-    struct buffer location = reply->location;
-    struct buffer set_cookie = reply->set_cookie;
-
-    recycle(&body);
-    recycle(&location);
-    recycle(&set_cookie);
+    recycle(&reply->body);
+    recycle(&reply->location);
+    recycle(&reply->set_cookie);
     reply->status = STATUS_NONE;
     reply->error = ERROR_OK;
     reply->content_type = NULL;
-    reply->body = body;
     reply->policy = NULL;
     reply->fixed = NULL;
     reply->has_zxid = false;
     reply->etag[0] = '\0';
     reply->curlew_stat[0] = '\0';
-    reply->location = location;
-    reply->set_cookie = set_cookie;
     reply->allow = 0;
     reply->retry_after_s = 0;
     stream_unref(reply->stream);
@@ -65,19 +76,19 @@ void request_reset(struct request *request)
     request_hold(request, 0);
     request->expected = 0;
     request->route = NULL;
-    request->access = ACCESS_UNKNOWN;
-    request->access_asked = request->paced = false;
+    request->postponed = request->rights_asked = false;
     request->parts = (struct target){0}; // it points into the target
     request->query.given = 0;
     request->path_length = 0;
     request->trailing_slash = false;
     request->has_body = false;
     request->finish = request->gone = NULL;
-    request->read_waited = false;
+    request->may = NULL;
+    request->revises = false;
+    free_kept(request);
     request->partly_done = 0;
     request->session.id = 0;
-    request->session_heard = request->session_known = request->for_event_source = false;
-    request->hold_until_ns = 0;
+    request->session_known = request->for_event_source = false;
     request->deadline_ns = 0;
     free(request->early);
     request->early = NULL;

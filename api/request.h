@@ -24,6 +24,10 @@ enum { REQUEST_ID_MAX = 32, CURLEW_STAT_MAX = 384, STATUS_NONE = 0 };
 
 struct request;
 
+// The steps of a handler after a wait (read.h).
+typedef void (*request_step)(struct request *request);
+typedef void (*read_answer)(struct request *request, struct view *view);
+
 // What all requests of an api share. Immutable once the api runs, but for the atomics and what is set
 // before `open`.
 struct service {
@@ -95,21 +99,13 @@ struct reply {
     uint64_t staleness_ms; // ... its value; UINT64_MAX: unknown
 };
 
-enum access_stage {
-    ACCESS_UNKNOWN,
-    ACCESS_POSTPONED, // the head could not decide it
-    ACCESS_ASKED,     // nor this node alone: a barrier has passed, or is awaited
-    ACCESS_GIVEN,
-};
-
 struct request {
     struct service *service;             // borrowed
     const struct client_address *client; // who is connected; borrowed
     struct asker asker;                  // of the last request, until this one's head was seen
-    enum access_stage access;
     uint32_t access_changes; // of the asker, when what the route needs was last found to be granted
-    bool access_asked;       // the barrier before a refusal has passed, or is awaited
-    bool paced;              // it was counted among those that the user may make
+    bool postponed;          // the head could not decide that, and the request is not admitted yet
+    bool rights_asked;       // the barrier before a refusal has passed, or is awaited
     struct buffer
         cookie; // its token as Authorization would have it, NUL-terminated; empty: none. Owned
     char id[REQUEST_ID_MAX];
@@ -122,11 +118,11 @@ struct request {
     bool trailing_slash;
     struct headers headers; // values belong to the HTTP library, valid while the request is
     struct query query;
-    struct credential session;   // of the header Curlew-Session
-    bool session_heard;          // and the backend was told
-    bool session_known;          // and it knew the session, and the secret was right
-    bool for_event_source;       // what will pass closes the connection instead of being answered
-    char secret[TOKEN_MADE_MAX]; // of a session that is opened, or a token that is made
+    struct credential session; // of the header Curlew-Session
+    bool session_known;        // the backend has heard of it, knew it, and the secret was right
+    bool revises;              // it reads in order to write, and only the write checks the session
+    bool for_event_source;     // what will pass closes the connection instead of being answered
+    char secret[TOKEN_MADE_MAX];       // of a session that is opened, or a token that is made
     uint8_t own_key[TOKEN_HASH_BYTES]; // what the log knows a user's Idempotency-Key by
     struct buffer body;                // owned
     uint64_t held;                     // part of the lobby's budget
@@ -137,10 +133,14 @@ struct request {
     // While parked:
     struct submission submission;
     struct read_wait read;
+    request_step next;                    // after that wait, or:
+    read_answer answer;                   // with a view
+    bool (*may)(struct request *request); // of read_if; NULL usually
+    struct live_view *view;               // while `answer` runs
+    void *kept;                           // see request_keep; owned
+    void (*deinit_kept)(void *kept);
     struct loan_wait borrowing;
-    bool read_waited;       // and it has been completed
-    uint64_t partly_done;   // how much the earlier commands of this request have changed
-    uint64_t hold_until_ns; // before this a missing leader is waited for; 0: no longer than others
+    uint64_t partly_done; // how much the earlier commands of this request have changed
     uint64_t
         deadline_ns; // of all that it waits for, if it came before the node served or may have to try
                      // again; else 0
@@ -160,6 +160,9 @@ static inline const char *request_path(const struct request *request)
 {
     return (const char *)request->path.data;
 }
+// Returns zeroed memory for what a handler passes on to its later steps, which find it in
+// request->kept. It is freed when the request ends, after `deinit` (NULL: none). Once per request.
+void *request_keep(struct request *request, size_t size, void (*deinit)(void *kept));
 // Before another submission: forgets the last one and what came of it.
 void request_forget_submission(struct request *request);
 // Gives the request its id.

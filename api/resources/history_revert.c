@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/resources/history.h"
@@ -12,6 +11,7 @@
 #include "api/resources/revision.h"
 #include "api/result.h"
 #include "api/submit.h"
+#include "api/watching/event.h"
 #include "base/memory.h"
 #include "storage/state/access.h"
 #include "storage/state/path.h"
@@ -247,14 +247,10 @@ static struct json_writer open_reply(struct request *request, const uint32_t *co
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "zxid");
-    json_number(&json, request->reply.zxid);
-    json_key(&json, "created");
-    json_number(&json, counts[OP_CREATE]);
-    json_key(&json, "changed");
-    json_number(&json, counts[OP_SET]);
-    json_key(&json, "deleted");
-    json_number(&json, counts[OP_DELETE]);
+    json_member_number(&json, "zxid", request->reply.zxid);
+    json_member_number(&json, "created", counts[OP_CREATE]);
+    json_member_number(&json, "changed", counts[OP_SET]);
+    json_member_number(&json, "deleted", counts[OP_DELETE]);
     return json;
 }
 
@@ -268,7 +264,7 @@ static void write_list(const struct plan *plan, struct json_writer *json, bool p
         if (plan->actions[i].kind != 0 && paths)
             json_text(json, trail_path(&plan->trail, step), step->path_length);
         else if (plan->actions[i].kind != 0)
-            json_string(json, history_event(plan->actions[i].kind));
+            json_string(json, event_name(plan->actions[i].kind));
     }
     json_close(json, ']');
 }
@@ -289,17 +285,14 @@ static void reply_plan(const struct plan *plan)
 {
     struct json_writer json = open_reply(plan->request, plan->counts);
 
-    json_key(&json, "at");
-    json_number(&json, plan->trail.at);
+    json_member_number(&json, "at", plan->trail.at);
     if (plan->counts[0] > 0) {
-        json_key(&json, "since");
-        json_number(&json, first_time_ms(plan));
+        json_member_number(&json, "since", first_time_ms(plan));
     }
     write_list(plan, &json, true);
     write_list(plan, &json, false);
     if (plan->trail.history == 0 && plan->counts[OP_CREATE] > 0) {
-        json_key(&json, "ttl_unknown");
-        json_boolean(&json, true);
+        json_member_boolean(&json, "ttl_unknown", true);
     }
     json_close(&json, '}');
     json_end(&json);
@@ -322,12 +315,10 @@ static void reply_done(struct request *request, struct result *result)
 // What failed, with the names of the operation that did.
 static void refuse(struct request *request, const struct result *result)
 {
-    const struct blob *blob = request->submission.command;
     struct problem problem = {.error = result->error};
-    struct command command;
+    struct command command = submit_last_command(request);
     struct op op;
 
-    command_decode(blob->data, blob->length, &command);
     for (uint32_t i = 0; i <= result->failed_op && i < command.op_count; i++)
         command_next_op(&command, &op);
     if (result->failed_op < command.op_count)
@@ -340,7 +331,6 @@ static void finish(struct request *request)
 {
     struct result result;
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return;
     if (result.error == ERROR_OK)
@@ -348,8 +338,8 @@ static void finish(struct request *request)
     else if (result.error != ERROR_PRECONDITION_FAILED && result.error != ERROR_NODE_EXISTS &&
              result.error != ERROR_NOT_EMPTY)
         refuse(request, &result);
-    else if (revision_again(request))
-        history_post(request);
+    else
+        revision_again(request);
 }
 
 // ---- The request -----------------------------------------------------------------------------------
@@ -377,21 +367,18 @@ static enum error check_grants(const struct request *request, struct problem *pr
 }
 
 // His grants are those of the view.
-static void go_back(struct request *request, struct live_view *view)
+static void go_back(struct request *request, struct view *view)
 {
     struct command command = {.multi = true, .tries = true};
-    struct plan plan = {.request = request, .view = view->view};
+    struct plan plan = {.request = request, .view = view};
     struct problem problem = {0};
 
     problem.error = check_grants(request, &problem);
     if (problem.error == ERROR_OK)
-        problem.error = submit_prepare(request, &command, &problem);
-    if (problem.error == ERROR_OK)
-        problem.error = revision_outcome(request, view->view, &command);
+        problem.error = revision_prepare(request, view, &command, &problem);
     bool known = problem.error == ERROR_OK;
     if (problem.error == ERROR_MISSING)
         problem.error = make_plan(&plan, &problem);
-    read_end(request, view);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     else if (known)
@@ -409,7 +396,6 @@ void history_post(struct request *request)
 {
     const struct query *query = &request->query;
     struct problem problem = {0};
-    struct live_view view;
 
     if (query_has(query, QUERY_AT) + query_has(query, QUERY_TIME) + query->value[QUERY_LAST] != 1)
         problem_set(&problem, ERROR_BAD_QUERY,
@@ -421,6 +407,6 @@ void history_post(struct request *request)
         problem_set(&problem, ERROR_BAD_PATH, "the path ends with a slash");
     if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
-    else if (revision_look(request, &view))
-        go_back(request, &view);
+    else
+        revision_look(request, go_back);
 }

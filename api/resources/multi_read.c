@@ -3,7 +3,6 @@
 // reply is bounded by page_bytes, because nothing else bounds what 1,000 gets could add up to.
 #include "api/resources/multi_read.h"
 
-#include "api/read.h"
 #include "api/reply.h"
 
 struct listing {
@@ -24,33 +23,26 @@ static bool visit(void *context, const struct znode *node)
     return !is_full(listing->request);
 }
 
-static enum error write_get(struct json_writer *json, struct view *view, const struct op *op)
+static enum error write_znode(const struct request *request, struct json_writer *json,
+                              struct view *view, const struct multi_op *multi_op)
 {
-    struct znode node;
-
-    enum error error = view_get(view, op->path, op->path_length, true, &node);
-    if (error != ERROR_OK)
-        return error;
-    reply_write_data(json, &node, ENCODING_AUTO);
-    reply_write_stat(json, &node.stat);
-    return ERROR_OK;
-}
-
-static enum error write_children(const struct request *request, struct json_writer *json,
-                                 struct view *view, const struct op *op)
-{
+    const struct op *op = &multi_op->op;
     struct listing listing = {.json = json, .request = request};
+    bool with_data = multi_op->type == MULTI_GET, more = false;
     struct znode node;
-    bool more = false;
 
-    enum error error = view_get(view, op->path, op->path_length, false, &node);
+    enum error error = view_get(view, op->path, op->path_length, with_data, &node);
     if (error != ERROR_OK)
         return error;
-    json_key(json, "children");
-    json_open(json, '[');
-    error = view_children(view, op->path, op->path_length, NULL, 0, false, visit, &listing, &node,
-                          &more);
-    json_close(json, ']');
+    if (with_data) {
+        reply_write_data(json, &node, ENCODING_AUTO);
+    } else {
+        json_key(json, "children");
+        json_open(json, '[');
+        error = view_children(view, op->path, op->path_length, NULL, 0, false, visit, &listing,
+                              &node, &more);
+        json_close(json, ']');
+    }
     reply_write_stat(json, &node.stat);
     return error;
 }
@@ -61,29 +53,24 @@ static enum error write_result(const struct request *request, struct json_writer
     const struct op *op = &multi_op->op;
 
     json_open(json, '{');
-    json_key(json, "op");
-    json_string(json, multi_op_name(multi_op->type));
-    json_key(json, "path");
-    json_text(json, op->path, op->path_length);
-    enum error error = multi_op->type == MULTI_GET ? write_get(json, view, op)
-                                                   : write_children(request, json, view, op);
+    json_member_string(json, "op", multi_op_name(multi_op->type));
+    json_member_text(json, "path", op->path, op->path_length);
+    enum error error = write_znode(request, json, view, multi_op);
     if (error == ERROR_NO_NODE || error == ERROR_NO_AUTH) {
-        json_key(json, "code");
-        json_string(json, error_entry(error)->code);
+        json_member_string(json, "code", error_entry(error)->code);
         error = ERROR_OK;
     }
     json_close(json, '}');
     return error;
 }
 
-static void read_all(struct request *request, struct view *view, const struct multi *multi)
+void multi_read(struct request *request, struct view *view, const struct multi *multi)
 {
     struct problem problem = {0};
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "zxid");
-    json_number(&json, request->reply.zxid);
+    json_member_number(&json, "zxid", request->reply.zxid);
     json_key(&json, "results");
     json_open(&json, '[');
     for (size_t i = 0; i < multi->count && problem.error == ERROR_OK; i++) {
@@ -99,14 +86,4 @@ static void read_all(struct request *request, struct view *view, const struct mu
     json_end(&json);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
-}
-
-void multi_read(struct request *request, const struct multi *multi)
-{
-    struct live_view view;
-
-    if (!read_begin(request, &view))
-        return;
-    read_all(request, view.view, multi);
-    read_end(request, &view);
 }

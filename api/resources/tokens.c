@@ -14,27 +14,12 @@
 
 static const int64_t ttl_max_ms = INT64_C(10) * 365 * 24 * 3600 * 1000;
 
-static void write_text(struct json_writer *json, const char *key, const char *text, size_t length)
-{
-    json_key(json, key);
-    json_text(json, text, length);
-}
-
 static void write_id(struct json_writer *json, uint64_t id)
 {
     char text[SESSION_ID_MAX];
 
     session_id_write(text, id);
-    write_text(json, "id", text, strlen(text));
-}
-
-static void write_expires(struct json_writer *json, uint64_t expires_ms)
-{
-    json_key(json, "expires");
-    if (expires_ms != 0)
-        json_number(json, expires_ms);
-    else
-        json_null(json);
+    json_member_string(json, "id", text);
 }
 
 // ---- Making --------------------------------------------------------------------------------------
@@ -55,8 +40,8 @@ static void write_made(struct request *request, struct json_writer *json,
     bool looks = live_acquire(live, &view) == ERROR_OK;
     if (looks && view_token(view.view, access->hash, &made) == ERROR_OK)
         token = made;
-    write_text(json, "label", token.label, token.label_length);
-    write_expires(json, expires_ms);
+    json_member_text(json, "label", token.label, token.label_length);
+    json_known_number(json, "expires", expires_ms, expires_ms != 0);
     if (token.narrowed)
         grants_json_write(json, token.grants);
     if (looks)
@@ -69,14 +54,14 @@ static void finish_post(struct request *request)
 
     if (!access_open_result(request, &outcome))
         return;
-    const struct access_op access = access_submitted(request).access;
+    const struct access_op access = submit_last_op(request).access;
     bool exists = (outcome.flags & RESULT_NO_EFFECT) != 0;
     struct json_writer json = reply_json(request, exists ? 200 : 201);
     json_open(&json, '{');
     write_id(&json, outcome.access.token);
     if (!access.chosen)
-        write_text(&json, "token", request->secret, strlen(request->secret));
-    write_text(&json, "user", access.user, access.user_length);
+        json_member_string(&json, "token", request->secret);
+    json_member_text(&json, "user", access.user, access.user_length);
     write_made(request, &json, &access, outcome.access.expires_ms);
     json_close(&json, '}');
     json_end(&json);
@@ -129,10 +114,11 @@ static enum error parse_post(struct request *request, struct json_document **doc
                              struct buffer *grants, uint8_t hash[TOKEN_HASH_BYTES],
                              struct access_op *access, struct problem *problem)
 {
-    static const char *const members[] = {"user", "label", "ttl_ms", "grants", "token", NULL};
+    static const struct body_form form = {
+        {"user", "label", "ttl_ms", "grants", "token"}, ACCESS_VALUES_MAX, ACCESS_TOO_MANY};
     enum json_presence presence = JSON_ABSENT;
 
-    enum error error = access_parse_body(request, members, document, problem);
+    enum error error = body_parse(request, &form, document, problem);
     if (error != ERROR_OK)
         return error;
     struct json_object *body = json_root(*document);
@@ -184,14 +170,6 @@ static enum error find_user(const struct request *request, const char **name, si
     return access_whose(request, name, length, problem);
 }
 
-static void finish_delete(struct request *request)
-{
-    struct op_result outcome = {0};
-
-    if (access_open_result(request, &outcome))
-        request->reply.status = 204;
-}
-
 void token_delete(struct request *request)
 {
     struct op op = {.type = OP_TOKEN_DELETE};
@@ -208,7 +186,7 @@ void token_delete(struct request *request)
                         "them",
                         request_path(request));
     if (error == ERROR_OK)
-        submit_op(request, &op, true, finish_delete);
+        submit_op(request, &op, true, access_finish_delete);
     else
         reply_problem(request, &problem);
 }
@@ -227,11 +205,10 @@ static bool write_token(void *context, const struct token *token)
 
     json_open(json, '{');
     write_id(json, token->id);
-    write_text(json, "user", listing->user->name, strlen(listing->user->name));
-    write_text(json, "label", token->label, token->label_length);
-    json_key(json, "ctime");
-    json_number(json, token->ctime);
-    write_expires(json, token->expires_ms);
+    json_member_string(json, "user", listing->user->name);
+    json_member_text(json, "label", token->label, token->label_length);
+    json_member_number(json, "ctime", token->ctime);
+    json_known_number(json, "expires", token->expires_ms, token->expires_ms != 0);
     if (token->narrowed)
         grants_json_write(json, token->grants);
     json_close(json, '}');
@@ -256,24 +233,30 @@ static enum error list(struct request *request, struct view *view, const char *n
     return error;
 }
 
-void tokens_get(struct request *request)
+// The user's rights are checked again, because the view may have changed them.
+static void reply_tokens(struct request *request, struct view *view)
 {
     struct problem problem = {0};
-    struct live_view view;
     const char *name;
     size_t length;
 
-    if (find_user(request, &name, &length, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_begin(request, &view))
-        return;
-    problem.error = list(request, view.view, name, length);
-    read_end(request, &view);
+    if (find_user(request, &name, &length, &problem) == ERROR_OK)
+        problem.error = list(request, view, name, length);
     if (problem.error == ERROR_NOT_FOUND)
         problem_set(&problem, ERROR_NOT_FOUND, "there is no user %.*s",
                     (int)(length < USER_NAME_MAX ? length : USER_NAME_MAX), name);
     if (problem.error != ERROR_OK)
+        reply_problem(request, &problem);
+}
+
+void tokens_get(struct request *request)
+{
+    struct problem problem = {0};
+    const char *name;
+    size_t length;
+
+    if (find_user(request, &name, &length, &problem) == ERROR_OK)
+        read_then(request, reply_tokens);
+    else
         reply_problem(request, &problem);
 }

@@ -5,8 +5,15 @@
 #include "api/problem.h"
 #include "api/reply.h"
 
-void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
-                uint64_t zxid)
+const char *event_name(uint8_t kind)
+{
+    static const char *const names[] = {
+        [CHANGE_CREATED] = "created", [CHANGE_CHANGED] = "changed", [CHANGE_DELETED] = "deleted"};
+
+    return names[kind];
+}
+
+static void begin(struct event_writer *writer, const char *kind)
 {
     event_close(writer, false);
     if (!writer->lines)
@@ -14,19 +21,18 @@ void event_open(struct event_writer *writer, const char *kind, const char *path,
     writer->json = (struct json_writer){.into = writer->into};
     json_open(&writer->json, '{');
     event_text(writer, "event", kind);
-    if (path != NULL) {
-        json_key(&writer->json, "path");
-        json_text(&writer->json, path, length);
-    }
-    json_key(&writer->json, "zxid");
-    json_number(&writer->json, zxid);
-    writer->zxid = zxid;
     writer->open = true;
 }
 
-void event_stat(struct event_writer *writer, const struct stat_fields *stat)
+void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
+                uint64_t zxid)
 {
-    reply_write_stat(&writer->json, stat);
+    begin(writer, kind);
+    if (path != NULL) {
+        json_member_text(&writer->json, "path", path, length);
+    }
+    json_member_number(&writer->json, "zxid", zxid);
+    writer->zxid = zxid;
 }
 
 void event_data(struct event_writer *writer, const uint8_t *data, size_t length, bool null_data)
@@ -37,36 +43,26 @@ void event_data(struct event_writer *writer, const uint8_t *data, size_t length,
     reply_write_data(&writer->json, &node, ENCODING_AUTO);
 }
 
-void event_data_omitted(struct event_writer *writer)
-{
-    event_boolean(writer, "data_omitted", true);
-}
-
 void event_text(struct event_writer *writer, const char *name, const char *text)
 {
-    json_key(&writer->json, name);
-    json_string(&writer->json, text);
+    json_member_string(&writer->json, name, text);
 }
 
-void event_origin(struct event_writer *writer, const struct change *change)
+void event_origin(struct json_writer *json, const struct change *change)
 {
-    event_number(writer, "time", change->time_ms);
-    if (change->user_length == 0)
-        return;
-    json_key(&writer->json, "user");
-    json_text(&writer->json, change->user, change->user_length);
+    json_member_number(json, "time", change->time_ms);
+    if (change->user_length > 0)
+        json_member_text(json, "user", change->user, change->user_length);
 }
 
 void event_boolean(struct event_writer *writer, const char *name, bool value)
 {
-    json_key(&writer->json, name);
-    json_boolean(&writer->json, value);
+    json_member_boolean(&writer->json, name, value);
 }
 
 void event_number(struct event_writer *writer, const char *name, uint64_t number)
 {
-    json_key(&writer->json, name);
-    json_number(&writer->json, number);
+    json_member_number(&writer->json, name, number);
 }
 
 void event_close(struct event_writer *writer, bool with_id)
@@ -102,13 +98,7 @@ void event_problem(struct event_writer *writer, enum error error, const char *de
     struct problem problem = {0};
 
     problem_set(&problem, error, "%s", detail);
-    event_close(writer, false);
-    if (!writer->lines)
-        buffer_text(writer->into, "event: problem\ndata: ");
-    writer->json = (struct json_writer){.into = writer->into};
-    json_open(&writer->json, '{');
-    event_text(writer, "event", "problem");
+    begin(writer, "problem");
     problem_write(&writer->json, &problem, zxid, request_id);
-    writer->open = true;
     event_close(writer, false);
 }

@@ -3,11 +3,9 @@
 // any status but 200, so whatever will pass is waited for inside the stream, or closes the connection.
 #include "api/watching/watch.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/access.h"
 #include "api/http/accept.h"
 #include "api/resources/handlers.h"
 #include "api/read.h"
@@ -44,7 +42,7 @@ static void watch_unref(struct watch *watch)
     buffer_deinit(&watch->names);
     buffer_deinit(&watch->cursor);
     pthread_mutex_destroy(&watch->lock);
-    free(watch->keys);
+    free(watch->wait.keys);
     free(watch);
 }
 
@@ -55,9 +53,7 @@ static void complete_barrier(struct read_wait *wait, enum error error)
     struct watch *watch = CONTAINER_OF(wait, struct watch, barrier);
 
     pthread_mutex_lock(&watch->lock);
-    watch->barrier_pending = false;
-    watch->barrier_passed = error == ERROR_OK;
-    watch->barrier_failed = error != ERROR_OK;
+    atomic_store(&watch->barrier_state, error == ERROR_OK ? BARRIER_PASSED : BARRIER_NONE);
     if (watch->stream != NULL)
         stream_wake(watch->stream);
     pthread_mutex_unlock(&watch->lock);
@@ -73,7 +69,7 @@ static void begin_barrier(struct watch *watch)
     watch->barrier = (struct read_wait){.barrier = true,
                                         .deadline_ns = clock_monotonic_ns() + wait_ns,
                                         .complete = complete_barrier};
-    watch->barrier_pending = true;
+    atomic_store(&watch->barrier_state, BARRIER_PENDING);
     backend->read(backend->context, &watch->barrier);
 }
 
@@ -81,17 +77,14 @@ static void begin_barrier(struct watch *watch)
 static bool pass_barrier(struct watch *watch, bool tick)
 {
     const struct backend *backend = &watch->service->backend;
+    enum barrier_state state = atomic_load(&watch->barrier_state);
 
-    pthread_mutex_lock(&watch->lock);
-    bool passed = watch->barrier_passed;
-    bool pending = watch->barrier_pending;
-    uint64_t held_until_ns = watch->barrier.deadline_ns;
-    bool held = clock_monotonic_ns() + BARRIER_HELD_MS * ns_per_ms >= held_until_ns;
-    bool again = !watch->barrier_failed || held || tick;
-    pthread_mutex_unlock(&watch->lock);
-    if (passed || (!pending && backend->read_at_once(backend->context)))
+    if (state == BARRIER_PENDING)
+        return false;
+    if (state == BARRIER_PASSED || backend->read_at_once(backend->context))
         return true;
-    if (!pending && again)
+    bool held = clock_monotonic_ns() + BARRIER_HELD_MS * ns_per_ms >= watch->barrier.deadline_ns;
+    if (held || tick)
         begin_barrier(watch);
     return false;
 }
@@ -153,14 +146,8 @@ static enum stream_step begin_fresh(struct watch *watch, struct view *view)
     return STREAM_MORE;
 }
 
-// Who asks was found out before, perhaps in an older state.
 static enum stream_step begin_in(struct watch *watch, struct view *view)
 {
-    struct problem problem = {0};
-
-    enum error error = access_renew(watch->request, view, &problem);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
     if (watch->since_ms != 0)
         return begin_at_time(watch, view);
     return watch->has_since ? begin_resumed(watch, view) : begin_fresh(watch, view);
@@ -183,19 +170,13 @@ static bool is_reached(const struct watch *watch)
 static enum stream_step begin(struct watch *watch, bool tick)
 {
     const struct service *service = watch->service;
-    struct live_view view;
 
     if (!atomic_load(&service->open))
         return STREAM_IDLE;
     watch->writer.tag = service->cluster_tag;
     if (!is_reached(watch) && !pass_barrier(watch, tick))
         return STREAM_IDLE;
-    enum error error = live_acquire(service->live, &view);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
-    enum stream_step step = begin_in(watch, view.view);
-    live_release(service->live, &view);
-    return step;
+    return watch_look(watch, begin_in);
 }
 
 // ---- The stream --------------------------------------------------------------------------------
@@ -216,35 +197,18 @@ static bool greet(struct watch *watch)
     return watch->waiting;
 }
 
-// Where nothing changes nobody looks at the state: a token's end is noticed with the next bookmark.
-static enum stream_step follow(struct watch *watch, bool tick)
-{
-    enum stream_step step = STREAM_IDLE;
-    struct live_view view;
-
-    if (tick && watch->request->asker.principal.who.kind != WHO_OPEN) {
-        enum error error = live_acquire(watch->service->live, &view);
-        if (error != ERROR_OK)
-            return watch_fail(watch, error, NULL);
-        step = watch_look_who(watch, view.view);
-        live_release(watch->service->live, &view);
-    }
-    return step == STREAM_IDLE ? watch_follow(watch) : step;
-}
-
+// An idle stream opens no view, so it notices the end of its token with the next bookmark.
 static enum stream_step advance(struct watch *watch, bool tick)
 {
-    switch (watch->phase) {
-    case WATCH_START:
+    enum stream_step step = STREAM_IDLE;
+
+    if (watch->phase == WATCH_START)
         return begin(watch, tick);
-    case WATCH_SNAPSHOT:
+    if (watch->phase == WATCH_SNAPSHOT)
         return watch_snapshot(watch);
-    case WATCH_FOLLOW:
-        return follow(watch, tick);
-    case WATCH_FAILED:
-        break;
-    }
-    return STREAM_END;
+    if (tick && watch->request->asker.principal.who.kind != WHO_OPEN)
+        step = watch_look(watch, NULL);
+    return step == STREAM_IDLE ? watch_follow(watch) : step;
 }
 
 // A bookmark says that nothing else has happened, so it needs contact.
@@ -299,55 +263,36 @@ static const struct stream_source line_stream = {
 
 // ---- The request -------------------------------------------------------------------------------
 
-static enum error add_path(struct watch *watch, const char *path, uint32_t format,
-                           struct problem *problem)
+// The filter borrows from `names`, which is a copy because the hub reads it on another thread.
+static enum error make_filter(struct watch *watch, struct problem *problem)
 {
-    const char *reason;
-
-    enum error error = path_validate(path, strlen(path), format, &reason);
-    if (error != ERROR_OK)
-        return problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path, reason);
-    buffer_append(&watch->names, path, strlen(path) + 1);
-    return ERROR_OK;
-}
-
-static enum error take_paths(struct watch *watch, const struct request *request,
-                             struct problem *problem)
-{
+    const struct request *request = watch->request;
     const struct query *query = &request->query;
-    const char *at = (const char *)query->paths.data;
+    const char *path = request->path_length > 0 ? request_path(request) : "/";
     uint32_t format = request_format(request);
-    enum error error = ERROR_OK;
+    size_t count = 1;
+    const char *reason;
 
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
-    if (!query_has(query, QUERY_PATH))
-        return add_path(watch, request->path_length > 0 ? request_path(request) : "/", format,
-                        problem);
-    if (query->value[QUERY_PATH] > PATHS_MAX)
+    if (query_has(query, QUERY_PATH)) {
+        path = (const char *)query->paths.data;
+        count = (size_t)query->value[QUERY_PATH];
+    }
+    if (count > PATHS_MAX)
         return problem_set(problem, ERROR_BAD_QUERY, "\"path\" is given more than %d times",
                            PATHS_MAX);
-    for (int64_t i = 0; i < query->value[QUERY_PATH] && error == ERROR_OK; i++) {
-        error = add_path(watch, at, format, problem);
-        at += strlen(at) + 1;
+    for (size_t i = 0; i < count; i++) {
+        enum error error = path_validate(path, strlen(path), format, &reason);
+        if (error != ERROR_OK)
+            return problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path,
+                               reason);
+        buffer_append(&watch->names, path, strlen(path) + 1);
+        path += strlen(path) + 1;
     }
-    return error;
-}
-
-// `names` stays as it is from now on.
-static void make_filter(struct watch *watch, bool recursive)
-{
-    struct filter_path *paths = memory_alloc(watch->names.length * sizeof *paths);
-    const char *at = (const char *)watch->names.data;
-    const char *end = at + watch->names.length;
-    size_t count = 0;
-
-    while (at < end) {
-        paths[count++] = (struct filter_path){.path = at, .length = strlen(at)};
-        at += strlen(at) + 1;
-    }
-    filter_init(&watch->filter, paths, count, recursive);
-    free(paths);
+    filter_init(&watch->filter, (const char *)watch->names.data, count,
+                query->value[QUERY_RECURSIVE] != 0);
+    return ERROR_OK;
 }
 
 static void make_keys(struct watch *watch)
@@ -364,7 +309,6 @@ static void make_keys(struct watch *watch)
         if (!filter->recursive)
             keys[count++] = key;
     }
-    watch->keys = keys;
     watch->wait =
         (struct hub_wait){.keys = keys,
                           .key_count = count,
@@ -379,7 +323,7 @@ static enum error hold_paths(struct watch *watch, struct problem *problem)
 {
     struct budget *budget = &watch->service->lobby->budget;
     const struct request *request = watch->request;
-    size_t each = sizeof *watch->filter.paths + 2 * sizeof *watch->keys;
+    size_t each = sizeof *watch->filter.paths + 2 * sizeof *watch->wait.keys;
     uint64_t bytes = request->target.length + request->query.paths.length + watch->names.length +
                      watch->filter.count * each;
 
@@ -418,7 +362,6 @@ static struct watch *watch_new(struct request *request)
     watch->request = request;
     atomic_init(&watch->references, 1);
     pthread_mutex_init(&watch->lock, NULL);
-    snprintf(watch->request_id, sizeof watch->request_id, "%s", request->id);
     watch->initial = query->value[QUERY_INITIAL] != 0;
     watch->with_data = query->value[QUERY_DATA] != 0;
     watch->sample.most = (uint32_t)query->value[QUERY_SAMPLE];
@@ -434,9 +377,8 @@ static void open_watch(struct request *request)
     const struct stream_source *source = watch->writer.lines ? &line_stream : &event_stream;
     struct problem problem = {0};
 
-    enum error error = take_paths(watch, request, &problem);
+    enum error error = make_filter(watch, &problem);
     if (error == ERROR_OK && request->method != METHOD_HEAD) {
-        make_filter(watch, request->query.value[QUERY_RECURSIVE] != 0);
         make_keys(watch);
         error = hold_paths(watch, &problem);
     }
@@ -466,7 +408,7 @@ void watch_get(struct request *request)
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"initial\" tells everything, and \"sample\" only some of what happens");
         reply_problem(request, &problem);
-    } else if (read_admit(request)) {
-        open_watch(request);
+    } else {
+        read_check_session(request, open_watch);
     }
 }

@@ -60,7 +60,7 @@ static void write_value(struct watch *watch, const uint8_t *data, size_t length,
         before.into->length = written;
         watch->writer = before;
     }
-    event_data_omitted(&watch->writer);
+    event_boolean(&watch->writer, "data_omitted", true);
 }
 
 // ---- Samples -------------------------------------------------------------------------------------
@@ -126,8 +126,7 @@ void watch_bookmark(struct watch *watch)
 enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail)
 {
     event_problem(&watch->writer, error, detail != NULL ? detail : error_entry(error)->title,
-                  watch->position, watch->request_id);
-    watch->phase = WATCH_FAILED;
+                  watch->position, watch->request->id);
     return STREAM_END;
 }
 
@@ -147,17 +146,28 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
     return STREAM_MORE;
 }
 
-enum stream_step watch_look_who(struct watch *watch, struct view *view)
+// A stream that has begun starts again when its user may see other things than before.
+enum stream_step watch_look(struct watch *watch, watch_step look)
 {
     const struct asker *asker = &watch->request->asker;
-    struct problem problem = {0};
     uint32_t changes = asker->changes;
+    enum stream_step step = STREAM_IDLE;
+    struct problem problem = {0};
+    struct live_view live;
 
-    enum error error = access_renew(watch->request, view, &problem);
+    enum error error = live_acquire(watch->service->live, &live);
     if (error != ERROR_OK)
-        return watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
-    return changes == asker->changes ? STREAM_IDLE
-                                     : watch_reset(watch, "access", view_position(view)->zxid);
+        return watch_fail(watch, error, NULL);
+    struct view *view = live.view;
+    error = access_renew(watch->request, view, &problem);
+    if (error != ERROR_OK)
+        step = watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
+    else if (watch->phase != WATCH_START && changes != asker->changes)
+        step = watch_reset(watch, "access", view_position(view)->zxid);
+    else if (look != NULL)
+        step = look(watch, view);
+    live_release(watch->service->live, &live);
+    return step;
 }
 
 // ---- Changes -----------------------------------------------------------------------------------
@@ -184,7 +194,7 @@ static bool is_due(const struct watch *watch, const char *path, size_t length)
     if ((size_t)root != watch->root)
         return (size_t)root < watch->root;
     return cursor->length > 0 &&
-           filter_order(path, length, (const char *)cursor->data, cursor->length) <= 0;
+           path_order(path, length, (const char *)cursor->data, cursor->length) <= 0;
 }
 
 // A value that the history left out is the node's, as long as nobody has written another.
@@ -197,19 +207,17 @@ static void write_left_out(struct reading *reading, const struct change *change)
         node.stat.mzxid == change->zxid && node.stat.version == change->stat.version)
         write_value(reading->watch, node.data, node.stat.data_length, node.null_data);
     else
-        event_data_omitted(&reading->watch->writer);
+        event_boolean(&reading->watch->writer, "data_omitted", true);
 }
 
 static void write_node(struct reading *reading, const struct change *change)
 {
-    static const char *const kinds[] = {
-        [CHANGE_CREATED] = "created", [CHANGE_CHANGED] = "changed", [CHANGE_DELETED] = "deleted"};
     struct watch *watch = reading->watch;
 
-    event_open(&watch->writer, kinds[change->kind], change->path, change->path_length,
+    event_open(&watch->writer, event_name(change->kind), change->path, change->path_length,
                change->zxid);
-    event_origin(&watch->writer, change);
-    event_stat(&watch->writer, &change->stat);
+    event_origin(&watch->writer.json, change);
+    reply_write_stat(&watch->writer.json, &change->stat);
     counter_add(&watch->service->metrics.events, 1);
     if (!watch->with_data || change->kind == CHANGE_DELETED)
         return;
@@ -222,8 +230,8 @@ static void write_node(struct reading *reading, const struct change *change)
 static void write_children(struct watch *watch, const struct change *change, size_t parent_length)
 {
     event_open(&watch->writer, "children", change->path, parent_length, change->zxid);
-    event_origin(&watch->writer, change);
-    event_stat(&watch->writer, &change->parent);
+    event_origin(&watch->writer.json, change);
+    reply_write_stat(&watch->writer.json, &change->parent);
     counter_add(&watch->service->metrics.events, 1);
 }
 
@@ -293,28 +301,87 @@ static enum error read_changes(struct watch *watch, struct view *view, bool *ful
     return error;
 }
 
-// Behind an empty piece the next one would follow in the same turn.
-static enum stream_step go_on_later(struct watch *watch)
+// ---- Snapshots ---------------------------------------------------------------------------------
+
+static void write_snapshot(struct watch *watch, const struct znode *node)
 {
-    if (watch->writer.into->length == 0)
-        event_comment(&watch->writer);
-    return STREAM_MORE;
+    event_open(&watch->writer, "snapshot", node->name, node->name_length, watch->position);
+    reply_write_stat(&watch->writer.json, &node->stat);
+    if (watch->with_data) {
+        write_value(watch, node->data, node->stat.data_length, node->null_data);
+        reply_write_origin(&watch->writer.json, node);
+    }
+    event_close(&watch->writer, false);
 }
 
-static enum stream_step follow(struct watch *watch, struct view *view)
+static bool visit_node(void *context, const struct znode *node, bool denied)
 {
-    enum stream_step step = watch_look_who(watch, view);
+    struct watch *watch = context;
+
+    if (is_full(watch) || watch->passed >= PASSED_MAX)
+        return false;
+    if (denied)
+        watch->passed++;
+    else
+        write_snapshot(watch, node);
+    buffer_clear(&watch->cursor);
+    buffer_append(&watch->cursor, node->name, node->name_length);
+    return true;
+}
+
+static enum error list_tree(struct watch *watch, struct view *view, bool *more)
+{
+    const struct filter_path *root = &watch->filter.paths[watch->root];
+    const struct visible_tree tree = {.principal = &watch->request->asker.principal,
+                                      .top = root->path,
+                                      .top_length = root->length,
+                                      .depth = watch->filter.recursive ? UINT32_MAX : 0,
+                                      .with_data = watch->with_data,
+                                      .visit = visit_node,
+                                      .context = watch};
+
+    return visible_list(&tree, view, &watch->cursor, more);
+}
+
+// Lists what fits; *more tells that something is left.
+static enum error list_page(struct watch *watch, struct view *view, bool *more)
+{
+    *more = false;
+    while (watch->root < watch->filter.count) {
+        enum error error = list_tree(watch, view, more);
+        if (error != ERROR_OK && error != ERROR_NO_NODE)
+            return error;
+        if (*more)
+            return ERROR_OK;
+        watch->root++;
+        buffer_clear(&watch->cursor);
+    }
+    return ERROR_OK;
+}
+
+// ---- Both --------------------------------------------------------------------------------------
+
+// Writes changes, and during a snapshot the next page after them.
+static enum stream_step read_on(struct watch *watch, struct view *view)
+{
+    bool listing = watch->phase == WATCH_SNAPSHOT;
     bool full = false;
 
-    if (step != STREAM_IDLE)
-        return step;
     if (view_history_start(view) > watch->position)
         return watch_reset(watch, "history", view_position(view)->zxid);
     enum error error = read_changes(watch, view, &full);
+    if (error == ERROR_OK && !full && listing)
+        error = list_page(watch, view, &full);
     if (error != ERROR_OK)
         return watch_fail(watch, error, NULL);
-    watch->behind = full;
-    return full ? go_on_later(watch) : STREAM_IDLE;
+    watch->behind = full || listing;
+    if (full && watch->writer.into->length == 0)
+        event_comment(&watch->writer); // after an empty piece the next one follows in the same turn
+    if (!full && listing) {
+        watch_bookmark(watch);
+        watch->phase = WATCH_FOLLOW;
+    }
+    return watch->behind ? STREAM_MORE : STREAM_IDLE;
 }
 
 // Between two changes that concern a stream there can be many that do not, and many streams: none of
@@ -333,137 +400,14 @@ static bool take_range(struct watch *watch)
 enum stream_step watch_follow(struct watch *watch)
 {
     enum stream_step step = STREAM_IDLE;
-    struct live_view view;
 
-    while (step == STREAM_IDLE && (watch->behind || take_range(watch))) {
-        enum error error = live_acquire(watch->service->live, &view);
-        if (error != ERROR_OK)
-            return watch_fail(watch, error, NULL);
-        step = follow(watch, view.view);
-        live_release(watch->service->live, &view);
-    }
+    while (step == STREAM_IDLE && (watch->behind || take_range(watch)))
+        step = watch_look(watch, read_on);
     return step;
-}
-
-// ---- Snapshots ---------------------------------------------------------------------------------
-
-static void move_cursor(struct watch *watch, const char *path, size_t length)
-{
-    buffer_clear(&watch->cursor);
-    buffer_append(&watch->cursor, path, length);
-}
-
-static void write_snapshot(struct watch *watch, const char *path, size_t length,
-                           const struct znode *node)
-{
-    event_open(&watch->writer, "snapshot", path, length, watch->position);
-    event_stat(&watch->writer, &node->stat);
-    if (watch->with_data) {
-        write_value(watch, node->data, node->stat.data_length, node->null_data);
-        reply_write_origin(&watch->writer.json, node);
-    }
-    event_close(&watch->writer, false);
-    move_cursor(watch, path, length);
-}
-
-static bool visit_node(void *context, const struct znode *node, bool denied)
-{
-    struct watch *watch = context;
-
-    if (is_full(watch) || watch->passed >= PASSED_MAX)
-        return false;
-    if (denied) {
-        watch->passed++;
-        move_cursor(watch, node->name, node->name_length);
-    } else {
-        write_snapshot(watch, node->name, node->name_length, node);
-    }
-    return true;
-}
-
-static enum error list_tree(struct watch *watch, struct view *view, bool *more)
-{
-    const struct filter_path *root = &watch->filter.paths[watch->root];
-    const struct visible_tree tree = {.principal = &watch->request->asker.principal,
-                                      .top = root->path,
-                                      .top_length = root->length,
-                                      .depth = UINT32_MAX,
-                                      .with_data = watch->with_data,
-                                      .visit = visit_node,
-                                      .context = watch};
-    struct buffer after = watch->cursor;
-
-    watch->cursor = (struct buffer){0};
-    buffer_append(&watch->cursor, after.data, after.length);
-    enum error error = visible_list(&tree, view, after.length > 0 ? (const char *)after.data : NULL,
-                                    after.length, more);
-    buffer_deinit(&after);
-    return error;
-}
-
-static enum error list_node(struct watch *watch, struct view *view, bool *more)
-{
-    const struct filter_path *root = &watch->filter.paths[watch->root];
-    struct znode node;
-
-    *more = is_full(watch);
-    if (*more)
-        return ERROR_OK;
-    enum error error = view_get(view, root->path, root->length, watch->with_data, &node);
-    if (error == ERROR_OK)
-        write_snapshot(watch, root->path, root->length, &node);
-    return error;
-}
-
-// Lists what fits; *more tells that something is left.
-static enum error list_page(struct watch *watch, struct view *view, bool *more)
-{
-    *more = false;
-    while (watch->root < watch->filter.count) {
-        enum error error =
-            watch->filter.recursive ? list_tree(watch, view, more) : list_node(watch, view, more);
-        if (error != ERROR_OK && error != ERROR_NO_NODE && error != ERROR_NO_AUTH)
-            return error;
-        if (*more)
-            return ERROR_OK;
-        watch->root++;
-        buffer_clear(&watch->cursor);
-    }
-    return ERROR_OK;
-}
-
-static enum stream_step snapshot(struct watch *watch, struct view *view)
-{
-    enum stream_step step = watch_look_who(watch, view);
-    bool full = false;
-
-    if (step != STREAM_IDLE)
-        return step;
-    if (view_history_start(view) > watch->position)
-        return watch_reset(watch, "history", view_position(view)->zxid);
-    enum error error = read_changes(watch, view, &full);
-    if (error == ERROR_OK && !full)
-        error = list_page(watch, view, &full);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
-    if (full)
-        return go_on_later(watch);
-    watch_bookmark(watch);
-    watch->phase = WATCH_FOLLOW;
-    watch->behind = true;
-    return STREAM_MORE;
 }
 
 enum stream_step watch_snapshot(struct watch *watch)
 {
-    struct live *live = watch->service->live;
-    struct live_view view;
-
     watch->last = UINT64_MAX;
-    enum error error = live_acquire(live, &view);
-    if (error != ERROR_OK)
-        return watch_fail(watch, error, NULL);
-    enum stream_step step = snapshot(watch, view.view);
-    live_release(live, &view);
-    return step;
+    return watch_look(watch, read_on);
 }
