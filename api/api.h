@@ -10,6 +10,7 @@
 #include "edge/backend.h"
 #include "edge/entry.h"
 #include "edge/lobby.h"
+#include "edge/protocol.h"
 #include "storage/state/live.h"
 
 // What all protocols share has limits of its own (edge/lobby.h). Every limit is an option of the daemon (server/options.c has names, defaults and bounds).
@@ -41,45 +42,31 @@ enum console_mode {
     CONSOLE_READ_ONLY, // shows everything and offers no change; what the API allows stays the same
 };
 
-struct protocol; // edge/protocol.h
-
-// Another protocol on the same port.
-struct api_neighbour {
-    const struct protocol *protocol; // copied; see edge/shared_port.h
-    // Answers what is under way there and closes its connections; the door is closed then.
-    void (*close)(void *context);
-};
-
 struct api_options {
-    const char *listen;               // listen_address.h; port 0 takes a free one
     const struct entry_policy *entry; // borrowed
-    const char *const *
-        allowed_hosts; // NULL-terminated: names that an open node accepts in Host, beside IP literals,
-                       // localhost and that in `listen`; a closed one accepts any
+    // NULL-terminated: names that an open node accepts in Host, beside IP literals and localhost. A
+    // closed node accepts any.
+    const char *const *allowed_hosts;
     const char *const *allowed_origins; // NULL-terminated: origins whose pages may write; none in
                                         // the default configuration
-    const char *tls_certificate; // PEM files, for TLS on the same port; NULL: none. Borrowed, as
-    const char *tls_key;         // they are read again when they change
-    const char *tls_authority;   // whose certificates clients may show; NULL: none
-    const char *peer_authority;  // what it must not descend from; NULL: nothing
+    bool needs_tls;                     // for requests from other machines
     enum console_mode console;
     struct api_limits limits;
-    const struct api_neighbour *neighbour; // NULL: none. Copied
 };
 
 struct api;
 
-// Starts listening and answers what concerns the node itself (/livez, /readyz, /v1/cluster, ...). What
-// needs the state is answered 503 `starting` until api_open. Backend and lobby must outlive the api. Errors: IO
-// or USAGE with a sentence that names the address or the file.
+// Starts the workers. They answer requests about the node itself (/livez, /readyz, /v1/cluster, ...).
+// Requests that need the state get 503 `starting` until api_open. Backend and lobby must outlive the
+// api. Errors: IO.
 enum error api_start(const struct api_options *options, const struct backend *backend,
                      struct lobby *lobby, struct api **api, struct failure *failure);
 // Serves everything from now on; what came before is woken by the hub, which is to be opened next. `live` is what reads
 // look at and must outlive the api; the status must tell the cluster. Once.
 void api_open(struct api *api, struct live *live);
-// The port that was bound.
-uint16_t api_port(const struct api *api);
-// Stops accepting, answers what is under way (parked requests must have been completed or be
-// completed by the backend meanwhile), closes the connections and frees everything. The lobby must be draining. NULL
-// allowed.
+// HTTP, for the door. It takes any connection, so it must be the door's last protocol.
+struct protocol api_protocol(struct api *api);
+// Answers the requests in flight, closes the connections and frees everything. The backend must
+// complete parked requests meanwhile. Requires that the lobby is draining and the door is closed.
+// NULL is allowed.
 void api_stop(struct api *api);

@@ -128,7 +128,7 @@ static enum error check_head(struct request *request, const char *method, struct
     const struct service *service = request->service;
     enum error error = ERROR_OK;
 
-    if (service->tls != NULL)
+    if (service->rules.needs_tls)
         error = guard_transport(request->client, &request->parts, problem);
     if (error == ERROR_OK)
         error = guard_request(&service->rules, &request->headers, &request->parts,

@@ -6,8 +6,6 @@
 
 #include "api/resources/handlers.h"
 #include "api/routes.h"
-#include "edge/admission.h"
-#include "edge/tls_front.h"
 
 enum {
     KIND_OF_znode_get = KIND_READ,
@@ -173,7 +171,7 @@ static void write_connections(struct buffer *text, const struct service *service
 
     exposition_gauge(text, "curlew_connections", "Open connections of clients.",
                      (opened > closed ? opened - closed : 0) +
-                         admission_undecided(service->lobby->admission));
+                         atomic_load(&service->lobby->undecided));
     exposition_counter(text, "curlew_connections_total", "Connections of clients so far.", opened);
     exposition_counter(text, "curlew_connections_refused_total",
                        "Connections above --max-connections or --max-connections-per-address.",
@@ -190,11 +188,11 @@ static void write_audit(struct buffer *text, const struct audit *audit)
                        audit->file != NULL ? audit_file_lost(audit->file) : 0);
 }
 
-static void write_certificate(struct buffer *text, const struct tls_front *tls)
+static void write_certificate(struct buffer *text, const struct lobby *lobby)
 {
     exposition_gauge(text, "curlew_tls_certificate_end_seconds",
                      "When the certificate that clients see ends, since 1970; 0: there is none.",
-                     tls != NULL ? tls_front_certificate_end_s(tls) : 0);
+                     atomic_load(&lobby->certificate_end_s));
 }
 
 static void write_own(struct buffer *text, struct service *service)
@@ -213,7 +211,7 @@ static void write_own(struct buffer *text, struct service *service)
         atomic_load(&service->metrics.backup_s));
     write_connections(text, service);
     write_audit(text, &service->lobby->audit);
-    write_certificate(text, service->tls);
+    write_certificate(text, service->lobby);
     write_watchers(text, service);
 }
 

@@ -29,7 +29,6 @@ struct request;
 struct service {
     struct backend backend;
     struct lobby *lobby;              // borrowed
-    struct tls_front *tls;            // NULL: clients speak in clear only
     const struct entry_policy *entry; // borrowed
     struct api_limits limits;
     enum console_mode console;

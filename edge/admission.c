@@ -4,7 +4,6 @@
 
 #include <netinet/in.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,7 +26,6 @@ struct admission {
     uint32_t total;
     uint32_t total_max;
     uint32_t per_address_max;
-    atomic_uint undecided;
     uint64_t seed; // so that nobody can choose addresses of one bucket
     struct counted *buckets[BUCKETS];
 };
@@ -126,21 +124,6 @@ void admission_keep(struct admission *admission, const struct sockaddr *address)
     pthread_mutex_lock(&admission->lock);
     count_in(admission, find(admission, key), key);
     pthread_mutex_unlock(&admission->lock);
-}
-
-void admission_wait(struct admission *admission)
-{
-    atomic_fetch_add(&admission->undecided, 1);
-}
-
-void admission_decide(struct admission *admission)
-{
-    atomic_fetch_sub(&admission->undecided, 1);
-}
-
-uint32_t admission_undecided(const struct admission *admission)
-{
-    return atomic_load(&admission->undecided);
 }
 
 void admission_leave(struct admission *admission, const struct sockaddr *address)

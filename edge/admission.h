@@ -17,9 +17,5 @@ void admission_free(struct admission *admission);
 enum error admission_enter(struct admission *admission, const struct sockaddr *address);
 // Counts in one that is there already and cannot be refused.
 void admission_keep(struct admission *admission, const struct sockaddr *address);
-// Of a connection that was counted in: it belongs to no protocol yet, and then it does or is closed. Thread: any.
-void admission_wait(struct admission *admission);
-void admission_decide(struct admission *admission);
-uint32_t admission_undecided(const struct admission *admission);
 // Counts out one that was counted in.
 void admission_leave(struct admission *admission, const struct sockaddr *address);

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <sys/socket.h>
 
-// The socket that a protocol adopts may be one end of a local pair (tls_front.h): then the client's own is named here, for
+// The socket that a protocol adopts may be one end of a local pair (tunnel.h): then the client's own is named here, for
 // what is asked of his host and how he leaves. It is open until the adopted one is shut down or closed.
 struct client_address {
     union {

@@ -6,12 +6,10 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <pthread.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -22,9 +20,6 @@ enum { BURST = 64 };
 
 struct hangups {
     int epoll;
-    int stop; // eventfd
-    struct turn *turn;
-    pthread_t thread;
     pthread_mutex_t lock; // of all struct hangup
 };
 
@@ -77,50 +72,31 @@ static bool take_burst(struct hangups *hangups)
     return count == BURST;
 }
 
-static void take_events(struct hangups *hangups)
+void hangups_look(struct hangups *hangups)
 {
     pthread_mutex_lock(&hangups->lock);
     take_burst(hangups);
     pthread_mutex_unlock(&hangups->lock);
 }
 
-static void *run(void *argument)
+int hangups_fd(const struct hangups *hangups)
 {
-    struct hangups *hangups = argument;
-    struct pollfd sources[2] = {{.fd = hangups->epoll, .events = POLLIN},
-                                {.fd = hangups->stop, .events = POLLIN}};
-
-    pthread_setname_np(pthread_self(), "hangup");
-    while (sources[1].revents == 0) {
-        int ready = poll(sources, 2, -1);
-        ASSERT(ready >= 0 || errno == EINTR);
-        turn_begin(hangups->turn);
-        take_events(hangups);
-        turn_end(hangups->turn);
-    }
-    return NULL;
+    return hangups->epoll;
 }
 
-struct hangups *hangups_start(struct turn *turn)
+struct hangups *hangups_new(void)
 {
     struct hangups *hangups = memory_zalloc(sizeof *hangups);
 
-    hangups->turn = turn;
     hangups->epoll = epoll_create1(EPOLL_CLOEXEC);
-    hangups->stop = eventfd(0, EFD_CLOEXEC);
-    ASSERT(hangups->epoll >= 0 && hangups->stop >= 0);
+    ASSERT(hangups->epoll >= 0);
     pthread_mutex_init(&hangups->lock, NULL);
-    int failed = pthread_create(&hangups->thread, NULL, run, hangups);
-    ASSERT(failed == 0);
     return hangups;
 }
 
-void hangups_stop(struct hangups *hangups)
+void hangups_free(struct hangups *hangups)
 {
-    eventfd_write(hangups->stop, 1);
-    pthread_join(hangups->thread, NULL);
     close(hangups->epoll);
-    close(hangups->stop);
     pthread_mutex_destroy(&hangups->lock);
     free(hangups);
 }

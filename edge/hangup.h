@@ -8,8 +8,6 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "edge/turns.h"
-
 struct hangups;
 
 // One per connection. Zeroed, with fd set, it is ready.
@@ -21,16 +19,18 @@ struct hangup {
     atomic_bool
         cut; // set before the node itself shuts the socket down, which looks like a client's FIN
     // What to do then, while armed; left: the client closed or reset the connection, or its process did
-    // by dying. Thread: the module's own, or that of hangups_arm or hangups_settle. It may take locks of its owner, but
+    // by dying. Thread: the door's, or that of hangups_arm or hangups_settle. It may take locks of its owner, but
     // call nothing of this module.
     void (*notify)(void *context, bool left);
     void *context;
 };
 
-// Its thread notes its turns in `turn`.
-struct hangups *hangups_start(struct turn *turn);
+struct hangups *hangups_new(void);
 // Requires that every hangup was forgotten.
-void hangups_stop(struct hangups *hangups);
+void hangups_free(struct hangups *hangups);
+// For the door: hangups_look is due while the descriptor is readable. It reports a bounded number.
+int hangups_fd(const struct hangups *hangups);
+void hangups_look(struct hangups *hangups);
 
 // From now on notify is called once when the connection ends, at once if it has ended already. One
 // system call in the life of a connection. Thread: any.
@@ -39,7 +39,7 @@ void hangups_arm(struct hangups *hangups, struct hangup *hangup,
 // When this returns, notify neither runs nor will run. Thread: any.
 void hangups_disarm(struct hangups *hangups, struct hangup *hangup);
 // The same, but what has come about before is told first, by this thread: whoever is served on the connection may
-// learn of its end by a write that fails, sooner than the module's own thread.
+// learn of its end by a write that fails, sooner than the door.
 void hangups_settle(struct hangups *hangups, struct hangup *hangup);
 // Must precede the close of the socket.
 void hangups_forget(struct hangups *hangups, struct hangup *hangup);

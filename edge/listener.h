@@ -22,5 +22,5 @@ struct listener {
 // this machine has, up to LISTENER_SOCKETS_MAX, and they are logged. If host_is_loopback is true of
 // the host, only loopback addresses are bound. Errors: USAGE, IO with a sentence.
 enum error listener_bind(const char *listen, struct listener *listener, struct failure *failure);
-// Closes sockets that no acceptor has taken over.
+// Closes the sockets.
 void listener_release(struct listener *listener);

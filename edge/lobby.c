@@ -13,6 +13,7 @@ struct lobby *lobby_start(const struct lobby_limits *limits)
 
     lobby->limits = *limits;
     lobby->admission = admission_new(limits->connections, limits->connections_per_address);
+    lobby->hangups = hangups_new();
     lobby->budget.limit = limits->memory_bytes;
     rates_init(&lobby->rates);
     lobby->hub = hub_start(turns_join(&lobby->turns));
@@ -28,6 +29,7 @@ void lobby_drain(struct lobby *lobby)
 void lobby_stop(struct lobby *lobby)
 {
     hub_stop(lobby->hub);
+    hangups_free(lobby->hangups);
     admission_free(lobby->admission);
     rates_deinit(&lobby->rates);
     turns_deinit(&lobby->turns);

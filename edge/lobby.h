@@ -9,6 +9,7 @@
 
 #include "edge/audit.h"
 #include "edge/budget.h"
+#include "edge/hangup.h"
 #include "edge/hub.h"
 #include "edge/rates.h"
 #include "edge/turns.h"
@@ -24,6 +25,9 @@ struct lobby_limits {
 struct lobby {
     struct lobby_limits limits;
     struct admission *admission;
+    struct hangups *hangups;
+    atomic_uint undecided;                  // admitted connections whose first bytes have not come
+    atomic_uint_fast64_t certificate_end_s; // of the door's, since 1970; 0: there is none
     struct budget budget;
     struct hub *hub;    // open when the node serves
     struct turns turns; // every thread joins that hears clients

@@ -1,7 +1,6 @@
 # edge/: the front door and the counter behind it, the same for every protocol.
 noinst_LIBRARIES += edge/libedge.a
 edge_libedge_a_SOURCES = \
-	edge/acceptor.c edge/acceptor.h \
 	edge/admission.c edge/admission.h \
 	edge/audit.c edge/audit.h \
 	edge/audit_file.c edge/audit_file.h \
@@ -11,6 +10,7 @@ edge_libedge_a_SOURCES = \
 	edge/client_host.c edge/client_host.h \
 	edge/credential.c edge/credential.h \
 	edge/deadlines.c edge/deadlines.h \
+	edge/door.c edge/door.h \
 	edge/entry.c edge/entry.h \
 	edge/expiry.c edge/expiry.h \
 	edge/figures.h \
@@ -21,17 +21,14 @@ edge_libedge_a_SOURCES = \
 	edge/listener.c edge/listener.h \
 	edge/lobby.c edge/lobby.h \
 	edge/monitor.c edge/monitor.h \
-	edge/newcomers.c edge/newcomers.h \
 	edge/protocol.h \
 	edge/rates.c edge/rates.h \
-	edge/refusals.c edge/refusals.h \
 	edge/root_token.c edge/root_token.h \
 	edge/session_changes.c edge/session_changes.h \
-	edge/shared_port.c edge/shared_port.h \
 	edge/status.h \
 	edge/submission.h \
 	edge/token.c edge/token.h \
-	edge/tls_front.c edge/tls_front.h \
 	edge/tunnel.c edge/tunnel.h \
 	edge/turns.c edge/turns.h \
-	edge/upgrade.c edge/upgrade.h
+	edge/upgrade.c edge/upgrade.h \
+	edge/visitors.c edge/visitors.h

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How long the threads through which clients are heard (HTTP workers, notifier, hangup, acceptor, tls) are at what they
-// do: whatever a client says meanwhile waits until their next turn, so the clock of the sessions has to wait, too.
+// How long each client-facing thread (workers, notifier, door) has been busy. A client's bytes wait
+// for the thread's next turn, so the clock of the sessions has to wait, too.
 #pragma once
 
 #include <stdatomic.h>

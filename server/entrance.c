@@ -142,6 +142,8 @@ static void collect_hosts(const struct options *options, const struct peer_list 
         add_host(entrance, &count, list->entries[i].host);
     gethostname(entrance->own_host, sizeof entrance->own_host - 1);
     add_host(entrance, &count, entrance->own_host);
+    if (listen_address_parse(options->listen, &entrance->listen))
+        add_host(entrance, &count, entrance->listen.host);
     if (listen_address_parse(options->published, &entrance->published))
         add_host(entrance, &count, entrance->published.host);
 }

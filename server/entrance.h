@@ -9,13 +9,15 @@
 #include "server/members/peer_list.h"
 #include "server/options.h"
 
-// Beside the names that the options give: those of the nodes, of this host, and where the node is published.
-enum { ENTRANCE_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 3 };
+// Beside the names that the options give: those of the nodes, of this host, and where
+// the node listens and is published.
+enum { ENTRANCE_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 4 };
 
 struct entrance {
     struct entry_policy entry;
     const char *hosts[ENTRANCE_HOSTS_MAX]; // NULL-terminated
     char own_host[HOST_MAX];
+    struct listen_address listen;
     struct listen_address published;
     bool differs; // from another node, which was logged
 };

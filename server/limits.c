@@ -7,8 +7,7 @@
 #include <sys/resource.h>
 
 #include "base/log.h"
-#include "edge/refusals.h"
-#include "edge/tls_front.h"
+#include "edge/door.h"
 #include "paxos/net/peers.h"
 #include "server/memory_limit.h"
 
@@ -27,7 +26,7 @@ static const uint64_t small_memory = 512ull << 20;
 static uint64_t own_descriptors(const struct options *options)
 {
     uint64_t workers = 2 * options->http_workers + options->stream_workers; // ZooKeeper's as well
-    uint64_t own = OWN_FILES + REFUSALS_MAX + OF_A_WORKER * workers;
+    uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + OF_A_WORKER * workers;
 
     if (options->peers[0] == '\0' && options->peer_address[0] == '\0')
         return own;
@@ -38,7 +37,7 @@ static uint64_t own_descriptors(const struct options *options)
 // Any connection may speak TLS where that is possible.
 static uint64_t descriptors_of_a_client(const struct options *options)
 {
-    return options->tls_certificate[0] != '\0' ? TLS_FRONT_DESCRIPTORS : 1;
+    return options->tls_certificate[0] != '\0' ? DOOR_TLS_DESCRIPTORS : 1;
 }
 
 // Every connection takes descriptors. Where the system gives too few, connections above what it gives are refused

@@ -307,7 +307,7 @@ static void log_address(const struct node *node, const char *message)
     const char *listen = node->options->listen;
 
     log_write(LOG_INFO, message, "address=%.*s:%u", (int)(strrchr(listen, ':') - listen), listen,
-              api_port(node->api));
+              door_port(node->door));
 }
 
 static bool is_every_address(const char *listen)
@@ -328,7 +328,7 @@ static void note_client_url(struct node *node)
 
     if (!is_every_address(listen))
         snprintf(node->client, sizeof node->client, "%s://%.*s:%u", scheme, length, listen,
-                 api_port(node->api));
+                 door_port(node->door));
 }
 
 // Where people begin; on this machine, if the node listens on all addresses.
@@ -340,49 +340,61 @@ static void log_console(const struct node *node)
         return;
     snprintf(url, sizeof url, "%s", node->client);
     if (url[0] == '\0')
-        snprintf(url, sizeof url, "http://127.0.0.1:%u", api_port(node->api));
+        snprintf(url, sizeof url, "http://127.0.0.1:%u", door_port(node->door));
     snprintf(example, sizeof example, "curl %s/v1/znodes", url);
     log_write(LOG_INFO, "open the console in a browser, or ask with curl",
               "console=%s/console/ example=%s", url, log_quote(quoted, example));
 }
 
-static void close_zookeeper(void *context)
+static enum error start_door(struct node *node, struct failure *failure)
 {
-    zookeeper_close(context);
+    const struct options *options = node->options;
+    struct api_limits limits = options_api_limits(options);
+    struct door_settings settings = {
+        .listen = options->listen,
+        .protocols = {zookeeper_protocol(node->zookeeper), api_protocol(node->api)},
+        .protocol_count = 2,
+        .silence_ms = limits.idle_timeout_ms,
+        .tls = {.certificate = given(options->tls_certificate),
+                .key = options->tls_key,
+                .authority = given(options->tls_authority),
+                .voluntary = true,
+                .apart = given(options->peer_authority),
+                .protocol = "http/1.1"},
+        .handshake_ms = limits.request_timeout_ms};
+
+    return door_start(&settings, node->lobby, &node->door, failure);
 }
 
-static struct protocol start_zookeeper(struct node *node, const struct backend *backend)
+// The door carries TLS and notices hangups until the protocols have answered their last requests.
+static void stop_api(struct node *node)
 {
-    struct zookeeper_settings settings = options_zookeeper_settings(node->options);
-
-    settings.entry = &node->entrance.entry;
-    node->zookeeper = zookeeper_start(&settings, backend, node->lobby);
-    return zookeeper_protocol(node->zookeeper);
+    lobby_drain(node->lobby);
+    door_close(node->door);
+    zookeeper_close(node->zookeeper);
+    api_stop(node->api);
+    door_stop(node->door);
 }
 
 static enum error start_api(struct node *node, struct failure *failure)
 {
     const struct options *options = node->options;
-    struct api_options api_options = {.listen = options->listen,
-                                      .entry = &node->entrance.entry,
+    struct api_options api_options = {.entry = &node->entrance.entry,
                                       .allowed_hosts = node->entrance.hosts,
                                       .allowed_origins = options->allowed_origins.values,
+                                      .needs_tls = options->tls_certificate[0] != '\0',
                                       .console = options_console(options),
                                       .limits = options_api_limits(options)};
-    if (options->tls_certificate[0] != '\0') {
-        api_options.tls_certificate = options->tls_certificate;
-        api_options.tls_key = options->tls_key;
-        api_options.tls_authority = given(options->tls_authority);
-        api_options.peer_authority = given(options->peer_authority);
-    }
+    struct zookeeper_settings zookeeper_settings = options_zookeeper_settings(options);
     struct backend backend = node_backend(node);
-    struct protocol zookeeper = start_zookeeper(node, &backend);
-    struct api_neighbour neighbour = {.protocol = &zookeeper, .close = close_zookeeper};
 
-    api_options.neighbour = &neighbour;
+    zookeeper_settings.entry = &node->entrance.entry;
+    node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->lobby);
     start_status_init(&node->start, node->identity.node, &node->list);
     start_status_say(&node->start, "the node is starting: it reads its journal");
     enum error error = api_start(&api_options, &backend, node->lobby, &node->api, failure);
+    if (error == ERROR_OK)
+        error = start_door(node, failure);
     if (error != ERROR_OK)
         return error;
     note_client_url(node);
@@ -437,7 +449,7 @@ static enum error open_directory(struct node *node, const struct directory_owner
 // A start that was given up meanwhile goes no further.
 static void take_back(struct node *node, _Atomic(struct node *) *started)
 {
-    while (node->api != NULL && atomic_exchange(started, NULL) == NULL)
+    while (node->door != NULL && atomic_exchange(started, NULL) == NULL)
         pause();
 }
 
@@ -469,7 +481,7 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
         node->certificates = certificates_open(options, node->self.port != 0);
         error = start_api(node, failure);
     }
-    atomic_store(started, node->api != NULL ? node : NULL);
+    atomic_store(started, node->door != NULL ? node : NULL);
     if (error == ERROR_OK)
         error = found(node, failure);
     if (error == ERROR_OK)
@@ -490,10 +502,8 @@ void node_give_up(_Atomic(struct node *) *started)
 {
     struct node *node = atomic_exchange(started, NULL);
 
-    if (node == NULL)
-        return;
-    lobby_drain(node->lobby);
-    api_stop(node->api);
+    if (node != NULL)
+        stop_api(node);
 }
 
 // ---- Stop: leadership goes first, then no new requests, answers for the old ones, then the threads in
@@ -510,8 +520,7 @@ void node_stop(struct node *node)
         core_loop_drain(node->loop);
     if (node->keeper != NULL)
         keeper_drain(node->keeper);
-    lobby_drain(node->lobby);
-    api_stop(node->api);
+    stop_api(node);
     if (node->loop != NULL)
         core_loop_stop(node->loop);
     courier_stop(node->courier);

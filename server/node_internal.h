@@ -6,6 +6,7 @@
 
 #include <stdatomic.h>
 
+#include "edge/door.h"
 #include "server/replication/applier.h"
 #include "server/replication/core_loop.h"
 #include "server/catchup/courier.h"
@@ -54,6 +55,7 @@ struct node {
     struct certificates *certificates;
     struct zookeeper *zookeeper; // NULL: not started yet
     struct api *api;             // likewise
+    struct door *door;           // likewise
     atomic_bool serving; // the start is over; until then `start` is what is told of the node
     struct start_status start;
     struct waiters waiters;

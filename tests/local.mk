@@ -31,10 +31,10 @@ UNIT_TESTS = $(filter tests/unit/%,$(check_PROGRAMS))
 THREADED_TESTS = \
 	tests/unit/api/http/test_http \
 	tests/unit/base/test_log_queue \
-	tests/unit/edge/test_acceptor \
+	tests/unit/edge/test_door \
 	tests/unit/edge/test_hangup \
 	tests/unit/edge/test_hub \
-	tests/unit/edge/test_tls_front \
+	tests/unit/edge/test_door_tls \
 	tests/unit/edge/test_turns \
 	tests/unit/paxos/net/test_peers \
 	tests/unit/paxos/net/test_tls \

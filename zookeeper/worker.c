@@ -121,14 +121,12 @@ static void passed(void *context, struct zk_client *client)
     post(worker, &worker->passed, &client->arrival);
 }
 
-void zk_worker_adopt(struct zk_worker *worker, int fd, const struct sockaddr *address,
-                     socklen_t length)
+void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_address *address)
 {
     struct guest *guest = memory_zalloc(sizeof *guest);
 
-    ASSERT(length <= sizeof guest->address);
     guest->fd = fd;
-    memcpy(&guest->address, address, length);
+    guest->address = *address;
     post(worker, &worker->guests, &guest->link);
 }
 

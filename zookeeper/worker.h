@@ -9,8 +9,7 @@ struct zk_worker;
 // Starts the thread.
 struct zk_worker *zk_worker_start(struct zk_service *service);
 // Takes over a socket that was counted in (edge/admission.h). Thread: any, as of all below but the last two.
-void zk_worker_adopt(struct zk_worker *worker, int fd, const struct sockaddr *address,
-                     socklen_t length);
+void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_address *address);
 // As zookeeper_session_changed.
 void zk_worker_session_changed(struct zk_worker *worker, uint64_t session);
 // service->answered has risen.

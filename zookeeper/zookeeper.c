@@ -12,15 +12,13 @@
 
 enum {
     FIRST_ZOOKEEPER = FIRST_UNKNOWN + 1,
-    TICK_MS = 1000,
     GUESTS_MAX = 1000, // each has a session, and nobody knows who he is
 };
 
 struct zookeeper {
     struct zk_service service;
     struct zk_worker **workers; // owned, settings.workers of them
-    atomic_uint adopted;        // sockets so far, to spread them
-    bool closed;
+    unsigned adopted;           // sockets so far, to spread them. Door's thread only
 };
 
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
@@ -39,9 +37,8 @@ struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
 }
 
 // The length of a first frame is small, so its first byte is 0, which begins nothing else.
-static int judge(void *context, const char *bytes, size_t length)
+static int judge(const char *bytes, size_t length)
 {
-    (void)context;
     if (length > 0 && bytes[0] == '\0')
         return FIRST_ZOOKEEPER;
     if (!zk_words_know(bytes, length))
@@ -49,15 +46,13 @@ static int judge(void *context, const char *bytes, size_t length)
     return length >= ZK_WORD_BYTES ? FIRST_ZOOKEEPER : FIRST_UNKNOWN;
 }
 
-static void adopt(void *context, int fd, const struct sockaddr *address, socklen_t length,
-                  int first)
+static void adopt(void *context, int fd, const struct client_address *address, int first)
 {
     struct zookeeper *zookeeper = context;
-    unsigned number = atomic_fetch_add_explicit(&zookeeper->adopted, 1, memory_order_relaxed);
+    unsigned number = zookeeper->adopted++;
 
     (void)first;
-    zk_worker_adopt(zookeeper->workers[number % zookeeper->service.settings.workers], fd, address,
-                    length);
+    zk_worker_adopt(zookeeper->workers[number % zookeeper->service.settings.workers], fd, address);
 }
 
 // There are no words for it; a client that is cut off tries another node.
@@ -71,19 +66,10 @@ static void refuse(void *context, int fd, int first, enum error error)
     counter_add(&zookeeper->service.rejected, 1);
 }
 
-static void tick(void *context)
-{
-    (void)context;
-}
-
 struct protocol zookeeper_protocol(struct zookeeper *zookeeper)
 {
-    return (struct protocol){.context = zookeeper,
-                             .judge = judge,
-                             .adopt = adopt,
-                             .refuse = refuse,
-                             .tick = tick,
-                             .tick_ms = TICK_MS};
+    return (struct protocol){
+        .context = zookeeper, .judge = judge, .adopt = adopt, .refuse = refuse};
 }
 
 void zookeeper_open(struct zookeeper *zookeeper, struct live *live, uint64_t zxid)
@@ -163,9 +149,8 @@ void zookeeper_figures(const struct zookeeper *zookeeper, struct figures *figure
 
 void zookeeper_close(struct zookeeper *zookeeper)
 {
-    if (zookeeper->closed)
+    if (zookeeper == NULL)
         return;
-    zookeeper->closed = true;
     for (uint32_t i = 0; i < zookeeper->service.settings.workers; i++)
         zk_worker_stop(zookeeper->workers[i]);
 }
@@ -174,7 +159,6 @@ void zookeeper_free(struct zookeeper *zookeeper)
 {
     if (zookeeper == NULL)
         return;
-    zookeeper_close(zookeeper);
     for (uint32_t i = 0; i < zookeeper->service.settings.workers; i++)
         zk_worker_free(zookeeper->workers[i]);
     admission_free(zookeeper->service.guests);

@@ -39,7 +39,7 @@ void zookeeper_metrics(const struct zookeeper *zookeeper, struct buffer *text);
 // Fills in the figures of the state and of the clients. Thread: any.
 void zookeeper_figures(const struct zookeeper *zookeeper, struct figures *figures);
 // Answers what is under way, which the backend must complete, closes all connections and ends the threads. The door must be
-// closed. Again is allowed.
+// closed. NULL is allowed.
 void zookeeper_close(struct zookeeper *zookeeper);
-// Requires that the apply thread has ended. NULL is allowed.
+// Requires zookeeper_close, and that the apply thread has ended. NULL is allowed.
 void zookeeper_free(struct zookeeper *zookeeper);

@@ -46,7 +46,7 @@ struct connection {
     atomic_uint_fast64_t since_ns; // when the phase began
     atomic_bool has_patience;      // of its own, which a request has set
     atomic_int told;               // enum connection_told
-    struct pausing_reader reader;  // acceptor's thread only, as is:
+    struct pausing_reader reader;  // door's thread only, as is:
     bool was_told;                 // before the last look at the reader
     struct heads *arriving;        // http_heads.h; NULL usually
     uint64_t discarded;            // body bytes thrown away

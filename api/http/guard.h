@@ -8,13 +8,12 @@
 #include "edge/client_address.h"
 #include "edge/credential.h"
 #include "api/http/headers.h"
-#include "edge/listen_address.h"
 #include "api/problem.h"
 #include "api/http/target.h"
 
 struct guard_rules {
-    bool any_host; // a closed node: a page that is rebound to it has no credential for it
-    char own_host[LISTEN_HOST_MAX + 1]; // the name that it listens at; empty: none
+    bool any_host;  // a closed node: a page that is rebound to it has no credential for it
+    bool needs_tls; // guard_transport applies
     const char *const *allowed_hosts;   // NULL-terminated
     const char *const *allowed_origins; // NULL-terminated
     size_t header_bytes;                // limit of the whole head

@@ -59,18 +59,17 @@ struct lane {
 struct http {
     struct lane *lanes;     // limits.workers of them, and limits.stream_workers behind those
     size_t lane_count;      // of those that run
-    atomic_uint adopted;    // sockets so far, to spread them
+    unsigned adopted;       // sockets so far, to spread them. Door's thread only
     atomic_size_t adopting; // sockets that their worker has not taken yet
     struct service *service;
     struct connections connections;
-    struct hangups *hangups;
     atomic_size_t under_way; // requests between their head and their end
     atomic_size_t parked;
     atomic_bool closed;      // nothing may park any more
     struct log_pace library; // of the library's lines
     pthread_mutex_t lock;    // for the wait in http_stop
     pthread_cond_t quiet;    // under_way or parked fell while draining
-    uint64_t looked_ns;      // for slow senders. Acceptor's thread only, as is:
+    uint64_t looked_ns;      // for slow senders. Door's thread only, as is:
     bool spared;             // the last look ended none
     uint64_t readers_ns;     // when those that pause are looked at again
 };
@@ -131,7 +130,7 @@ static bool park(struct request *request)
     connection->parked = true;
     MHD_suspend_connection(connection->handle);
     if (request->gone != NULL)
-        hangups_arm(http->hangups, &connection->hangup, tell_gone, request);
+        hangups_arm(http->service->lobby->hangups, &connection->hangup, tell_gone, request);
     return true;
 }
 
@@ -142,7 +141,7 @@ static void leave_park(struct request *request)
     struct http *http = connection->owner;
 
     if (request->gone != NULL)
-        hangups_disarm(http->hangups, &connection->hangup);
+        hangups_disarm(http->service->lobby->hangups, &connection->hangup);
     request->gone = NULL;
     connection->parked = false;
     atomic_fetch_sub(&http->parked, 1);
@@ -207,7 +206,6 @@ static bool must_close(const struct request *request)
 
 static enum MHD_Result queue_reply(struct connection *connection)
 {
-    struct http *http = connection->owner;
     struct request *request = &connection->request;
     struct problem problem = {0};
 
@@ -217,7 +215,7 @@ static enum MHD_Result queue_reply(struct connection *connection)
     metrics_replied(request);
     auditing_replied(request);
     if (request->reply.stream != NULL)
-        return http_stream_queue(connection, http->hangups);
+        return http_stream_queue(connection);
     atomic_store(&connection->told, TOLD_MORE);
     if (request->reply.loan != NULL)
         return http_loan_queue(connection);
@@ -364,7 +362,7 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
     if (connection->parked)
         leave_park(&connection->request);
     if (connection->request.reply.stream != NULL) {
-        hangups_settle(http->hangups, &connection->hangup);
+        hangups_settle(http->service->lobby->hangups, &connection->hangup);
         set_patience(&connection->request, CONNECTION_PATIENCE_MS);
         atomic_store(&connection->has_patience, false);
     }
@@ -406,7 +404,7 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         *socket_context = connection;
     } else if (connection != NULL) {
         heads_end(connection);
-        hangups_forget(http->hangups, &connection->hangup);
+        hangups_forget(http->service->lobby->hangups, &connection->hangup);
         admission_leave(http->service->lobby->admission, &connection->address.any);
         connections_close(&http->connections, connection);
         counter_add(&http->service->metrics.closed, 1);
@@ -507,7 +505,6 @@ static void stop_lanes(struct http *http)
 
 static void http_free(struct http *http)
 {
-    hangups_stop(http->hangups);
     connections_deinit(&http->connections);
     free(http->lanes);
     pthread_cond_destroy(&http->quiet);
@@ -530,7 +527,6 @@ enum error http_start(struct service *service, struct http **http, struct failur
     service->set_patience = set_patience;
     service->is_answered = is_answered;
     service->has_room = has_room;
-    (*http)->hangups = hangups_start(turns_join(&service->lobby->turns));
     connections_init(&(*http)->connections, service);
     pthread_mutex_init(&(*http)->lock, NULL);
     pthread_condattr_init(&monotonic);
@@ -545,24 +541,17 @@ enum error http_start(struct service *service, struct http **http, struct failur
     return failure_set(failure, ERROR_IO, "cannot start the HTTP workers: %s", strerror(errno));
 }
 
-static int judge(void *context, const char *bytes, size_t length)
-{
-    (void)context;
-    return first_line_judge(bytes, length);
-}
-
-static void adopt(void *context, int fd, const struct sockaddr *address, socklen_t length,
-                  int first_line)
+static void adopt(void *context, int fd, const struct client_address *address, int first_line)
 {
     struct http *http = context;
     const struct api_limits *limits = &http->service->limits;
     bool waits = first_line == FIRST_LINE_WAITS || first_line == FIRST_LINE_WATCHES;
-    unsigned number = atomic_fetch_add_explicit(&http->adopted, 1, memory_order_relaxed);
+    unsigned number = http->adopted++;
     unsigned lane =
         waits ? limits->workers + number % limits->stream_workers : number % limits->workers;
 
     atomic_fetch_add(&http->adopting, 1);
-    worker_adopt(http->lanes[lane].worker, fd, address, length);
+    worker_adopt(http->lanes[lane].worker, fd, address);
 }
 
 // An EventSource comes back after a connection that just ended, and only then.
@@ -610,7 +599,7 @@ static void look_at_readers(struct http *http, uint64_t now_ns)
 }
 
 // Gives slow senders up, and does what else is due.
-static void expire(void *context)
+static int expire(void *context)
 {
     struct http *http = context;
     const struct api_limits *limits = &http->service->limits;
@@ -623,17 +612,16 @@ static void expire(void *context)
                            now_ns > idle_ns ? now_ns - idle_ns : 0);
     look_at_readers(http, now_ns);
     audit_tick(&http->service->lobby->audit);
+    return tick_ms(limits);
 }
 
 struct protocol http_protocol(struct http *http)
 {
     return (struct protocol){.context = http,
-                             .judge = judge,
+                             .judge = first_line_judge,
                              .adopt = adopt,
                              .refuse = refuse,
-                             .tick = expire,
-                             .tick_ms = tick_ms(&http->service->limits),
-                             .silence_ms = http->service->limits.idle_timeout_ms};
+                             .tick = expire};
 }
 
 // Waits until the count is zero or the deadline (0: none) has passed.

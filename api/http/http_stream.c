@@ -72,7 +72,7 @@ static void end(void *context)
     free(reading);
 }
 
-enum MHD_Result http_stream_queue(struct connection *connection, struct hangups *hangups)
+enum MHD_Result http_stream_queue(struct connection *connection)
 {
     struct request *request = &connection->request;
     struct stream *stream = request->reply.stream;
@@ -87,6 +87,6 @@ enum MHD_Result http_stream_queue(struct connection *connection, struct hangups 
         return MHD_NO;
     }
     stream_attach(stream, resume, connection);
-    hangups_arm(hangups, &connection->hangup, hang_up, stream);
+    hangups_arm(request->service->lobby->hangups, &connection->hangup, hang_up, stream);
     return http_reply_queue_stream(connection->handle, request, response);
 }

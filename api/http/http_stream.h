@@ -7,4 +7,4 @@
 #include "api/http/connection.h"
 
 // Queues the reply whose body is the request's stream.
-enum MHD_Result http_stream_queue(struct connection *connection, struct hangups *hangups);
+enum MHD_Result http_stream_queue(struct connection *connection);

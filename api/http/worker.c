@@ -9,13 +9,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "edge/protocol.h"
 
 enum {
     LATER_GROUP = 256,
@@ -56,13 +54,12 @@ static void post(struct worker *worker, struct fifo *queue, struct fifo_link *li
         eventfd_write(worker->wake, 1);
 }
 
-void worker_adopt(struct worker *worker, int fd, const struct sockaddr *address, socklen_t length)
+void worker_adopt(struct worker *worker, int fd, const struct client_address *address)
 {
     struct arrival *arrival = memory_zalloc(sizeof *arrival);
 
-    ASSERT(length <= sizeof arrival->address);
     arrival->fd = fd;
-    memcpy(&arrival->address, address, length);
+    arrival->address = *address;
     post(worker, &worker->arrivals, &arrival->link);
 }
 

@@ -9,8 +9,8 @@
 
 #include <microhttpd.h>
 #include <stdbool.h>
-#include <sys/socket.h>
 
+#include "edge/client_address.h"
 #include "edge/turns.h"
 #include "base/fifo.h"
 
@@ -27,7 +27,7 @@ struct worker_events {
 struct worker *worker_start(struct MHD_Daemon *daemon, const struct worker_events *events,
                             struct turn *turn);
 // Hands over an accepted, non-blocking socket. Thread: any.
-void worker_adopt(struct worker *worker, int fd, const struct sockaddr *address, socklen_t length);
+void worker_adopt(struct worker *worker, int fd, const struct client_address *address);
 // Resumes a connection that was suspended on this worker. `link` is the caller's until the
 // connection's handler is called again. Thread: any.
 struct worker_resume {

@@ -242,7 +242,7 @@ static void hear(struct play *play, bool client, size_t length)
     compare(letters, got, client ? &play->down : &play->up);
 }
 
-// One turn of tls_front.c. Returns whether there was something to do.
+// One turn of visitors.c. Returns whether there was something to do.
 static bool turn(struct play *play)
 {
     static uint8_t scratch[TLS_RECORD_MAX];

@@ -1,7 +1,7 @@
 # Unit tests of this part of the tree: each program is added to check_PROGRAMS.
-check_PROGRAMS += tests/unit/edge/test_acceptor
-tests_unit_edge_test_acceptor_SOURCES = tests/unit/edge/test_acceptor.c tests/unit/api/check.h
-tests_unit_edge_test_acceptor_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/edge/test_door
+tests_unit_edge_test_door_SOURCES = tests/unit/edge/test_door.c tests/unit/api/check.h
+tests_unit_edge_test_door_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/edge/test_hangup
 tests_unit_edge_test_hangup_SOURCES = tests/unit/edge/test_hangup.c tests/unit/api/check.h
@@ -32,10 +32,10 @@ check_PROGRAMS += tests/unit/edge/test_turns
 tests_unit_edge_test_turns_SOURCES = tests/unit/edge/test_turns.c tests/unit/api/check.h
 tests_unit_edge_test_turns_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/edge/test_tls_front
-tests_unit_edge_test_tls_front_SOURCES = tests/unit/edge/test_tls_front.c tests/unit/api/check.h \
+check_PROGRAMS += tests/unit/edge/test_door_tls
+tests_unit_edge_test_door_tls_SOURCES = tests/unit/edge/test_door_tls.c tests/unit/api/check.h \
 	tests/unit/paxos/net/certificates.c tests/unit/paxos/net/certificates.h
-tests_unit_edge_test_tls_front_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)
+tests_unit_edge_test_door_tls_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/edge/test_root_token
 tests_unit_edge_test_root_token_SOURCES = tests/unit/edge/test_root_token.c tests/lib/scratch.h

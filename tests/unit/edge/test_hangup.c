@@ -51,8 +51,7 @@ static void who_leaves_is_missed_before_it_is_settled(void **state)
 {
     struct sockaddr_in any = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     int listening = socket(AF_INET, SOCK_STREAM, 0);
-    struct turn turn = {0};
-    struct hangups *hangups = hangups_start(&turn);
+    struct hangups *hangups = hangups_new();
 
     (void)state;
     ASSERT(bind(listening, (struct sockaddr *)(void *)&any, sizeof any) == 0);
@@ -71,13 +70,15 @@ static void who_leaves_is_missed_before_it_is_settled(void **state)
         await(ends[0], POLLRDHUP);
         if (round % 4 == 3)
             assert_int_equal(send(ends[0], "x", 1, MSG_NOSIGNAL), -1);
+        if (round % 8 >= 4)
+            hangups_look(hangups);
         hangups_settle(hangups, &hangup);
         assert_int_equal(atomic_load(&told.times), 1);
         assert_true(atomic_load(&told.left));
         hangups_forget(hangups, &hangup);
         close(ends[0]);
     }
-    hangups_stop(hangups);
+    hangups_free(hangups);
     close(listening);
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "api/api.h"
+#include "edge/door.h"
 #include "tests/unit/edge/backend.h"
 
 enum { REPLY_MAX = 1 << 16, PATIENCE_S = 60 };
@@ -21,6 +22,7 @@ struct fixture {
     struct lobby_limits shared;
     struct lobby *lobby;
     struct api *api;
+    struct door *door;
     char reply[REPLY_MAX];
 };
 
@@ -29,7 +31,6 @@ static const struct entry_policy open_node = {.closed = false};
 static struct api_options usual_options(void)
 {
     return (struct api_options){
-        .listen = "127.0.0.1:0",
         .entry = &open_node,
         .limits = {.workers = 2,
                    .stream_workers = 1,
@@ -67,7 +68,9 @@ static void stop(struct fixture *fixture)
     if (fixture->lobby == NULL)
         return;
     lobby_drain(fixture->lobby);
+    door_close(fixture->door);
     api_stop(fixture->api);
+    door_stop(fixture->door);
     lobby_stop(fixture->lobby);
     fixture->lobby = NULL;
 }
@@ -90,6 +93,12 @@ static void start_closed(struct fixture *fixture)
     if (api_start(&fixture->options, &fixture->backend.port, fixture->lobby, &fixture->api,
                   &failure) != ERROR_OK)
         fail_msg("%s", failure.text);
+    struct door_settings settings = {.listen = "127.0.0.1:0",
+                                     .protocols = {api_protocol(fixture->api)},
+                                     .protocol_count = 1,
+                                     .silence_ms = fixture->options.limits.idle_timeout_ms};
+    if (door_start(&settings, fixture->lobby, &fixture->door, &failure) != ERROR_OK)
+        fail_msg("%s", failure.text);
 }
 
 static void open_api(struct fixture *fixture)
@@ -108,7 +117,7 @@ static int connect_to(const struct fixture *fixture)
 {
     const struct timeval patience = {.tv_sec = PATIENCE_S};
     struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(api_port(fixture->api)),
+                                  .sin_port = htons(door_port(fixture->door)),
                                   .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
 
     int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -499,10 +508,9 @@ static void listen_address_must_make_sense(void **state)
 
     fixture->lobby = lobby_start(&fixture->shared);
     for (size_t i = 0; i < COUNT_OF(addresses); i++) {
-        fixture->options.listen = addresses[i];
+        struct door_settings settings = {.listen = addresses[i]};
         failure.text[0] = '\0';
-        assert_int_not_equal(api_start(&fixture->options, &fixture->backend.port, fixture->lobby,
-                                       &fixture->api, &failure),
+        assert_int_not_equal(door_start(&settings, fixture->lobby, &fixture->door, &failure),
                              ERROR_OK);
         assert_contains(failure.text, addresses[i]);
     }

@@ -14,19 +14,16 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "edge/acceptor.h"
-#include "edge/tls_front.h"
+#include "edge/admission.h"
+#include "edge/door.h"
 #include "tests/unit/paxos/net/certificates.h"
 
 enum { PATIENCE_S = 60, LARGE = 3 << 20, PIECE = 10007, PLACES = 400, LAST_LETTER = 255 };
 
 struct house {
     struct certificates certificates;
-    struct admission *admission;
-    struct turns turns;
-    struct listener listener;
-    struct tls_front *front;
-    struct acceptor *acceptor;
+    struct lobby *lobby;
+    struct door *door;
     gnutls_certificate_credentials_t trust;
     char subject[64]; // of whom the protocol has got last
 };
@@ -82,30 +79,27 @@ static void *answer(void *argument)
     ASSERT(wire.fd == 0 || poll(&wire, 1, PATIENCE_S * 1000) == 1);
     repeat(guest, said, length);
     close(guest->fd);
-    admission_leave(guest->house->admission, &guest->address.any);
+    admission_leave(guest->house->lobby->admission, &guest->address.any);
     free(said);
     free(guest);
     return NULL;
 }
 
-static int judge(void *context, const char *bytes, size_t length)
+static int judge(const char *bytes, size_t length)
 {
-    (void)context;
     (void)bytes;
     (void)length;
     return FIRST_UNKNOWN + 1;
 }
 
-static void adopt(void *context, int fd, const struct sockaddr *address, socklen_t length,
-                  int first)
+static void adopt(void *context, int fd, const struct client_address *address, int first)
 {
     struct guest *guest = calloc(1, sizeof *guest);
     int blocking = 0;
     pthread_t thread;
 
     (void)first;
-    ASSERT(length <= sizeof guest->address);
-    memcpy(&guest->address, address, length);
+    guest->address = *address;
     guest->house = context;
     snprintf(guest->house->subject, sizeof guest->house->subject, "%s",
              guest->address.subject != NULL ? guest->address.subject : "nobody");
@@ -124,41 +118,30 @@ static void refuse(void *context, int fd, int first, enum error error)
     (void)error;
 }
 
-static void tick(void *context)
-{
-    (void)context;
-}
-
 // ---- The house ---------------------------------------------------------------------------------
 
 static int open_house(void **state, uint64_t handshake_ms)
 {
     struct house *house = calloc(1, sizeof *house);
-    struct protocol behind = {.context = house,
-                              .judge = judge,
-                              .adopt = adopt,
-                              .refuse = refuse,
-                              .tick = tick,
-                              .tick_ms = 20,
-                              .silence_ms = 3600000};
+    struct lobby_limits limits = {.connections = PLACES, .connections_per_address = PLACES};
     struct failure failure = {0};
 
     certificates_init(&house->certificates);
     certificates_make(&house->certificates, "localhost");
     struct peer_tls files = certificates_of(&house->certificates, 1);
-    house->admission = admission_new(PLACES, PLACES);
-    struct tls_front_settings settings = {.certificate = files.certificate,
-                                          .key = files.key,
-                                          .authority = files.authority,
-                                          .protocol = "letters",
-                                          .handshake_ms = handshake_ms,
-                                          .admission = house->admission,
-                                          .turn = turns_join(&house->turns)};
-    assert_int_equal(tls_front_start(&settings, &behind, &house->front, &failure), ERROR_OK);
-    assert_int_equal(listener_bind("127.0.0.1:0", &house->listener, &failure), ERROR_OK);
-    struct protocol protocol = tls_front_protocol(house->front);
-    house->acceptor =
-        acceptor_start(&house->listener, &protocol, house->admission, turns_join(&house->turns));
+    struct door_settings settings = {
+        .listen = "127.0.0.1:0",
+        .protocols = {{.context = house, .judge = judge, .adopt = adopt, .refuse = refuse}},
+        .protocol_count = 1,
+        .silence_ms = 3600000,
+        .tls = {.certificate = files.certificate,
+                .key = files.key,
+                .authority = files.authority,
+                .voluntary = true,
+                .protocol = "letters"},
+        .handshake_ms = handshake_ms};
+    house->lobby = lobby_start(&limits);
+    assert_int_equal(door_start(&settings, house->lobby, &house->door, &failure), ERROR_OK);
     gnutls_certificate_allocate_credentials(&house->trust);
     assert_int_equal(
         gnutls_certificate_set_x509_trust_file(house->trust, files.authority, GNUTLS_X509_FMT_PEM),
@@ -187,10 +170,10 @@ static void await_places(const struct house *house, int places)
     int entered;
 
     for (int i = 0; i < PATIENCE_S * 100; i++) {
-        for (entered = 0; admission_enter(house->admission, any) == ERROR_OK; entered++)
+        for (entered = 0; admission_enter(house->lobby->admission, any) == ERROR_OK; entered++)
             continue;
         for (int left = 0; left < entered; left++)
-            admission_leave(house->admission, any);
+            admission_leave(house->lobby->admission, any);
         if (entered == places)
             return;
         usleep(10000);
@@ -203,12 +186,10 @@ static int teardown(void **state)
     struct house *house = *state;
 
     await_places(house, PLACES);
-    acceptor_stop(house->acceptor);
-    tls_front_settle(house->front);
-    tls_front_stop(house->front);
+    door_close(house->door);
+    door_stop(house->door);
     gnutls_certificate_free_credentials(house->trust);
-    turns_deinit(&house->turns);
-    admission_free(house->admission);
+    lobby_stop(house->lobby);
     certificates_deinit(&house->certificates);
     free(house);
     return 0;
@@ -217,7 +198,7 @@ static int teardown(void **state)
 static int connect_to(const struct house *house)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(house->listener.port),
+                                  .sin_port = htons(door_port(house->door)),
                                   .sin_addr = {htonl(INADDR_LOOPBACK)}};
     int fd = socket(AF_INET, SOCK_STREAM, 0);
 
@@ -406,8 +387,8 @@ static struct greeting make_hello(const struct house *house)
 
 static const uint8_t letters[] = {'a', LAST_LETTER};
 
-// When this has been answered twice in clear, all who spoke before have got past the acceptor.
-static void pass_acceptor(const struct house *house)
+// When this has been answered twice in clear, all who spoke before have been accepted.
+static void pass_door(const struct house *house)
 {
     uint8_t heard[sizeof letters];
 
@@ -419,23 +400,33 @@ static void pass_acceptor(const struct house *house)
     }
 }
 
-// Returns how many of a crowd that begins at once are answered before someone who was there. All of them: they were too
+static void converse(gnutls_session_t session)
+{
+    uint8_t heard;
+
+    ASSERT(gnutls_record_send(session, letters, sizeof letters) == sizeof letters);
+    for (size_t length = 0; length < sizeof letters; length++)
+        ASSERT(gnutls_record_recv(session, &heard, 1) == 1);
+}
+
+// Returns how many of a crowd that begins at once are answered while one client gets its answer.
+// The client speaks in `session`, or connects without TLS if that is NULL. CROWD: they were too
 // quick to tell.
 static int measure_wait(const struct house *house, const struct greeting *hello,
                         gnutls_session_t session)
 {
     struct pollfd crowd[CROWD];
-    uint8_t heard[sizeof letters];
 
     for (int i = 0; i < CROWD; i++)
         crowd[i] = (struct pollfd){.fd = connect_to(house), .events = POLLIN};
     for (int i = 0; i < CROWD; i++)
         ASSERT(send(crowd[i].fd, hello->bytes, hello->length, 0) == (ssize_t)hello->length);
-    pass_acceptor(house);
+    pass_door(house);
     int before = poll(crowd, CROWD, 0);
-    ASSERT(gnutls_record_send(session, letters, sizeof letters) == sizeof letters);
-    for (size_t length = 0; length < sizeof letters; length++)
-        ASSERT(gnutls_record_recv(session, heard, 1) == 1);
+    if (session != NULL)
+        converse(session);
+    else
+        pass_door(house);
     int answered = poll(crowd, CROWD, 0);
     for (int i = 0; i < CROWD; i++)
         close(crowd[i].fd);
@@ -443,18 +434,25 @@ static int measure_wait(const struct house *house, const struct greeting *hello,
     return before < CROWD / 4 ? answered - before : CROWD;
 }
 
-static void who_is_there_waits_for_no_crowd_at_the_door(void **state)
+static void assert_short_wait(const struct house *house, gnutls_session_t session)
 {
     enum { ATTEMPTS = 50 }; // since this test may have to wait for a processor itself
-    const struct house *house = *state;
     struct greeting hello = make_hello(house);
-    int fd = connect_to(house);
-    gnutls_session_t session = greet(house, fd);
     int waited = CROWD;
 
     for (int i = 0; i < ATTEMPTS && waited >= CROWD / 2; i++)
         waited = measure_wait(house, &hello, session);
     assert_in_range(waited, 0, CROWD / 2 - 1);
+}
+
+static void records_and_accepts_overtake_a_crowd_of_handshakes(void **state)
+{
+    const struct house *house = *state;
+    int fd = connect_to(house);
+    gnutls_session_t session = greet(house, fd);
+
+    assert_short_wait(house, session);
+    assert_short_wait(house, NULL);
     gnutls_deinit(session);
     close(fd);
 }
@@ -527,7 +525,7 @@ int main(void)
         TEST(who_leaves_in_the_middle_is_counted_out),
         TEST(who_speaks_in_clear_passes_through),
         TEST(the_protocol_learns_whose_certificate_was_shown),
-        TEST(who_is_there_waits_for_no_crowd_at_the_door),
+        TEST(records_and_accepts_overtake_a_crowd_of_handshakes),
         TEST(handshake_without_end_is_not_listened_to),
         TEST(new_keys_change_no_letter_of_an_answer),
         cmocka_unit_test_setup_teardown(who_begins_late_is_heard, setup_of_the_hasty, teardown),
