@@ -467,17 +467,8 @@ static struct MHD_Daemon *start_daemon(struct lane *lane)
         http, MHD_OPTION_NOTIFY_CONNECTION, notice_connection, lane, MHD_OPTION_END);
 }
 
-static void refused(void *context, const struct sockaddr *address)
-{
-    struct http *http = context;
-
-    atomic_fetch_sub(&http->adopting, 1);
-    admission_leave(http->service->lobby->admission, address);
-}
-
 static bool start_lanes(struct http *http)
 {
-    struct worker_events events = {.context = http, .refused = refused};
     uint32_t count = http->service->limits.workers + http->service->limits.stream_workers;
 
     http->lanes = memory_zalloc(count * sizeof *http->lanes);
@@ -488,7 +479,7 @@ static bool start_lanes(struct http *http)
         if (daemon == NULL)
             return false;
         lane->kept = kept_replies_new();
-        lane->worker = worker_start(daemon, &events, turns_join(&http->service->lobby->turns));
+        lane->worker = worker_start(daemon, http->service->lobby, &http->adopting);
         http->lane_count++;
     }
     return true;
@@ -550,7 +541,6 @@ static void adopt(void *context, int fd, const struct client_address *address, i
     unsigned lane =
         waits ? limits->workers + number % limits->stream_workers : number % limits->workers;
 
-    atomic_fetch_add(&http->adopting, 1);
     worker_adopt(http->lanes[lane].worker, fd, address);
 }
 

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "edge/admission.h"
 
 enum {
     LATER_GROUP = 256,
@@ -31,7 +32,8 @@ struct arrival {
 
 struct worker {
     struct MHD_Daemon *daemon;
-    struct worker_events events;
+    struct admission *admission;
+    atomic_size_t *adopting;
     struct turn *turn;
     pthread_t thread;
     unsigned idle_turns;  // in a row, in which nothing came and the daemon called nobody
@@ -60,6 +62,7 @@ void worker_adopt(struct worker *worker, int fd, const struct client_address *ad
 
     arrival->fd = fd;
     arrival->address = *address;
+    atomic_fetch_add(worker->adopting, 1);
     post(worker, &worker->arrivals, &arrival->link);
 }
 
@@ -89,8 +92,11 @@ static void adopt(struct worker *worker, struct arrival *arrival)
 
     // The library keeps a copy of as many bytes as it is told, and looks at none of them.
     if (MHD_add_connection(worker->daemon, arrival->fd, address, sizeof arrival->address) !=
-        MHD_YES)
-        worker->events.refused(worker->events.context, address);
+        MHD_YES) {
+        // It has closed the socket.
+        atomic_fetch_sub(worker->adopting, 1);
+        admission_leave(worker->admission, address);
+    }
     free(arrival);
 }
 
@@ -162,14 +168,14 @@ static void *run(void *argument)
     return NULL;
 }
 
-struct worker *worker_start(struct MHD_Daemon *daemon, const struct worker_events *events,
-                            struct turn *turn)
+struct worker *worker_start(struct MHD_Daemon *daemon, struct lobby *lobby, atomic_size_t *adopting)
 {
     struct worker *worker = memory_zalloc(sizeof *worker);
 
     worker->daemon = daemon;
-    worker->events = *events;
-    worker->turn = turn;
+    worker->admission = lobby->admission;
+    worker->adopting = adopting;
+    worker->turn = turns_join(&lobby->turns);
     worker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(worker->wake >= 0);
     pthread_mutex_init(&worker->lock, NULL);

@@ -11,21 +11,16 @@
 #include <stdbool.h>
 
 #include "edge/client_address.h"
-#include "edge/turns.h"
+#include "edge/lobby.h"
 #include "base/fifo.h"
 
 struct worker;
 
-struct worker_events {
-    void *context;
-    // A socket that the daemon did not take; it is closed already. Thread: the worker's.
-    void (*refused)(void *context, const struct sockaddr *address);
-};
-
 // Takes over a daemon that was started with epoll, without threads and without a listening socket,
-// and starts the thread, whose turns are noted in `turn`. Ownership: worker_stop.
-struct worker *worker_start(struct MHD_Daemon *daemon, const struct worker_events *events,
-                            struct turn *turn);
+// and starts the thread. `adopting` counts the sockets that no daemon has taken yet; the daemon's
+// owner counts down for each new connection. It is borrowed, as the lobby is. Ownership: worker_stop.
+struct worker *worker_start(struct MHD_Daemon *daemon, struct lobby *lobby,
+                            atomic_size_t *adopting);
 // Hands over an accepted, non-blocking socket. Thread: any.
 void worker_adopt(struct worker *worker, int fd, const struct client_address *address);
 // Resumes a connection that was suspended on this worker. `link` is the caller's until the
