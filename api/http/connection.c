@@ -17,7 +17,7 @@ static const uint64_t ns_per_s = 1000000000;
 void connections_init(struct connections *connections, struct service *service)
 {
     pthread_mutex_init(&connections->lock, NULL);
-    connections->first = NULL;
+    LIST_INIT(&connections->list);
     connections->service = service;
 }
 
@@ -49,10 +49,7 @@ struct connection *connections_open(struct connections *connections, int fd,
     connection->wire = connection->hangup.fd = wire_of(fd, address);
     atomic_init(&connection->since_ns, clock_monotonic_ns());
     pthread_mutex_lock(&connections->lock);
-    connection->next = connections->first;
-    if (connection->next != NULL)
-        connection->next->previous = connection;
-    connections->first = connection;
+    LIST_INSERT_HEAD(&connections->list, connection, link);
     pthread_mutex_unlock(&connections->lock);
     return connection;
 }
@@ -60,12 +57,7 @@ struct connection *connections_open(struct connections *connections, int fd,
 void connections_close(struct connections *connections, struct connection *connection)
 {
     pthread_mutex_lock(&connections->lock);
-    if (connection->next != NULL)
-        connection->next->previous = connection->previous;
-    if (connection->previous != NULL)
-        connection->previous->next = connection->next;
-    else
-        connections->first = connection->next;
+    LIST_REMOVE(connection, link);
     pthread_mutex_unlock(&connections->lock);
     if (connection->wire != connection->fd)
         close(connection->wire);
@@ -131,7 +123,8 @@ void connections_expire(struct connections *connections, uint64_t reading_before
     uint64_t pause_before_ns = idle_before_ns > pause_ns ? idle_before_ns - pause_ns : 0;
 
     pthread_mutex_lock(&connections->lock);
-    for (struct connection *at = connections->first; at != NULL; at = at->next) {
+    for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
+         at = LIST_NEXT(at, link)) {
         // In this order: a phase that begins now has a new time.
         enum connection_phase phase = (enum connection_phase)atomic_load(&at->phase);
         uint64_t since_ns = atomic_load(&at->since_ns);
@@ -162,7 +155,8 @@ static bool may_owe(struct connection *connection)
 void connections_look_at_readers(struct connections *connections, uint64_t now_ns, bool spared)
 {
     pthread_mutex_lock(&connections->lock);
-    for (struct connection *at = connections->first; at != NULL; at = at->next) {
+    for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
+         at = LIST_NEXT(at, link)) {
         if (!atomic_load(&at->has_patience) && may_owe(at))
             pausing_reader_look(&at->reader, at->wire, now_ns, CONNECTION_PATIENCE_MS, spared);
     }
@@ -181,7 +175,8 @@ bool connections_expect(struct connections *connections, uint64_t since_ns)
     bool expected = false;
 
     pthread_mutex_lock(&connections->lock);
-    for (struct connection *at = connections->first; at != NULL && !expected; at = at->next) {
+    for (struct connection *at = LIST_FIRST(&connections->list); at != NULL && !expected;
+         at = LIST_NEXT(at, link)) {
         int phase = atomic_load(&at->phase);
         bool lately = atomic_load(&at->since_ns) > since_ns;
         expected =

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <sys/queue.h>
 
 #include "edge/client_host.h"
 #include "edge/hangup.h"
@@ -28,8 +29,7 @@ enum connection_told {
 
 struct connection {
     struct request request;
-    struct connection *next;
-    struct connection *previous;
+    LIST_ENTRY(connection) link;
     void *owner;            // the HTTP side
     void *handle;           // of the HTTP library
     const char *target_end; // of the request, as the library sees it
@@ -57,7 +57,7 @@ struct connection {
 
 struct connections {
     pthread_mutex_t lock; // of the list; held while a socket is used from outside its worker
-    struct connection *first;
+    LIST_HEAD(, connection) list;
     struct service *service;
 };
 
