@@ -50,8 +50,7 @@ struct connection {
     bool was_told;                 // before the last look at the reader
     struct heads *arriving;        // http_heads.h; NULL usually
     uint64_t discarded;            // body bytes thrown away
-    bool head_seen;                // the head was dispatched
-    bool counted;                  // in the number of requests under way
+    bool head_seen;                // the head was dispatched, and the request counts as in flight
     bool parked;                   // suspended; worker thread only
 };
 

@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "api/auditing.h"
@@ -67,8 +66,6 @@ struct http {
     atomic_size_t parked;
     atomic_bool closed;      // nothing may park any more
     struct log_pace library; // of the library's lines
-    pthread_mutex_t lock;    // for the wait in http_stop
-    pthread_cond_t quiet;    // under_way or parked fell while draining
     uint64_t looked_ns;      // for slow senders. Door's thread only, as is:
     bool spared;             // the last look ended none
     uint64_t readers_ns;     // when those that pause are looked at again
@@ -105,15 +102,6 @@ static bool is_answered(struct request *request, uint32_t milliseconds)
     return client_host_answers(connection_of(request)->wire, milliseconds);
 }
 
-static void tell_stopper(struct http *http)
-{
-    if (!atomic_load(&http->service->lobby->draining))
-        return;
-    pthread_mutex_lock(&http->lock);
-    pthread_cond_broadcast(&http->quiet);
-    pthread_mutex_unlock(&http->lock);
-}
-
 // Counting first and looking at `closed` second means that either the stopper sees the count or
 // this sees `closed`.
 static bool park(struct request *request)
@@ -124,7 +112,6 @@ static bool park(struct request *request)
     atomic_fetch_add(&http->parked, 1);
     if (atomic_load(&http->closed)) {
         atomic_fetch_sub(&http->parked, 1);
-        tell_stopper(http);
         return false;
     }
     connection->parked = true;
@@ -145,7 +132,6 @@ static void leave_park(struct request *request)
     request->gone = NULL;
     connection->parked = false;
     atomic_fetch_sub(&http->parked, 1);
-    tell_stopper(http);
 }
 
 static void unpark(struct request *request)
@@ -244,7 +230,6 @@ static enum MHD_Result answer_head(struct connection *connection, const char *me
     connection->head_seen = true;
     heads_end(connection);
     request->timing.begun_ns = clock_monotonic_ns();
-    connection->counted = true;
     atomic_fetch_add(&http->under_way, 1);
     request->headers.memory = request->target.length;
     MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header,
@@ -369,19 +354,17 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
     if (connection->used != NULL)
         kept_replies_give(connection->kept, connection->used);
     connection->used = NULL;
-    bool counted = connection->counted;
+    bool counted = connection->head_seen;
     timing_log(&connection->request, clock_monotonic_ns());
     auditing_ended(&connection->request);
     request_reset(&connection->request);
-    connection->head_seen = connection->counted = false;
+    connection->head_seen = false;
     connection->discarded = 0;
     atomic_store(&connection->told, TOLD_LATELY);
     if (!connection_enter(connection, PHASE_BUSY, PHASE_IDLE))
         connection_enter(connection, PHASE_READING, PHASE_IDLE);
-    if (counted) {
+    if (counted)
         atomic_fetch_sub(&http->under_way, 1);
-        tell_stopper(http);
-    }
 }
 
 static void notice_connection(void *context, struct MHD_Connection *handle_, void **socket_context,
@@ -396,8 +379,8 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         const void *address =
             MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
         counter_add(&http->service->metrics.opened, 1);
-        atomic_fetch_sub(&http->adopting, 1);
         connection = connections_open(&http->connections, fd, address);
+        atomic_fetch_sub(&http->adopting, 1);
         connection->owner = http;
         connection->worker = lane->worker;
         connection->kept = lane->kept;
@@ -498,15 +481,11 @@ static void http_free(struct http *http)
 {
     connections_deinit(&http->connections);
     free(http->lanes);
-    pthread_cond_destroy(&http->quiet);
-    pthread_mutex_destroy(&http->lock);
     free(http);
 }
 
 enum error http_start(struct service *service, struct http **http, struct failure *failure)
 {
-    pthread_condattr_t monotonic;
-
     *http = memory_zalloc(sizeof **http);
     (*http)->service = service;
     (*http)->looked_ns = clock_monotonic_ns();
@@ -519,11 +498,6 @@ enum error http_start(struct service *service, struct http **http, struct failur
     service->is_answered = is_answered;
     service->has_room = has_room;
     connections_init(&(*http)->connections, service);
-    pthread_mutex_init(&(*http)->lock, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&(*http)->quiet, &monotonic);
-    pthread_condattr_destroy(&monotonic);
     if (start_lanes(*http))
         return ERROR_OK;
     stop_lanes(*http);
@@ -614,21 +588,19 @@ struct protocol http_protocol(struct http *http)
                              .tick = expire};
 }
 
-// Waits until the count is zero or the deadline (0: none) has passed.
-static void wait_for_zero(struct http *http, atomic_size_t *count, uint64_t deadline_ns)
+static void wait_for_zero(const atomic_size_t *count, uint64_t deadline_ns)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-    struct timespec until = clock_condition_after(deadline_ns > now_ns ? deadline_ns - now_ns : 0);
-    int waited = 0;
+    while (atomic_load(count) > 0 && clock_monotonic_ns() < deadline_ns)
+        poll(NULL, 0, STOP_LOOK_MS);
+}
 
-    pthread_mutex_lock(&http->lock);
-    while (atomic_load(count) > 0 && waited == 0) {
-        if (deadline_ns == 0)
-            pthread_cond_wait(&http->quiet, &http->lock);
-        else
-            waited = pthread_cond_timedwait(&http->quiet, &http->lock, &until);
-    }
-    pthread_mutex_unlock(&http->lock);
+// Checks in the order in which a request advances, so that it cannot slip between two checks.
+static bool has_work(struct http *http)
+{
+    uint64_t quiet_ns = clock_monotonic_ns() - STOP_QUIET_MS * ns_per_ms;
+
+    return atomic_load(&http->adopting) > 0 || connections_expect(&http->connections, quiet_ns) ||
+           atomic_load(&http->under_way) > 0;
 }
 
 // Until nothing is under way, nor on its way to a worker. Proxies keep connections and send the next request at any
@@ -636,15 +608,10 @@ static void wait_for_zero(struct http *http, atomic_size_t *count, uint64_t dead
 // end by themselves, and only the others are closed.
 static void wait_until_served(struct http *http, uint64_t deadline_ns)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-
-    wait_for_zero(http, &http->under_way, deadline_ns);
-    while (now_ns < deadline_ns &&
-           (atomic_load(&http->adopting) > 0 ||
-            connections_expect(&http->connections, now_ns - STOP_QUIET_MS * ns_per_ms))) {
+    wait_for_zero(&http->under_way, deadline_ns); // has_work walks all connections
+    while (has_work(http) && clock_monotonic_ns() < deadline_ns) {
         poll(NULL, 0, STOP_LOOK_MS);
-        wait_for_zero(http, &http->under_way, deadline_ns);
-        now_ns = clock_monotonic_ns();
+        wait_for_zero(&http->under_way, deadline_ns);
     }
 }
 
@@ -656,8 +623,8 @@ void http_stop(struct http *http)
     wait_until_served(http, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     connections_expire(&http->connections, UINT64_MAX, 0);
     atomic_store(&http->closed, true);
-    wait_for_zero(http, &http->parked, 0);
-    wait_for_zero(http, &http->under_way, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
+    wait_for_zero(&http->parked, UINT64_MAX);
+    wait_for_zero(&http->under_way, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     stop_lanes(http);
     http_free(http);
 }
