@@ -49,11 +49,6 @@ struct service {
     bool (*park)(struct request *request);
     void (*unpark)(struct request *request);
     void (*unpark_later)(struct request *request);
-    // For streams: the connection is no longer parked. (Others are told by finish.)
-    void (*leave_park)(struct request *request);
-    // For streams: before something is read for one. True: others go first, and the connection is parked until
-    // they have.
-    bool (*give_way)(struct request *request);
     // How long what was sent may stay unacknowledged before the connection is given up.
     void (*set_patience)(struct request *request, uint32_t milliseconds);
     // Whether the client's host has acknowledged all that was sent, or something within the last milliseconds.

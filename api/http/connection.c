@@ -8,17 +8,113 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "api/dispatch.h"
 #include "api/http/canned.h"
 #include "base/clock.h"
 #include "base/memory.h"
 
 static const uint64_t ns_per_s = 1000000000;
 
+// ---- What handlers ask of their connection ----------------------------------------------------
+
+static struct connection *connection_of(struct request *request)
+{
+    return CONTAINER_OF(request, struct connection, request);
+}
+
+static void tell_gone(void *context, bool left)
+{
+    struct request *request = context;
+
+    (void)left;
+    request->gone(request);
+}
+
+static void set_patience(struct request *request, uint32_t milliseconds)
+{
+    struct connection *connection = connection_of(request);
+
+    atomic_store(&connection->has_patience, true);
+    client_host_set_patience(connection->wire, milliseconds);
+}
+
+static bool has_room(struct request *request)
+{
+    return client_host_has_room(connection_of(request)->wire);
+}
+
+static bool is_answered(struct request *request, uint32_t milliseconds)
+{
+    return client_host_answers(connection_of(request)->wire, milliseconds);
+}
+
+// Counting first and looking at `closed` second means that either the stopper sees the count or
+// this sees `closed`.
+static bool park(struct request *request)
+{
+    struct connection *connection = connection_of(request);
+    struct connections *connections = connection->owner;
+
+    atomic_fetch_add(&connections->parked, 1);
+    if (atomic_load(&connections->closed)) {
+        atomic_fetch_sub(&connections->parked, 1);
+        return false;
+    }
+    connection->parked = true;
+    MHD_suspend_connection(connection->handle);
+    if (request->gone != NULL)
+        hangups_arm(request->service->lobby->hangups, &connection->hangup, tell_gone, request);
+    return true;
+}
+
+void connection_leave_park(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (request->gone != NULL)
+        hangups_disarm(request->service->lobby->hangups, &connection->hangup);
+    request->gone = NULL;
+    connection->parked = false;
+    atomic_fetch_sub(&connection->owner->parked, 1);
+}
+
+static void unpark(struct request *request)
+{
+    struct connection *connection = connection_of(request);
+
+    worker_resume(connection->worker, &connection->resume);
+}
+
+static void unpark_later(struct request *request)
+{
+    struct connection *connection = connection_of(request);
+
+    worker_resume_later(connection->worker, &connection->resume);
+}
+
+bool connection_give_way(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (!worker_is_late(connection->worker) || dispatch_is_urgent(request) || !park(request))
+        return false;
+    unpark_later(request);
+    return true;
+}
+
+// ---- The list and the phases -------------------------------------------------------------------
+
 void connections_init(struct connections *connections, struct service *service)
 {
     pthread_mutex_init(&connections->lock, NULL);
     LIST_INIT(&connections->list);
     connections->service = service;
+    service->park = park;
+    service->unpark = unpark;
+    service->unpark_later = unpark_later;
+    service->set_patience = set_patience;
+    service->is_answered = is_answered;
+    service->has_room = has_room;
 }
 
 void connections_deinit(struct connections *connections)
@@ -41,6 +137,7 @@ struct connection *connections_open(struct connections *connections, int fd,
     struct connection *connection = memory_zalloc(sizeof *connection);
 
     connection->request.service = connections->service;
+    connection->owner = connections;
     connection->fd = fd;
     connection->address = *address;
     if (address->subject != NULL)

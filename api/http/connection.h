@@ -30,7 +30,7 @@ enum connection_told {
 struct connection {
     struct request request;
     LIST_ENTRY(connection) link;
-    void *owner;            // the HTTP side
+    struct connections *owner;
     void *handle;           // of the HTTP library
     const char *target_end; // of the request, as the library sees it
     struct worker *worker;
@@ -58,8 +58,11 @@ struct connections {
     pthread_mutex_t lock; // of the list; held while a socket is used from outside its worker
     LIST_HEAD(, connection) list;
     struct service *service;
+    atomic_size_t parked;
+    atomic_bool closed; // nothing may park any more
 };
 
+// Also sets the functions of the service.
 void connections_init(struct connections *connections, struct service *service);
 void connections_deinit(struct connections *connections);
 // Makes a connection and lists it.
@@ -67,6 +70,12 @@ struct connection *connections_open(struct connections *connections, int fd,
                                     const struct client_address *address);
 // Takes it off the list and frees it. Must precede the close of its socket.
 void connections_close(struct connections *connections, struct connection *connection);
+
+// The worker has a parked request back: its handler is called again, or its client has gone.
+void connection_leave_park(struct connection *connection);
+// Lets other requests go first if the worker's turn has been long. True: the request is parked, and
+// continues in the next turn.
+bool connection_give_way(struct connection *connection);
 
 // Moves from one phase to another; false when the connection has expired meanwhile.
 bool connection_enter(struct connection *connection, enum connection_phase from,

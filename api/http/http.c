@@ -63,104 +63,11 @@ struct http {
     struct service *service;
     struct connections connections;
     atomic_size_t under_way; // requests between their head and their end
-    atomic_size_t parked;
-    atomic_bool closed;      // nothing may park any more
     struct log_pace library; // of the library's lines
     uint64_t looked_ns;      // for slow senders. Door's thread only, as is:
     bool spared;             // the last look ended none
     uint64_t readers_ns;     // when those that pause are looked at again
 };
-
-static struct connection *connection_of(struct request *request)
-{
-    return CONTAINER_OF(request, struct connection, request);
-}
-
-static void tell_gone(void *context, bool left)
-{
-    struct request *request = context;
-
-    (void)left;
-    request->gone(request);
-}
-
-static void set_patience(struct request *request, uint32_t milliseconds)
-{
-    struct connection *connection = connection_of(request);
-
-    atomic_store(&connection->has_patience, true);
-    client_host_set_patience(connection->wire, milliseconds);
-}
-
-static bool has_room(struct request *request)
-{
-    return client_host_has_room(connection_of(request)->wire);
-}
-
-static bool is_answered(struct request *request, uint32_t milliseconds)
-{
-    return client_host_answers(connection_of(request)->wire, milliseconds);
-}
-
-// Counting first and looking at `closed` second means that either the stopper sees the count or
-// this sees `closed`.
-static bool park(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-    struct http *http = connection->owner;
-
-    atomic_fetch_add(&http->parked, 1);
-    if (atomic_load(&http->closed)) {
-        atomic_fetch_sub(&http->parked, 1);
-        return false;
-    }
-    connection->parked = true;
-    MHD_suspend_connection(connection->handle);
-    if (request->gone != NULL)
-        hangups_arm(http->service->lobby->hangups, &connection->hangup, tell_gone, request);
-    return true;
-}
-
-// The worker has the request back: its handler is called again, or its client went away meanwhile.
-static void leave_park(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-    struct http *http = connection->owner;
-
-    if (request->gone != NULL)
-        hangups_disarm(http->service->lobby->hangups, &connection->hangup);
-    request->gone = NULL;
-    connection->parked = false;
-    atomic_fetch_sub(&http->parked, 1);
-}
-
-static void unpark(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-
-    connection->resume.connection = connection->handle;
-    worker_resume(connection->worker, &connection->resume);
-}
-
-static void unpark_later(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-
-    connection->resume.connection = connection->handle;
-    worker_resume_later(connection->worker, &connection->resume);
-}
-
-// Lets others go first when this worker has been at its turn for long. True: the request is parked, and goes on in
-// the next turn.
-static bool give_way(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-
-    if (!worker_is_late(connection->worker) || dispatch_is_urgent(request) || !park(request))
-        return false;
-    unpark_later(request);
-    return true;
-}
 
 // libmicrohttpd 0.9.75 appends the continuation of a folded header to its name, so Content-Len
 // could become Content-Length. To do so it moves the name to after the value; in any other header
@@ -221,11 +128,10 @@ static void keep_nul(struct connection *connection, const char *version)
     buffer_u8(target, 0);
 }
 
-static enum MHD_Result answer_head(struct connection *connection, const char *method,
-                                   const char *version)
+static enum MHD_Result answer_head(struct http *http, struct connection *connection,
+                                   const char *method, const char *version)
 {
     struct request *request = &connection->request;
-    struct http *http = connection->owner;
 
     connection->head_seen = true;
     heads_end(connection);
@@ -266,14 +172,14 @@ static enum MHD_Result answer(struct connection *connection)
     struct request *request = &connection->request;
 
     if (connection->parked) {
-        leave_park(request);
+        connection_leave_park(connection);
     } else {
         if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
             return MHD_NO;
         dispatch_hear(request);
         request->finish = dispatch_run;
     }
-    if (request->reply.status != STATUS_NONE || !give_way(request))
+    if (request->reply.status != STATUS_NONE || !connection_give_way(connection))
         request->finish(request);
     if (connection->parked)
         return MHD_YES;
@@ -289,14 +195,13 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, con
 {
     struct connection *connection = *state;
 
-    (void)context;
     (void)handle_;
     (void)url;
     if (connection == NULL)
         return MHD_NO;
     worker_progress(connection->worker);
     if (!connection->head_seen)
-        return answer_head(connection, method, version);
+        return answer_head(context, connection, method, version);
     if (*length == 0)
         return answer(connection);
     size_t taken = *length;
@@ -325,7 +230,6 @@ static void *take_target(void *context, const char *target, struct MHD_Connectio
     if (connection == NULL || !connection_enter(connection, PHASE_IDLE, PHASE_READING))
         return NULL;
     heads_begin(&lane->heads, connection);
-    connection->handle = handle_;
     connection->target_end = target + strlen(target);
     buffer_append(&connection->request.target, target, strlen(target) + 1);
     hide_query(target);
@@ -345,10 +249,10 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
         return;
     heads_end(connection);
     if (connection->parked)
-        leave_park(&connection->request);
+        connection_leave_park(connection);
     if (connection->request.reply.stream != NULL) {
         hangups_settle(http->service->lobby->hangups, &connection->hangup);
-        set_patience(&connection->request, CONNECTION_PATIENCE_MS);
+        client_host_set_patience(connection->wire, CONNECTION_PATIENCE_MS);
         atomic_store(&connection->has_patience, false);
     }
     if (connection->used != NULL)
@@ -381,7 +285,7 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         counter_add(&http->service->metrics.opened, 1);
         connection = connections_open(&http->connections, fd, address);
         atomic_fetch_sub(&http->adopting, 1);
-        connection->owner = http;
+        connection->handle = connection->resume.connection = handle_;
         connection->worker = lane->worker;
         connection->kept = lane->kept;
         *socket_context = connection;
@@ -489,14 +393,6 @@ enum error http_start(struct service *service, struct http **http, struct failur
     *http = memory_zalloc(sizeof **http);
     (*http)->service = service;
     (*http)->looked_ns = clock_monotonic_ns();
-    service->park = park;
-    service->unpark = unpark;
-    service->unpark_later = unpark_later;
-    service->leave_park = leave_park;
-    service->give_way = give_way;
-    service->set_patience = set_patience;
-    service->is_answered = is_answered;
-    service->has_room = has_room;
     connections_init(&(*http)->connections, service);
     if (start_lanes(*http))
         return ERROR_OK;
@@ -622,8 +518,8 @@ void http_stop(struct http *http)
 {
     wait_until_served(http, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     connections_expire(&http->connections, UINT64_MAX, 0);
-    atomic_store(&http->closed, true);
-    wait_for_zero(&http->parked, UINT64_MAX);
+    atomic_store(&http->connections.closed, true);
+    wait_for_zero(&http->connections.parked, UINT64_MAX);
     wait_for_zero(&http->under_way, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     stop_lanes(http);
     http_free(http);

@@ -40,8 +40,8 @@ static ssize_t read_next(void *context, uint64_t position, char *into, size_t ro
     (void)position;
     worker_progress(reading->connection->worker);
     if (reading->connection->parked)
-        request->service->leave_park(request);
-    if (request->service->give_way(request))
+        connection_leave_park(reading->connection);
+    if (connection_give_way(reading->connection))
         return 0;
     ssize_t length = stream_read(reading->stream, into, room);
     size_t held = stream_held(reading->stream);
