@@ -33,7 +33,6 @@ typedef void (*read_answer)(struct request *request, struct view *view);
 struct service {
     struct backend backend;
     struct lobby *lobby;              // borrowed
-    struct tls_front *tls;            // NULL: clients speak in clear only
     const struct entry_policy *entry; // borrowed
     struct api_limits limits;
     enum console_mode console;
@@ -54,11 +53,6 @@ struct service {
     bool (*park)(struct request *request);
     void (*unpark)(struct request *request);
     void (*unpark_later)(struct request *request);
-    // For streams: the connection is no longer parked. (Others are told by finish.)
-    void (*leave_park)(struct request *request);
-    // For streams: before something is read for one. True: others go first, and the connection is parked until
-    // they have.
-    bool (*give_way)(struct request *request);
     // How long what was sent may stay unacknowledged before the connection is given up.
     void (*set_patience)(struct request *request, uint32_t milliseconds);
     // Whether the client's host has acknowledged all that was sent, or something within the last milliseconds.

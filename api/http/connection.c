@@ -8,17 +8,113 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "api/dispatch.h"
 #include "api/http/canned.h"
 #include "base/clock.h"
 #include "base/memory.h"
 
 static const uint64_t ns_per_s = 1000000000;
 
+// ---- What handlers ask of their connection ----------------------------------------------------
+
+static struct connection *connection_of(struct request *request)
+{
+    return CONTAINER_OF(request, struct connection, request);
+}
+
+static void tell_gone(void *context, bool left)
+{
+    struct request *request = context;
+
+    (void)left;
+    request->gone(request);
+}
+
+static void set_patience(struct request *request, uint32_t milliseconds)
+{
+    struct connection *connection = connection_of(request);
+
+    atomic_store(&connection->has_patience, true);
+    client_host_set_patience(connection->wire, milliseconds);
+}
+
+static bool has_room(struct request *request)
+{
+    return client_host_has_room(connection_of(request)->wire);
+}
+
+static bool is_answered(struct request *request, uint32_t milliseconds)
+{
+    return client_host_answers(connection_of(request)->wire, milliseconds);
+}
+
+// Counting first and looking at `closed` second means that either the stopper sees the count or
+// this sees `closed`.
+static bool park(struct request *request)
+{
+    struct connection *connection = connection_of(request);
+    struct connections *connections = connection->owner;
+
+    atomic_fetch_add(&connections->parked, 1);
+    if (atomic_load(&connections->closed)) {
+        atomic_fetch_sub(&connections->parked, 1);
+        return false;
+    }
+    connection->parked = true;
+    MHD_suspend_connection(connection->handle);
+    if (request->gone != NULL)
+        hangups_arm(request->service->lobby->hangups, &connection->hangup, tell_gone, request);
+    return true;
+}
+
+void connection_leave_park(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (request->gone != NULL)
+        hangups_disarm(request->service->lobby->hangups, &connection->hangup);
+    request->gone = NULL;
+    connection->parked = false;
+    atomic_fetch_sub(&connection->owner->parked, 1);
+}
+
+static void unpark(struct request *request)
+{
+    struct connection *connection = connection_of(request);
+
+    worker_resume(connection->worker, &connection->resume);
+}
+
+static void unpark_later(struct request *request)
+{
+    struct connection *connection = connection_of(request);
+
+    worker_resume_later(connection->worker, &connection->resume);
+}
+
+bool connection_give_way(struct connection *connection)
+{
+    struct request *request = &connection->request;
+
+    if (!worker_is_late(connection->worker) || dispatch_is_urgent(request) || !park(request))
+        return false;
+    unpark_later(request);
+    return true;
+}
+
+// ---- The list and the phases -------------------------------------------------------------------
+
 void connections_init(struct connections *connections, struct service *service)
 {
     pthread_mutex_init(&connections->lock, NULL);
-    connections->first = NULL;
+    LIST_INIT(&connections->list);
     connections->service = service;
+    service->park = park;
+    service->unpark = unpark;
+    service->unpark_later = unpark_later;
+    service->set_patience = set_patience;
+    service->is_answered = is_answered;
+    service->has_room = has_room;
 }
 
 void connections_deinit(struct connections *connections)
@@ -41,6 +137,7 @@ struct connection *connections_open(struct connections *connections, int fd,
     struct connection *connection = memory_zalloc(sizeof *connection);
 
     connection->request.service = connections->service;
+    connection->owner = connections;
     connection->fd = fd;
     connection->address = *address;
     if (address->subject != NULL)
@@ -49,10 +146,7 @@ struct connection *connections_open(struct connections *connections, int fd,
     connection->wire = connection->hangup.fd = wire_of(fd, address);
     atomic_init(&connection->since_ns, clock_monotonic_ns());
     pthread_mutex_lock(&connections->lock);
-    connection->next = connections->first;
-    if (connection->next != NULL)
-        connection->next->previous = connection;
-    connections->first = connection;
+    LIST_INSERT_HEAD(&connections->list, connection, link);
     pthread_mutex_unlock(&connections->lock);
     return connection;
 }
@@ -60,12 +154,7 @@ struct connection *connections_open(struct connections *connections, int fd,
 void connections_close(struct connections *connections, struct connection *connection)
 {
     pthread_mutex_lock(&connections->lock);
-    if (connection->next != NULL)
-        connection->next->previous = connection->previous;
-    if (connection->previous != NULL)
-        connection->previous->next = connection->next;
-    else
-        connections->first = connection->next;
+    LIST_REMOVE(connection, link);
     pthread_mutex_unlock(&connections->lock);
     if (connection->wire != connection->fd)
         close(connection->wire);
@@ -131,7 +220,8 @@ void connections_expire(struct connections *connections, uint64_t reading_before
     uint64_t pause_before_ns = idle_before_ns > pause_ns ? idle_before_ns - pause_ns : 0;
 
     pthread_mutex_lock(&connections->lock);
-    for (struct connection *at = connections->first; at != NULL; at = at->next) {
+    for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
+         at = LIST_NEXT(at, link)) {
         // In this order: a phase that begins now has a new time.
         enum connection_phase phase = (enum connection_phase)atomic_load(&at->phase);
         uint64_t since_ns = atomic_load(&at->since_ns);
@@ -162,7 +252,8 @@ static bool may_owe(struct connection *connection)
 void connections_look_at_readers(struct connections *connections, uint64_t now_ns, bool spared)
 {
     pthread_mutex_lock(&connections->lock);
-    for (struct connection *at = connections->first; at != NULL; at = at->next) {
+    for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
+         at = LIST_NEXT(at, link)) {
         if (!atomic_load(&at->has_patience) && may_owe(at))
             pausing_reader_look(&at->reader, at->wire, now_ns, CONNECTION_PATIENCE_MS, spared);
     }
@@ -181,7 +272,8 @@ bool connections_expect(struct connections *connections, uint64_t since_ns)
     bool expected = false;
 
     pthread_mutex_lock(&connections->lock);
-    for (struct connection *at = connections->first; at != NULL && !expected; at = at->next) {
+    for (struct connection *at = LIST_FIRST(&connections->list); at != NULL && !expected;
+         at = LIST_NEXT(at, link)) {
         int phase = atomic_load(&at->phase);
         bool lately = atomic_load(&at->since_ns) > since_ns;
         expected =

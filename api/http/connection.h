@@ -4,6 +4,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <sys/queue.h>
 
 #include "edge/client_host.h"
 #include "edge/hangup.h"
@@ -28,9 +29,8 @@ enum connection_told {
 
 struct connection {
     struct request request;
-    struct connection *next;
-    struct connection *previous;
-    void *owner;            // the HTTP side
+    LIST_ENTRY(connection) link;
+    struct connections *owner;
     void *handle;           // of the HTTP library
     const char *target_end; // of the request, as the library sees it
     struct worker *worker;
@@ -46,21 +46,23 @@ struct connection {
     atomic_uint_fast64_t since_ns; // when the phase began
     atomic_bool has_patience;      // of its own, which a request has set
     atomic_int told;               // enum connection_told
-    struct pausing_reader reader;  // acceptor's thread only, as is:
+    struct pausing_reader reader;  // door's thread only, as is:
     bool was_told;                 // before the last look at the reader
     struct heads *arriving;        // http_heads.h; NULL usually
     uint64_t discarded;            // body bytes thrown away
-    bool head_seen;                // the head was dispatched
-    bool counted;                  // in the number of requests under way
+    bool head_seen;                // the head was dispatched, and the request counts as in flight
     bool parked;                   // suspended; worker thread only
 };
 
 struct connections {
     pthread_mutex_t lock; // of the list; held while a socket is used from outside its worker
-    struct connection *first;
+    LIST_HEAD(, connection) list;
     struct service *service;
+    atomic_size_t parked;
+    atomic_bool closed; // nothing may park any more
 };
 
+// Also sets the functions of the service.
 void connections_init(struct connections *connections, struct service *service);
 void connections_deinit(struct connections *connections);
 // Makes a connection and lists it.
@@ -68,6 +70,12 @@ struct connection *connections_open(struct connections *connections, int fd,
                                     const struct client_address *address);
 // Takes it off the list and frees it. Must precede the close of its socket.
 void connections_close(struct connections *connections, struct connection *connection);
+
+// The worker has a parked request back: its handler is called again, or its client has gone.
+void connection_leave_park(struct connection *connection);
+// Lets other requests go first if the worker's turn has been long. True: the request is parked, and
+// continues in the next turn.
+bool connection_give_way(struct connection *connection);
 
 // Moves from one phase to another; false when the connection has expired meanwhile.
 bool connection_enter(struct connection *connection, enum connection_phase from,

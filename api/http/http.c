@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "api/auditing.h"
@@ -59,123 +58,16 @@ struct lane {
 struct http {
     struct lane *lanes;     // limits.workers of them, and limits.stream_workers behind those
     size_t lane_count;      // of those that run
-    atomic_uint adopted;    // sockets so far, to spread them
+    unsigned adopted;       // sockets so far, to spread them. Door's thread only
     atomic_size_t adopting; // sockets that their worker has not taken yet
     struct service *service;
     struct connections connections;
-    struct hangups *hangups;
     atomic_size_t under_way; // requests between their head and their end
-    atomic_size_t parked;
-    atomic_bool closed;      // nothing may park any more
     struct log_pace library; // of the library's lines
-    pthread_mutex_t lock;    // for the wait in http_stop
-    pthread_cond_t quiet;    // under_way or parked fell while draining
-    uint64_t looked_ns;      // for slow senders. Acceptor's thread only, as is:
+    uint64_t looked_ns;      // for slow senders. Door's thread only, as is:
     bool spared;             // the last look ended none
     uint64_t readers_ns;     // when those that pause are looked at again
 };
-
-static struct connection *connection_of(struct request *request)
-{
-    return CONTAINER_OF(request, struct connection, request);
-}
-
-static void tell_gone(void *context, bool left)
-{
-    struct request *request = context;
-
-    (void)left;
-    request->gone(request);
-}
-
-static void set_patience(struct request *request, uint32_t milliseconds)
-{
-    struct connection *connection = connection_of(request);
-
-    atomic_store(&connection->has_patience, true);
-    client_host_set_patience(connection->wire, milliseconds);
-}
-
-static bool has_room(struct request *request)
-{
-    return client_host_has_room(connection_of(request)->wire);
-}
-
-static bool is_answered(struct request *request, uint32_t milliseconds)
-{
-    return client_host_answers(connection_of(request)->wire, milliseconds);
-}
-
-static void tell_stopper(struct http *http)
-{
-    if (!atomic_load(&http->service->lobby->draining))
-        return;
-    pthread_mutex_lock(&http->lock);
-    pthread_cond_broadcast(&http->quiet);
-    pthread_mutex_unlock(&http->lock);
-}
-
-// Counting first and looking at `closed` second means that either the stopper sees the count or
-// this sees `closed`.
-static bool park(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-    struct http *http = connection->owner;
-
-    atomic_fetch_add(&http->parked, 1);
-    if (atomic_load(&http->closed)) {
-        atomic_fetch_sub(&http->parked, 1);
-        tell_stopper(http);
-        return false;
-    }
-    connection->parked = true;
-    MHD_suspend_connection(connection->handle);
-    if (request->gone != NULL)
-        hangups_arm(http->hangups, &connection->hangup, tell_gone, request);
-    return true;
-}
-
-// The worker has the request back: its handler is called again, or its client went away meanwhile.
-static void leave_park(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-    struct http *http = connection->owner;
-
-    if (request->gone != NULL)
-        hangups_disarm(http->hangups, &connection->hangup);
-    request->gone = NULL;
-    connection->parked = false;
-    atomic_fetch_sub(&http->parked, 1);
-    tell_stopper(http);
-}
-
-static void unpark(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-
-    connection->resume.connection = connection->handle;
-    worker_resume(connection->worker, &connection->resume);
-}
-
-static void unpark_later(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-
-    connection->resume.connection = connection->handle;
-    worker_resume_later(connection->worker, &connection->resume);
-}
-
-// Lets others go first when this worker has been at its turn for long. True: the request is parked, and goes on in
-// the next turn.
-static bool give_way(struct request *request)
-{
-    struct connection *connection = connection_of(request);
-
-    if (!worker_is_late(connection->worker) || dispatch_is_urgent(request) || !park(request))
-        return false;
-    unpark_later(request);
-    return true;
-}
 
 // libmicrohttpd 0.9.75 appends the continuation of a folded header to its name, so Content-Len
 // could become Content-Length. To do so it moves the name to after the value; in any other header
@@ -207,7 +99,6 @@ static bool must_close(const struct request *request)
 
 static enum MHD_Result queue_reply(struct connection *connection)
 {
-    struct http *http = connection->owner;
     struct request *request = &connection->request;
     struct problem problem = {0};
 
@@ -217,7 +108,7 @@ static enum MHD_Result queue_reply(struct connection *connection)
     metrics_replied(request);
     auditing_replied(request);
     if (request->reply.stream != NULL)
-        return http_stream_queue(connection, http->hangups);
+        return http_stream_queue(connection);
     atomic_store(&connection->told, TOLD_MORE);
     if (request->reply.loan != NULL)
         return http_loan_queue(connection);
@@ -237,16 +128,14 @@ static void keep_nul(struct connection *connection, const char *version)
     buffer_u8(target, 0);
 }
 
-static enum MHD_Result answer_head(struct connection *connection, const char *method,
-                                   const char *version)
+static enum MHD_Result answer_head(struct http *http, struct connection *connection,
+                                   const char *method, const char *version)
 {
     struct request *request = &connection->request;
-    struct http *http = connection->owner;
 
     connection->head_seen = true;
     heads_end(connection);
     request->timing.begun_ns = clock_monotonic_ns();
-    connection->counted = true;
     atomic_fetch_add(&http->under_way, 1);
     request->headers.memory = request->target.length;
     MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header,
@@ -283,14 +172,14 @@ static enum MHD_Result answer(struct connection *connection)
     struct request *request = &connection->request;
 
     if (connection->parked) {
-        leave_park(request);
+        connection_leave_park(connection);
     } else {
         if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
             return MHD_NO;
         dispatch_hear(request);
         request->finish = dispatch_run;
     }
-    if (request->reply.status != STATUS_NONE || !give_way(request))
+    if (request->reply.status != STATUS_NONE || !connection_give_way(connection))
         request->finish(request);
     if (connection->parked)
         return MHD_YES;
@@ -306,14 +195,13 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, con
 {
     struct connection *connection = *state;
 
-    (void)context;
     (void)handle_;
     (void)url;
     if (connection == NULL)
         return MHD_NO;
     worker_progress(connection->worker);
     if (!connection->head_seen)
-        return answer_head(connection, method, version);
+        return answer_head(context, connection, method, version);
     if (*length == 0)
         return answer(connection);
     size_t taken = *length;
@@ -342,7 +230,6 @@ static void *take_target(void *context, const char *target, struct MHD_Connectio
     if (connection == NULL || !connection_enter(connection, PHASE_IDLE, PHASE_READING))
         return NULL;
     heads_begin(&lane->heads, connection);
-    connection->handle = handle_;
     connection->target_end = target + strlen(target);
     buffer_append(&connection->request.target, target, strlen(target) + 1);
     hide_query(target);
@@ -362,28 +249,26 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
         return;
     heads_end(connection);
     if (connection->parked)
-        leave_park(&connection->request);
+        connection_leave_park(connection);
     if (connection->request.reply.stream != NULL) {
-        hangups_settle(http->hangups, &connection->hangup);
-        set_patience(&connection->request, CONNECTION_PATIENCE_MS);
+        hangups_settle(http->service->lobby->hangups, &connection->hangup);
+        client_host_set_patience(connection->wire, CONNECTION_PATIENCE_MS);
         atomic_store(&connection->has_patience, false);
     }
     if (connection->used != NULL)
         kept_replies_give(connection->kept, connection->used);
     connection->used = NULL;
-    bool counted = connection->counted;
+    bool counted = connection->head_seen;
     timing_log(&connection->request, clock_monotonic_ns());
     auditing_ended(&connection->request);
     request_reset(&connection->request);
-    connection->head_seen = connection->counted = false;
+    connection->head_seen = false;
     connection->discarded = 0;
     atomic_store(&connection->told, TOLD_LATELY);
     if (!connection_enter(connection, PHASE_BUSY, PHASE_IDLE))
         connection_enter(connection, PHASE_READING, PHASE_IDLE);
-    if (counted) {
+    if (counted)
         atomic_fetch_sub(&http->under_way, 1);
-        tell_stopper(http);
-    }
 }
 
 static void notice_connection(void *context, struct MHD_Connection *handle_, void **socket_context,
@@ -398,15 +283,15 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         const void *address =
             MHD_get_connection_info(handle_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
         counter_add(&http->service->metrics.opened, 1);
-        atomic_fetch_sub(&http->adopting, 1);
         connection = connections_open(&http->connections, fd, address);
-        connection->owner = http;
+        atomic_fetch_sub(&http->adopting, 1);
+        connection->handle = connection->resume.connection = handle_;
         connection->worker = lane->worker;
         connection->kept = lane->kept;
         *socket_context = connection;
     } else if (connection != NULL) {
         heads_end(connection);
-        hangups_forget(http->hangups, &connection->hangup);
+        hangups_forget(http->service->lobby->hangups, &connection->hangup);
         admission_leave(http->service->lobby->admission, &connection->address.any);
         connections_close(&http->connections, connection);
         counter_add(&http->service->metrics.closed, 1);
@@ -469,17 +354,8 @@ static struct MHD_Daemon *start_daemon(struct lane *lane)
         http, MHD_OPTION_NOTIFY_CONNECTION, notice_connection, lane, MHD_OPTION_END);
 }
 
-static void refused(void *context, const struct sockaddr *address)
-{
-    struct http *http = context;
-
-    atomic_fetch_sub(&http->adopting, 1);
-    admission_leave(http->service->lobby->admission, address);
-}
-
 static bool start_lanes(struct http *http)
 {
-    struct worker_events events = {.context = http, .refused = refused};
     uint32_t count = http->service->limits.workers + http->service->limits.stream_workers;
 
     http->lanes = memory_zalloc(count * sizeof *http->lanes);
@@ -490,7 +366,7 @@ static bool start_lanes(struct http *http)
         if (daemon == NULL)
             return false;
         lane->kept = kept_replies_new();
-        lane->worker = worker_start(daemon, &events, turns_join(&http->service->lobby->turns));
+        lane->worker = worker_start(daemon, http->service->lobby, &http->adopting);
         http->lane_count++;
     }
     return true;
@@ -507,36 +383,17 @@ static void stop_lanes(struct http *http)
 
 static void http_free(struct http *http)
 {
-    hangups_stop(http->hangups);
     connections_deinit(&http->connections);
     free(http->lanes);
-    pthread_cond_destroy(&http->quiet);
-    pthread_mutex_destroy(&http->lock);
     free(http);
 }
 
 enum error http_start(struct service *service, struct http **http, struct failure *failure)
 {
-    pthread_condattr_t monotonic;
-
     *http = memory_zalloc(sizeof **http);
     (*http)->service = service;
     (*http)->looked_ns = clock_monotonic_ns();
-    service->park = park;
-    service->unpark = unpark;
-    service->unpark_later = unpark_later;
-    service->leave_park = leave_park;
-    service->give_way = give_way;
-    service->set_patience = set_patience;
-    service->is_answered = is_answered;
-    service->has_room = has_room;
-    (*http)->hangups = hangups_start(turns_join(&service->lobby->turns));
     connections_init(&(*http)->connections, service);
-    pthread_mutex_init(&(*http)->lock, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&(*http)->quiet, &monotonic);
-    pthread_condattr_destroy(&monotonic);
     if (start_lanes(*http))
         return ERROR_OK;
     stop_lanes(*http);
@@ -545,24 +402,16 @@ enum error http_start(struct service *service, struct http **http, struct failur
     return failure_set(failure, ERROR_IO, "cannot start the HTTP workers: %s", strerror(errno));
 }
 
-static int judge(void *context, const char *bytes, size_t length)
-{
-    (void)context;
-    return first_line_judge(bytes, length);
-}
-
-static void adopt(void *context, int fd, const struct sockaddr *address, socklen_t length,
-                  int first_line)
+static void adopt(void *context, int fd, const struct client_address *address, int first_line)
 {
     struct http *http = context;
     const struct api_limits *limits = &http->service->limits;
     bool waits = first_line == FIRST_LINE_WAITS || first_line == FIRST_LINE_WATCHES;
-    unsigned number = atomic_fetch_add_explicit(&http->adopted, 1, memory_order_relaxed);
+    unsigned number = http->adopted++;
     unsigned lane =
         waits ? limits->workers + number % limits->stream_workers : number % limits->workers;
 
-    atomic_fetch_add(&http->adopting, 1);
-    worker_adopt(http->lanes[lane].worker, fd, address, length);
+    worker_adopt(http->lanes[lane].worker, fd, address);
 }
 
 // An EventSource comes back after a connection that just ended, and only then.
@@ -610,7 +459,7 @@ static void look_at_readers(struct http *http, uint64_t now_ns)
 }
 
 // Gives slow senders up, and does what else is due.
-static void expire(void *context)
+static int expire(void *context)
 {
     struct http *http = context;
     const struct api_limits *limits = &http->service->limits;
@@ -623,34 +472,31 @@ static void expire(void *context)
                            now_ns > idle_ns ? now_ns - idle_ns : 0);
     look_at_readers(http, now_ns);
     audit_tick(&http->service->lobby->audit);
+    return tick_ms(limits);
 }
 
 struct protocol http_protocol(struct http *http)
 {
     return (struct protocol){.context = http,
-                             .judge = judge,
+                             .judge = first_line_judge,
                              .adopt = adopt,
                              .refuse = refuse,
-                             .tick = expire,
-                             .tick_ms = tick_ms(&http->service->limits),
-                             .silence_ms = http->service->limits.idle_timeout_ms};
+                             .tick = expire};
 }
 
-// Waits until the count is zero or the deadline (0: none) has passed.
-static void wait_for_zero(struct http *http, atomic_size_t *count, uint64_t deadline_ns)
+static void wait_for_zero(const atomic_size_t *count, uint64_t deadline_ns)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-    struct timespec until = clock_condition_after(deadline_ns > now_ns ? deadline_ns - now_ns : 0);
-    int waited = 0;
+    while (atomic_load(count) > 0 && clock_monotonic_ns() < deadline_ns)
+        poll(NULL, 0, STOP_LOOK_MS);
+}
 
-    pthread_mutex_lock(&http->lock);
-    while (atomic_load(count) > 0 && waited == 0) {
-        if (deadline_ns == 0)
-            pthread_cond_wait(&http->quiet, &http->lock);
-        else
-            waited = pthread_cond_timedwait(&http->quiet, &http->lock, &until);
-    }
-    pthread_mutex_unlock(&http->lock);
+// Checks in the order in which a request advances, so that it cannot slip between two checks.
+static bool has_work(struct http *http)
+{
+    uint64_t quiet_ns = clock_monotonic_ns() - STOP_QUIET_MS * ns_per_ms;
+
+    return atomic_load(&http->adopting) > 0 || connections_expect(&http->connections, quiet_ns) ||
+           atomic_load(&http->under_way) > 0;
 }
 
 // Until nothing is under way, nor on its way to a worker. Proxies keep connections and send the next request at any
@@ -658,15 +504,10 @@ static void wait_for_zero(struct http *http, atomic_size_t *count, uint64_t dead
 // end by themselves, and only the others are closed.
 static void wait_until_served(struct http *http, uint64_t deadline_ns)
 {
-    uint64_t now_ns = clock_monotonic_ns();
-
-    wait_for_zero(http, &http->under_way, deadline_ns);
-    while (now_ns < deadline_ns &&
-           (atomic_load(&http->adopting) > 0 ||
-            connections_expect(&http->connections, now_ns - STOP_QUIET_MS * ns_per_ms))) {
+    wait_for_zero(&http->under_way, deadline_ns); // has_work walks all connections
+    while (has_work(http) && clock_monotonic_ns() < deadline_ns) {
         poll(NULL, 0, STOP_LOOK_MS);
-        wait_for_zero(http, &http->under_way, deadline_ns);
-        now_ns = clock_monotonic_ns();
+        wait_for_zero(&http->under_way, deadline_ns);
     }
 }
 
@@ -677,9 +518,9 @@ void http_stop(struct http *http)
 {
     wait_until_served(http, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     connections_expire(&http->connections, UINT64_MAX, 0);
-    atomic_store(&http->closed, true);
-    wait_for_zero(http, &http->parked, 0);
-    wait_for_zero(http, &http->under_way, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
+    atomic_store(&http->connections.closed, true);
+    wait_for_zero(&http->connections.parked, UINT64_MAX);
+    wait_for_zero(&http->under_way, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     stop_lanes(http);
     http_free(http);
 }

@@ -9,13 +9,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "edge/protocol.h"
+#include "edge/admission.h"
 
 enum {
     LATER_GROUP = 256,
@@ -33,7 +32,8 @@ struct arrival {
 
 struct worker {
     struct MHD_Daemon *daemon;
-    struct worker_events events;
+    struct admission *admission;
+    atomic_size_t *adopting;
     struct turn *turn;
     pthread_t thread;
     unsigned idle_turns;  // in a row, in which nothing came and the daemon called nobody
@@ -56,13 +56,13 @@ static void post(struct worker *worker, struct fifo *queue, struct fifo_link *li
         eventfd_write(worker->wake, 1);
 }
 
-void worker_adopt(struct worker *worker, int fd, const struct sockaddr *address, socklen_t length)
+void worker_adopt(struct worker *worker, int fd, const struct client_address *address)
 {
     struct arrival *arrival = memory_zalloc(sizeof *arrival);
 
-    ASSERT(length <= sizeof arrival->address);
     arrival->fd = fd;
-    memcpy(&arrival->address, address, length);
+    arrival->address = *address;
+    atomic_fetch_add(worker->adopting, 1);
     post(worker, &worker->arrivals, &arrival->link);
 }
 
@@ -92,8 +92,11 @@ static void adopt(struct worker *worker, struct arrival *arrival)
 
     // The library keeps a copy of as many bytes as it is told, and looks at none of them.
     if (MHD_add_connection(worker->daemon, arrival->fd, address, sizeof arrival->address) !=
-        MHD_YES)
-        worker->events.refused(worker->events.context, address);
+        MHD_YES) {
+        // It has closed the socket.
+        atomic_fetch_sub(worker->adopting, 1);
+        admission_leave(worker->admission, address);
+    }
     free(arrival);
 }
 
@@ -165,14 +168,14 @@ static void *run(void *argument)
     return NULL;
 }
 
-struct worker *worker_start(struct MHD_Daemon *daemon, const struct worker_events *events,
-                            struct turn *turn)
+struct worker *worker_start(struct MHD_Daemon *daemon, struct lobby *lobby, atomic_size_t *adopting)
 {
     struct worker *worker = memory_zalloc(sizeof *worker);
 
     worker->daemon = daemon;
-    worker->events = *events;
-    worker->turn = turn;
+    worker->admission = lobby->admission;
+    worker->adopting = adopting;
+    worker->turn = turns_join(&lobby->turns);
     worker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(worker->wake >= 0);
     pthread_mutex_init(&worker->lock, NULL);
