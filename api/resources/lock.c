@@ -25,7 +25,8 @@
 
 enum {
     TIMEOUT_MS = 10000,
-    GRACE_MS = 3000, // with an Idempotency-Key: the client comes back
+    GRACE_MS = 3000,    // with an Idempotency-Key: the client comes back
+    STATUS_ENDED = 204, // for a client that comes back to an entry that has ended
 };
 
 // Looks for an entry without a barrier, and for its session if it has one. The user must still have
@@ -47,6 +48,18 @@ static enum error find_locally(struct request *request, uint64_t token,
         error = view_session(view.view, token, session);
     live_release(live, &view);
     return error;
+}
+
+// Opens the result of a command. Any error but `expected` makes the reply a problem.
+static bool open_result(struct request *request, struct result *result, enum error expected)
+{
+    buffer_clear(&request->reply.body);
+    if (!result_open(request, result))
+        return false;
+    if (result->error == ERROR_OK || result->error == expected)
+        return true;
+    reply_problem(request, &(struct problem){.error = result->error});
+    return false;
 }
 
 // ---- Taking a place ------------------------------------------------------------------------------
@@ -90,10 +103,24 @@ static bool is_group(const struct request *request)
     return strncmp(request->route->pattern, "/v1/groups", 10) == 0;
 }
 
+static uint32_t asked_timeout_ms(const struct request *request)
+{
+    const struct query *query = &request->query;
+
+    return query_has(query, QUERY_TIMEOUT) ? (uint32_t)query->value[QUERY_TIMEOUT] : TIMEOUT_MS;
+}
+
+static uint32_t asked_grace_ms(const struct request *request)
+{
+    if (query_has(&request->query, QUERY_GRACE))
+        return (uint32_t)request->query.value[QUERY_GRACE];
+    return request->headers.value[HEADER_IDEMPOTENCY_KEY] != NULL ? GRACE_MS : 0;
+}
+
 static void fill_place(const struct request *request, struct op *op)
 {
     const struct query *query = &request->query;
-    bool ttl = query_has(query, QUERY_TTL), keyed = request->headers.value[HEADER_IDEMPOTENCY_KEY];
+    bool ttl = query_has(query, QUERY_TTL);
     bool waits = !query_has(query, QUERY_WAIT) || query->value[QUERY_WAIT] > 0;
 
     op->place.sort = is_group(request)                 ? PLACE_MEMBER
@@ -105,11 +132,8 @@ static void fill_place(const struct request *request, struct op *op)
     op->place.retention_ms = request->service->limits.container_retention_ms;
     op->kind = ttl ? ZNODE_TTL : ZNODE_EPHEMERAL;
     op->ttl_ms = (uint64_t)query->value[QUERY_TTL];
-    op->session.timeout_ms = query_has(query, QUERY_TIMEOUT) ? (uint32_t)query->value[QUERY_TIMEOUT]
-                                                             : (uint32_t)TIMEOUT_MS;
-    op->session.grace_ms = query_has(query, QUERY_GRACE) ? (uint32_t)query->value[QUERY_GRACE]
-                           : keyed                       ? (uint32_t)GRACE_MS
-                                                         : 0;
+    op->session.timeout_ms = asked_timeout_ms(request);
+    op->session.grace_ms = asked_grace_ms(request);
 }
 
 static struct op submitted_op(const struct request *request)
@@ -123,52 +147,37 @@ static struct op submitted_op(const struct request *request)
     return op;
 }
 
+// The zxid of the reply is the token, even if the client has come back.
 static void open_stream(struct request *request, uint64_t token)
 {
-    struct op op = submitted_op(request), asked = {0};
+    struct op op = submitted_op(request);
     const struct query *query = &request->query;
     uint64_t wait_ns = (uint64_t)query->value[QUERY_WAIT] * 1000000;
 
-    fill_place(request, &asked);
+    reply_set_zxid(request, token);
     const struct place_settings settings = {
         .token = token,
         .binding = op.session.binding,
-        .timeout_ms = asked.session.timeout_ms,
+        .timeout_ms = asked_timeout_ms(request),
         .grace_ms = op.session.grace_ms,
         .give_up_ns = query_has(query, QUERY_WAIT) ? clock_monotonic_ns() + wait_ns : UINT64_MAX,
         .returned = request->reply.replayed};
     place_stream_open(request, &settings);
 }
 
-// The place of this key has ended: there is nothing to come back to, and the client stops asking.
-static void reply_ended(struct request *request)
-{
-    buffer_clear(&request->reply.body);
-    request->reply.status = 204;
-}
-
-// Answered like the first time, with the zxid that is the token.
-static void go_on(struct request *request, uint64_t token)
-{
-    reply_set_zxid(request, token);
-    open_stream(request, token);
-}
-
 static void finish_bind(struct request *request)
 {
-    struct problem problem = {0};
     struct result result;
 
     if (!result_open(request, &result))
         return;
     request->reply.replayed = true;
-    problem.error = result.error;
-    if (problem.error == ERROR_SESSION_EXPIRED)
-        reply_ended(request);
-    else if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (result.error == ERROR_OK)
+        open_stream(request, submitted_op(request).session.id);
+    else if (result.error == ERROR_SESSION_EXPIRED)
+        request->reply.status = STATUS_ENDED;
     else
-        go_on(request, submitted_op(request).session.id);
+        reply_problem(request, &(struct problem){.error = result.error});
 }
 
 // Without its Idempotency-Key, which is for the rest of the request. `place`: as of submit_op_within.
@@ -192,33 +201,26 @@ static void submit_keyless(struct request *request, const struct op *op, uint64_
     buffer_deinit(&encoded);
 }
 
-static void submit_binding(struct request *request, const struct op *op,
-                           void (*finish)(struct request *request))
-{
-    submit_keyless(request, op, 0, true, finish); // it takes no room
-}
-
 // What a renewal has promised holds for this connection as well: the timeout that was asked for, since that of the session is
 // shorter while it waits.
 static void come_back(struct request *request, const struct session_info *session)
 {
     const struct backend *backend = &request->service->backend;
-    struct op op = {.type = OP_SESSION_BIND, .session.id = session->id};
-
-    fill_place(request, &op);
+    struct op op = {.type = OP_SESSION_BIND,
+                    .session = {.id = session->id, .grace_ms = asked_grace_ms(request)}};
     bool renewed = session->binding.counter == 0;
-    uint32_t promised_ms = renewed ? op.session.timeout_ms : session->grace_ms;
+    uint32_t promised_ms = renewed ? asked_timeout_ms(request) : session->grace_ms;
+
     if (op.session.grace_ms < promised_ms)
         op.session.grace_ms = promised_ms;
     backend->name_stream(backend->context, &op.session.binding);
-    submit_binding(request, &op, finish_bind);
+    submit_keyless(request, &op, 0, true, finish_bind); // it takes no room
 }
 
 static void reply_token(struct request *request, uint64_t token)
 {
     const char *accept = request->headers.value[HEADER_ACCEPT];
 
-    buffer_clear(&request->reply.body);
     if (!accept_prefers_json(accept)) {
         request->reply.status = 200;
         request->reply.content_type = "text/plain; charset=utf-8";
@@ -269,7 +271,7 @@ static void finish_enter(struct request *request)
     if (problem.error == ERROR_OK && result.replayed)
         problem.error = find_locally(request, result.zxid, &session, &problem);
     if (problem.error == ERROR_LOCK_LOST && result.error == ERROR_OK) {
-        reply_ended(request);
+        request->reply.status = STATUS_ENDED;
     } else if (problem.error != ERROR_OK) {
         explain(&problem, request);
         reply_problem(request, &problem);
@@ -317,38 +319,23 @@ static void put_place(struct request *request, struct view *view);
 // A value that somebody has set since this request looked is kept: it looks again.
 static void finish_put(struct request *request)
 {
-    struct problem problem = {0};
     struct result result;
 
-    buffer_clear(&request->reply.body);
-    if (!result_open(request, &result))
+    if (!open_result(request, &result, ERROR_PRECONDITION_FAILED))
         return;
-    problem.error = result.error;
-    bool repeated = problem.error == ERROR_OK && result.replayed;
+    bool repeated = result.error == ERROR_OK && result.replayed;
     if (repeated) // the value was set then, but the time to live went on
         buffer_clear(&request->body);
-    if (repeated || problem.error == ERROR_PRECONDITION_FAILED)
-        read_again(request, put_place);
-    else if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
-    else
-        read_again(request, line_show);
+    read_again(request, repeated || result.error != ERROR_OK ? put_place : line_show);
 }
 
 // Whatever has come of it: the next look tells whether the place exists.
 static void finish_release(struct request *request)
 {
-    struct problem problem = {0};
     struct result result;
 
-    buffer_clear(&request->reply.body);
-    if (!result_open(request, &result))
-        return;
-    problem.error = result.error;
-    if (problem.error == ERROR_OK || problem.error == ERROR_SESSION_EXPIRED)
+    if (open_result(request, &result, ERROR_SESSION_EXPIRED))
         read_again(request, put_place);
-    else
-        reply_problem(request, &problem);
 }
 
 // Whether the end of a connection could end the place before the time that this renewal promises.
@@ -367,7 +354,7 @@ static void release(struct request *request, const struct session_info *session)
 
     backend->name_stream(backend->context, &op.session.binding);
     op.session.binding.counter = 0;
-    submit_binding(request, &op, finish_release);
+    submit_keyless(request, &op, 0, true, finish_release); // it takes no room
 }
 
 // Without a body it sets the value that the entry has, which restarts its time to live. That takes
@@ -455,17 +442,10 @@ static void leave_session(const struct request *request)
 
 static void finish_delete(struct request *request)
 {
-    struct problem problem = {0};
     struct result result;
 
-    buffer_clear(&request->reply.body);
-    if (!result_open(request, &result))
+    if (!open_result(request, &result, ERROR_OK))
         return;
-    problem.error = result.error;
-    if (problem.error != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
     leave_session(request);
     request->reply.status = 204;
 }
