@@ -145,22 +145,20 @@ static bool write_member(void *context, const struct znode *child)
     } else if (group->prometheus) {
         write_service(group, &node);
     } else {
-        json_open(group->json, '{');
-        line_write_place(group->json, &node, path, group->path.length);
-        json_close(group->json, '}');
+        line_write_place(group->json, &node, path, group->path.length, 0);
     }
     return true;
 }
 
 // A list that is not whole would say that the others have gone.
-static enum error write_members(struct group *group, struct view *view)
+static enum error write_members(struct group *group)
 {
     const struct request *request = group->request;
     struct znode parent;
     bool more;
 
-    enum error error = view_children(view, request_path(request), request->path_length, NULL, 0,
-                                     false, write_member, group, &parent, &more);
+    enum error error = view_children(group->view, request_path(request), request->path_length, NULL,
+                                     0, false, write_member, group, &parent, &more);
     if (error == ERROR_NO_NODE)
         return ERROR_OK;
     if (error == ERROR_OK)
@@ -168,7 +166,7 @@ static enum error write_members(struct group *group, struct view *view)
     return error == ERROR_OK && more ? ERROR_TOO_MANY_NODES : error;
 }
 
-static enum error write_json(struct group *group, struct view *view)
+static enum error write_json(struct group *group)
 {
     struct json_writer json = reply_json(group->request, 200);
 
@@ -180,7 +178,7 @@ static enum error write_json(struct group *group, struct view *view)
         json_key(&json, "members");
     }
     json_open(&json, '[');
-    enum error error = write_members(group, view);
+    enum error error = write_members(group);
     json_close(&json, ']');
     if (!group->prometheus)
         json_close(&json, '}');
@@ -196,12 +194,12 @@ static void answer(struct request *request, struct view *view)
     struct problem problem = {0};
 
     if (request->query.value[QUERY_RAW] == 0) {
-        problem.error = write_json(&group, view);
+        problem.error = write_json(&group);
     } else {
         request->reply.status = 200;
         request->reply.content_type = "text/plain; charset=utf-8";
         request->reply.raw = true;
-        problem.error = write_members(&group, view);
+        problem.error = write_members(&group);
     }
     buffer_deinit(&group.path);
     if (problem.error == ERROR_TOO_MANY_NODES)

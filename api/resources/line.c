@@ -20,11 +20,14 @@ struct standing {
     uint64_t czxid;
     size_t name; // where it begins in line.names
     size_t name_length;
+    bool holds;
 };
 
 struct line {
     struct buffer standings; // struct standing each
     struct buffer names;
+    struct standing *sorted; // the data of `standings`
+    uint32_t count;
 };
 
 static bool gather(void *context, const struct znode *node)
@@ -53,6 +56,18 @@ static int by_number(const void *a, const void *b)
     return (left->place.number > right->place.number) - (left->place.number < right->place.number);
 }
 
+static void mark_holders(struct line *line)
+{
+    uint32_t writers = 0;
+
+    for (uint32_t i = 0; i < line->count; i++) {
+        const struct place_name *place = &line->sorted[i].place;
+        uint32_t ahead = place->sort == PLACE_READER ? writers : i;
+        line->sorted[i].holds = ahead < (place->sort == PLACE_SLOT ? place->slots : 1u);
+        writers += place->sort != PLACE_READER;
+    }
+}
+
 static enum error read_line(struct view *view, const char *path, size_t length, struct line *line)
 {
     struct znode parent;
@@ -60,30 +75,16 @@ static enum error read_line(struct view *view, const char *path, size_t length, 
 
     enum error error =
         view_children(view, path, length, NULL, 0, false, gather, line, &parent, &more);
-    if (error == ERROR_NO_NODE)
-        return ERROR_OK;
-    if (error == ERROR_OK && more)
+    line->sorted = (struct standing *)(void *)line->standings.data;
+    line->count = (uint32_t)(line->standings.length / sizeof *line->sorted);
+    if (error != ERROR_OK)
+        return error == ERROR_NO_NODE ? ERROR_OK : error;
+    if (more)
         return ERROR_TOO_MANY_NODES;
-    if (line->standings.length > 0)
-        qsort(line->standings.data, line->standings.length / sizeof(struct standing),
-              sizeof(struct standing), by_number);
-    return error;
-}
-
-// Those in front, counted while going through the line.
-struct front {
-    uint32_t all;
-    uint32_t writers;
-};
-
-// Takes the next one, and tells whether it holds.
-static bool pass(struct front *front, const struct place_name *place)
-{
-    uint32_t before = place->sort == PLACE_READER ? front->writers : front->all;
-
-    front->all++;
-    front->writers += place->sort != PLACE_READER;
-    return before < (place->sort == PLACE_SLOT ? place->slots : 1u);
+    if (line->count > 0)
+        qsort(line->sorted, line->count, sizeof *line->sorted, by_number);
+    mark_holders(line);
+    return ERROR_OK;
 }
 
 static void line_deinit(struct line *line)
@@ -96,15 +97,12 @@ static void line_deinit(struct line *line)
 enum error line_count(struct view *view, const char *path, size_t length, struct line_count *count)
 {
     struct line line = {0};
-    struct front front = {0};
 
-    *count = (struct line_count){0};
     enum error error = read_line(view, path, length, &line);
-    const struct standing *standing = (const struct standing *)(void *)line.standings.data;
-    count->places = (uint32_t)(line.standings.length / sizeof *standing);
-    for (size_t i = 0; i < count->places && error == ERROR_OK; i++) {
-        if (pass(&front, &standing[i].place))
-            count->last = standing[i].place.number;
+    *count = (struct line_count){.places = line.count};
+    for (uint32_t i = 0; i < line.count && error == ERROR_OK; i++) {
+        if (line.sorted[i].holds)
+            count->last = line.sorted[i].place.number;
         else
             count->waiting++;
     }
@@ -113,8 +111,13 @@ enum error line_count(struct view *view, const char *path, size_t length, struct
 }
 
 void line_write_place(struct json_writer *json, const struct znode *place, const char *path,
-                      size_t length)
+                      size_t length, uint32_t ahead)
 {
+    json_open(json, '{');
+    if (ahead > 0) {
+        json_key(json, "ahead");
+        json_number(json, ahead);
+    }
     if (place->place) {
         json_key(json, "token");
         json_number(json, place->stat.czxid);
@@ -125,6 +128,7 @@ void line_write_place(struct json_writer *json, const struct znode *place, const
     json_number(json, place->stat.ctime);
     json_key(json, "path");
     json_text(json, path, length);
+    json_close(json, '}');
 }
 
 // One pass over those that hold, or over those that wait. Writes each to `raw` or to `json`.
@@ -168,29 +172,20 @@ static enum error write_one(struct walk *walk, const struct standing *standing, 
         buffer_u8(&walk->request->reply.body, '\n');
         return ERROR_OK;
     }
-    json_open(walk->json, '{');
-    if (ahead > 0) {
-        json_key(walk->json, "ahead");
-        json_number(walk->json, ahead);
-    }
-    line_write_place(walk->json, &node, (const char *)path->data, path->length);
-    json_close(walk->json, '}');
+    line_write_place(walk->json, &node, (const char *)path->data, path->length, ahead);
     return ERROR_OK;
 }
 
 static enum error write_those(struct walk *walk, bool holding)
 {
-    const struct standing *standing = (const struct standing *)(void *)walk->line->standings.data;
-    size_t count = walk->line->standings.length / sizeof *standing;
-    struct front front = {0};
+    const struct line *line = walk->line;
     enum error error = ERROR_OK;
     uint32_t shown = 0;
 
-    for (size_t i = 0; i < count && shown < SHOWN_MAX && error == ERROR_OK; i++) {
-        uint32_t ahead = front.all;
-        if (pass(&front, &standing[i].place) != holding)
+    for (uint32_t i = 0; i < line->count && shown < SHOWN_MAX && error == ERROR_OK; i++) {
+        if (line->sorted[i].holds != holding)
             continue;
-        error = write_one(walk, &standing[i], holding ? 0 : ahead);
+        error = write_one(walk, &line->sorted[i], holding ? 0 : i);
         shown++;
     }
     return error;
@@ -285,9 +280,7 @@ void line_reply_place(struct request *request, const struct place_info *info)
 {
     struct json_writer json = reply_json(request, 200);
 
-    json_open(&json, '{');
-    line_write_place(&json, &info->node, info->path, info->path_length);
-    json_close(&json, '}');
+    line_write_place(&json, &info->node, info->path, info->path_length, 0);
     json_end(&json);
 }
 

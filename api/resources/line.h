@@ -30,6 +30,6 @@ struct line_count {
     uint64_t last; // number of the last one that holds, if any does
 };
 enum error line_count(struct view *view, const char *path, size_t length, struct line_count *count);
-// Writes the members of a place: token, value, ctime, path.
+// Writes an entry as an object: ahead (unless it is 0), token, value, ctime, path.
 void line_write_place(struct json_writer *json, const struct znode *place, const char *path,
-                      size_t length);
+                      size_t length, uint32_t ahead);

@@ -18,7 +18,7 @@ struct tether {
     atomic_uint timeout_ms; // of the session; tether_look updates it
     unsigned beats;         // per timeout, at least
     bool text;              // the reply is plain text instead of events
-    uint64_t zxid; // of the binding; tether_look updates it
+    uint64_t zxid;          // of the binding; tether_look updates it
     // Called at each heartbeat while the client's host answers. Thread: the hub's.
     void (*renew)(struct tether *tether);
 
