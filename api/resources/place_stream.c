@@ -9,9 +9,10 @@
 //   HOLDING  The token was written. If no renewal is confirmed for two thirds of the timeout, the
 //            stream is cut, before another client can get the lock.
 //
-// Each look at the state chooses one of the first three, and a confirmation leads from PROVING to
-// HOLDING, which is final. In every state the stream ends normally if the entry has ended or
-// another stream has taken over. It is cut if the entry may still exist, so the client can return.
+// Each look at the queue chooses one of the first three states. A look after the confirmation leads
+// from PROVING to HOLDING, which is final. In every state the stream ends normally if the entry has
+// ended or another stream has taken over. It is cut if the entry may still exist, so that the
+// client can come back.
 //
 // The stream belongs to its connection's thread. A renewal completes on another thread, perhaps
 // after the stream was closed. The later of the two frees the memory.
@@ -98,8 +99,9 @@ static bool begin_renewal(struct place *place)
     return idle;
 }
 
-// A failed renewal is retried at the next heartbeat. Otherwise the holder can lose the lock although
-// the majority is back in time. No test: it needs a long timeout and an outage of a quarter of it.
+// A failed renewal leaves `confirmed_ns` as it is, so the next heartbeat retries it. Otherwise the
+// holder can lose the lock although the majority is back in time. No test: it needs a long timeout
+// and an outage of over a quarter of it.
 static void end_renewal(struct place *place, enum error error)
 {
     pthread_mutex_lock(&place->lock);
@@ -180,11 +182,9 @@ static void keep_alive(struct tether *tether)
         renew(place);
 }
 
-// Whether a recent renewal was confirmed. None begins in the state WAITING.
-static bool has_proof(const struct place *place)
+// Whether a confirmed renewal is recent. None begins in the state WAITING.
+static bool has_proof(const struct place *place, uint64_t confirmed_ns)
 {
-    uint64_t confirmed_ns = atomic_load(&place->confirmed_ns);
-
     return confirmed_ns > 0 && clock_monotonic_ns() < confirmed_ns + timeout_ns(place) / 3;
 }
 
@@ -381,7 +381,10 @@ static enum stream_step leave(struct place *place)
 }
 
 // Does what the state needs. The next look follows a change, a confirmation or a heartbeat.
-static enum stream_step advance(struct place *place, const struct place_ahead *ahead)
+// `confirmed_ns` is from before the look: a renewal is confirmed even if the session has ended, and
+// only a later look shows that.
+static enum stream_step advance(struct place *place, const struct place_ahead *ahead,
+                                uint64_t confirmed_ns)
 {
     struct request *request = place->tether.request;
     enum place_state state = atomic_load(&place->state);
@@ -406,7 +409,7 @@ static enum stream_step advance(struct place *place, const struct place_ahead *a
             extend(place);
         return STREAM_IDLE;
     }
-    if (!has_proof(place)) {
+    if (!has_proof(place, confirmed_ns)) {
         renew(place);
         return STREAM_IDLE;
     }
@@ -427,13 +430,14 @@ static enum stream_step fill(void *context, struct buffer *into)
         return STREAM_BROKEN;
     if (held && clock_monotonic_ns() >= renewed_until_ns(place))
         return STREAM_BROKEN;
+    uint64_t confirmed_ns = atomic_load(&place->confirmed_ns);
     if (look(place, &ahead) != ERROR_OK)
         return STREAM_BROKEN;
     if (tether->ended != NULL) {
         write_lost(tether);
         return tether->ended == freed ? leave(place) : STREAM_END;
     }
-    enum stream_step step = advance(place, &ahead);
+    enum stream_step step = advance(place, &ahead, confirmed_ns);
     if (step == STREAM_IDLE && tether->beat_due)
         write_heartbeat(place);
     return step;
