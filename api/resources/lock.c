@@ -15,13 +15,13 @@
 #include "api/resources/handlers.h"
 #include "api/resources/line.h"
 #include "api/resources/place_stream.h"
+#include "api/resources/session.h"
 #include "api/result.h"
 #include "api/submit.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "storage/state/places.h"
-#include "storage/state/session.h"
 
 enum {
     TIMEOUT_MS = 10000,
@@ -427,16 +427,9 @@ static void leave_session(const struct request *request)
 {
     const struct backend *backend = &request->service->backend;
     uint64_t token = line_token(request);
-    struct live *live = request->service->live;
     struct session_info session;
-    struct live_view view;
 
-    if (live_acquire(live, &view) != ERROR_OK)
-        return;
-    bool unbound =
-        view_session(view.view, token, &session) == ERROR_OK && session.binding.counter == 0;
-    live_release(live, &view);
-    if (unbound)
+    if (session_find(request, token, &session) == ERROR_OK && session.binding.counter == 0)
         backend->depart(backend->context, token, &session.binding, GRACE_MS);
 }
 

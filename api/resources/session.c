@@ -17,7 +17,6 @@
 #include "api/result.h"
 #include "api/submit.h"
 #include "base/utf8.h"
-#include "storage/state/session.h"
 
 enum {
     BODY_VALUES_MAX = 20,
@@ -237,6 +236,19 @@ struct listing {
 };
 
 // ---- One session ---------------------------------------------------------------------------------
+
+enum error session_find(const struct request *request, uint64_t id, struct session_info *session)
+{
+    struct live *live = request->service->live;
+    struct live_view view;
+
+    enum error error = live_acquire(live, &view);
+    if (error != ERROR_OK)
+        return error;
+    error = view_session(view.view, id, session);
+    live_release(live, &view);
+    return error;
+}
 
 // 0: the path is not an id.
 static uint64_t path_id(const struct request *request)

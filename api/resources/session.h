@@ -3,10 +3,13 @@
 #pragma once
 
 #include "api/request.h"
+#include "storage/state/session.h"
 
 // Whether the credential that was given names the session of the path; else the reply is a problem. That
 // its secret is right is seen when it is used.
 bool session_is_holder(struct request *request);
+// Reads a session from this node's newest state, without a barrier. Errors: SESSION_EXPIRED.
+enum error session_find(const struct request *request, uint64_t id, struct session_info *session);
 
 // A page of a list in the order of ids: sessions, the tokens of locks, or the znodes of a session.
 struct id_page {

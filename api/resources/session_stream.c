@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/sessions/{id}/stream: a session that lasts as long as a connection (tether.h).
-#include "storage/state/session.h"
-
 #include <stdlib.h>
 
 #include "api/resources/handlers.h"
@@ -100,19 +98,6 @@ static struct session_binding submitted_binding(const struct request *request)
     return op.session.binding;
 }
 
-static enum error find_session(const struct request *request, struct session_info *session)
-{
-    struct live *live = request->service->live;
-    struct live_view view;
-
-    enum error error = live_acquire(live, &view);
-    if (error != ERROR_OK)
-        return error;
-    error = view_session(view.view, request->session.id, session);
-    live_release(live, &view);
-    return error;
-}
-
 static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t zxid)
 {
     struct tether *tether = memory_alloc(sizeof *tether);
@@ -138,7 +123,7 @@ static void finish_bind(struct request *request)
         return;
     problem.error = result.error;
     if (problem.error == ERROR_OK)
-        problem.error = find_session(request, &session);
+        problem.error = session_find(request, request->session.id, &session);
     if (problem.error == ERROR_OK)
         open_stream(request, session.timeout_ms, result.zxid);
     else
