@@ -2,10 +2,10 @@
 // The format of the cluster's state: where an upgrade stands, and the request to switch (edge/upgrade.h).
 #include "api/resources/format.h"
 
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 #include "edge/upgrade.h"
 
@@ -24,17 +24,14 @@ void format_write(struct json_writer *json, const struct node_status *status)
 
     upgrade_describe(status, format_frozen(), &upgrade);
     json_open(json, '{');
-    json_key(json, "format");
-    json_number(json, status->format);
-    json_key(json, "state");
-    json_string(json, states[upgrade.state]);
+    json_member_number(json, "format", status->format);
+    json_member_string(json, "state", states[upgrade.state]);
     json_known_number(json, "next_format", upgrade.next, upgrade.next != 0);
     json_known_number(json, "switch_in_ms", upgrade.switch_in_ms,
                       upgrade.state == UPGRADE_SCHEDULED);
-    json_key(json, "preview");
-    json_boolean(json, (upgrade.next != 0 ? upgrade.next : status->format) > format_frozen());
-    json_key(json, "detail");
-    json_string(json, upgrade.detail);
+    json_member_boolean(json, "preview",
+                        (upgrade.next != 0 ? upgrade.next : status->format) > format_frozen());
+    json_member_string(json, "detail", upgrade.detail);
     json_close(json, '}');
 }
 
@@ -46,19 +43,20 @@ static void reply_format(struct request *request, const struct node_status *stat
     json_end(&json);
 }
 
-void format_get(struct request *request)
+static void answer_get(struct request *request, struct view *view)
 {
     struct node_status status = {0};
-    struct live_view view;
+    uint32_t format = view_position(view)->format;
 
-    if (!read_begin(request, &view))
-        return;
-    uint32_t format = view_position(view.view)->format;
-    read_end(request, &view);
     request->service->backend.status(request->service->backend.context, &status);
     if (format > status.format) // the apply thread tells the node after its commit
         status.format = format;
     reply_format(request, &status);
+}
+
+void format_get(struct request *request)
+{
+    read_then(request, answer_get);
 }
 
 // ---- The request to switch -----------------------------------------------------------------------
@@ -83,13 +81,10 @@ static enum error read_without(struct json_object *root, struct format_wish *wis
 static enum error read_wish(struct json_object *root, struct format_wish *wish,
                             struct problem *problem)
 {
-    static const char *const names[] = {"format", "without", NULL};
     enum json_presence presence;
     int64_t format = 0;
 
-    enum error error = json_check_object(root, names, "the body", problem);
-    if (error == ERROR_OK)
-        error = json_get_int64(root, "format", "the body", &format, &presence, problem);
+    enum error error = json_get_int64(root, "format", "the body", &format, &presence, problem);
     if (error != ERROR_OK)
         return error;
     if (format < FORMAT_FIRST || format > FORMAT_NEWEST)
@@ -103,15 +98,13 @@ static enum error read_wish(struct json_object *root, struct format_wish *wish,
 static enum error parse(const struct request *request, struct format_wish *wish,
                         struct problem *problem)
 {
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "the body has \"format\" and \"without\""};
+    static const struct body_form form = {
+        {"format", "without"}, BODY_VALUES_MAX, "the body has \"format\" and \"without\""};
     struct json_document *document = NULL;
 
     enum error error = precondition_refuse(&request->headers, problem);
     if (error == ERROR_OK)
-        error = json_parse(request->body.data, request->body.length, &limits, &document, problem);
+        error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
         error = read_wish(json_root(document), wish, problem);
     json_free(document);
@@ -137,49 +130,56 @@ static enum error check_wish(const struct node_status *status, const struct form
     return ERROR_OK;
 }
 
-// A wish that has left this node may still be granted, so only a request that never sent it can be refused.
-static void ask_leader(struct request *request, const struct node_status *status,
-                       const struct format_wish *wish)
-{
-    struct problem problem = {0};
-    char why[UPGRADE_DETAIL_MAX] = "there is no leader";
-    bool possible = upgrade_is_possible(status, wish, why) && status->leader != 0;
+// What the request keeps while it waits.
+struct switching {
+    struct format_wish wish;
+    bool settled; // it has waited SETTLE_MS
+    bool sent;    // the wish has left this node and may still be granted, so it cannot be refused
+};
 
-    if (request->read_waited && request->read.wish.format != 0)
+// Replies, or waits and looks again.
+static void ask_leader(struct request *request)
+{
+    struct switching *switching = request->kept;
+    const struct format_wish *wish = &switching->wish;
+    char why[UPGRADE_DETAIL_MAX] = "there is no leader";
+    struct node_status status = {0};
+    struct problem problem = {0};
+
+    request->service->backend.status(request->service->backend.context, &status);
+    if (check_wish(&status, wish, &problem) != ERROR_OK) {
+        reply_problem(request, &problem);
+        return;
+    }
+    bool possible = upgrade_is_possible(&status, wish, why) && status.leader != 0;
+    if (wish->format == status.format || (possible && request->query.value[QUERY_DRY])) {
+        reply_format(request, &status);
+    } else if (switching->sent) {
         problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
                     "this node has not seen the switch to format %u in time, and it may still "
                     "happen; some nodes may already refuse an older release; ask again",
                     wish->format);
-    else if (possible && request->query.value[QUERY_DRY])
-        reply_format(request, status);
-    else if (possible)
-        read_until_format(request, wish);
-    else if (!read_has_paused(request))
-        read_pause(request, SETTLE_MS);
-    else
+    } else if (possible) {
+        switching->sent = true;
+        read_await(request, (struct read_wait){.wish = *wish}, ask_leader);
+    } else if (!switching->settled) {
+        switching->settled = true;
+        read_sleep(request, SETTLE_MS, ask_leader);
+    } else {
         problem_set(&problem, ERROR_UPGRADE_UNFINISHED,
                     "the cluster cannot switch to format %u: %s", wish->format, why);
+    }
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
 }
 
 void format_put(struct request *request)
 {
-    struct node_status status = {0};
-    struct format_wish wish = {0};
+    struct switching *switching = request_keep(request, sizeof *switching, NULL);
     struct problem problem = {0};
 
-    if (parse(request, &wish, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_admit(request))
-        return;
-    request->service->backend.status(request->service->backend.context, &status);
-    if (check_wish(&status, &wish, &problem) != ERROR_OK)
-        reply_problem(request, &problem);
-    else if (wish.format == status.format)
-        reply_format(request, &status);
+    if (parse(request, &switching->wish, &problem) == ERROR_OK)
+        read_check_session(request, ask_leader);
     else
-        ask_leader(request, &status, &wish);
+        reply_problem(request, &problem);
 }

@@ -1,44 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who leads, for those who want another one: before the machine of the leader is worked on, or to have it nearer.
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 
 enum { BODY_VALUES_MAX = 20 };
 
-static enum error read_id(struct json_object *root, uint16_t *node, struct problem *problem)
+static enum error parse(const struct request *request, uint16_t *node, struct problem *problem)
 {
-    static const char *const names[] = {"id", NULL};
+    static const struct body_form form = {
+        {"id"}, BODY_VALUES_MAX, "the body has one member, \"id\""};
+    struct json_document *document = NULL;
     enum json_presence presence;
     int64_t id = 0;
 
-    enum error error = json_check_object(root, names, "the body", problem);
+    enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
-        error = json_get_int64(root, "id", "the body", &id, &presence, problem);
-    if (error != ERROR_OK)
-        return error;
-    if (presence != JSON_VALUE || id < 1 || id > UINT16_MAX)
+        error = json_get_int64(json_root(document), "id", "the body", &id, &presence, problem);
+    json_free(document);
+    if (error == ERROR_OK && (id < 1 || id > UINT16_MAX))
         return problem_set(problem, ERROR_BAD_JSON,
                            "\"id\" of the body must be the number of the node that is to lead");
     *node = (uint16_t)id;
-    return ERROR_OK;
-}
-
-static enum error parse(const struct request *request, uint16_t *node, struct problem *problem)
-{
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "the body has one member, \"id\""};
-    struct json_document *document = NULL;
-
-    enum error error =
-        json_parse(request->body.data, request->body.length, &limits, &document, problem);
-    if (error == ERROR_OK)
-        error = read_id(json_root(document), node, problem);
-    json_free(document);
     return error;
 }
 
@@ -72,41 +57,45 @@ static void tell(struct request *request, uint16_t leader)
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    json_key(&json, "id");
-    json_number(&json, leader);
+    json_member_number(&json, "id", leader);
     json_close(&json, '}');
     json_end(&json);
 }
 
-// Whether it has waited for this node, not for a barrier.
-static bool has_waited(const struct request *request, uint16_t node)
+// What the request keeps while it waits.
+struct handing {
+    uint16_t node;
+    bool waited; // for that node to lead
+};
+
+// Replies, or waits and looks again.
+static void hand_over(struct request *request)
 {
-    return request->read_waited && request->read.leader == node;
+    struct handing *handing = request->kept;
+    struct node_status status = {0};
+    struct problem problem = {0};
+
+    request->service->backend.status(request->service->backend.context, &status);
+    if (status.leader == handing->node) {
+        tell(request, handing->node);
+        return;
+    }
+    problem.error = judge(&status, handing->node, handing->waited, &problem);
+    handing->waited = true;
+    if (problem.error == ERROR_OK)
+        read_await(request, (struct read_wait){.leader = handing->node}, hand_over);
+    else
+        reply_problem(request, &problem);
 }
 
 void leader_put(struct request *request)
 {
-    struct node_status status = {0};
+    struct handing *handing = request_keep(request, sizeof *handing, NULL);
     struct problem problem = {0};
-    uint16_t node = 0;
 
-    problem.error = precondition_refuse(&request->headers, &problem);
-    if (problem.error == ERROR_OK)
-        problem.error = parse(request, &node, &problem);
-    if (problem.error != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!read_admit(request))
-        return;
-    request->service->backend.status(request->service->backend.context, &status);
-    if (status.leader == node) {
-        tell(request, node);
-        return;
-    }
-    problem.error = judge(&status, node, has_waited(request, node), &problem);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    if (precondition_refuse(&request->headers, &problem) == ERROR_OK &&
+        parse(request, &handing->node, &problem) == ERROR_OK)
+        read_check_session(request, hand_over);
     else
-        read_until_leads(request, node);
+        reply_problem(request, &problem);
 }

@@ -3,10 +3,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
 #include "api/result.h"
 #include "api/submit.h"
@@ -70,15 +70,12 @@ static void refuse_unknown(struct request *request, const struct node_status *st
 }
 
 // Behind the barrier of the read the status knows of every change that was acknowledged before.
-static bool look(struct request *request, struct node_status *status, struct members *members)
+static bool look(struct request *request, struct view *view, struct node_status *status,
+                 struct members *members)
 {
     struct problem problem = {0};
-    struct live_view view;
 
-    if (!read_begin(request, &view))
-        return false;
-    problem.error = view_members(view.view, members);
-    read_end(request, &view);
+    problem.error = view_members(view, members);
     request->service->backend.status(request->service->backend.context, status);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
@@ -86,12 +83,6 @@ static bool look(struct request *request, struct node_status *status, struct mem
 }
 
 // ---- Telling -------------------------------------------------------------------------------------
-
-static void write_text(struct json_writer *json, const char *key, const char *text)
-{
-    json_key(json, key);
-    json_string(json, text);
-}
 
 // In the order of enum member_wish.
 static const char *const wishes[] = {"as-needed", "voter", "spare", "gone"};
@@ -117,37 +108,30 @@ static const char *state_of(const struct member_status *member, uint8_t wish)
 static void write_member(struct json_writer *json, const struct member_status *member, uint8_t wish)
 {
     json_open(json, '{');
-    json_key(json, "id");
-    json_number(json, member->id);
-    write_text(json, "peer", member->peer);
-    write_text(json, "role", member->spare ? "spare" : "voter");
-    write_text(json, "wanted", wishes[wish]);
-    write_text(json, "state", state_of(member, wish));
-    json_key(json, "lag_zxids");
-    json_number(json, member->lag_zxids);
-    json_key(json, "waiting_for");
-    if (member->reason[0] != '\0')
-        json_string(json, member->reason);
-    else
-        json_null(json);
+    json_member_number(json, "id", member->id);
+    json_member_string(json, "peer", member->peer);
+    json_member_string(json, "role", member->spare ? "spare" : "voter");
+    json_member_string(json, "wanted", wishes[wish]);
+    json_member_string(json, "state", state_of(member, wish));
+    json_member_number(json, "lag_zxids", member->lag_zxids);
+    json_known_string(json, "waiting_for", member->reason);
     json_close(json, '}');
 }
 
 static void write_invitation(struct json_writer *json, const struct invitation *invitation)
 {
     json_open(json, '{');
-    write_text(json, "peer", invitation->address);
-    json_key(json, "until");
-    json_number(json, invitation->until_ms);
+    json_member_string(json, "peer", invitation->address);
+    json_member_number(json, "until", invitation->until_ms);
     json_close(json, '}');
 }
 
-void members_get(struct request *request)
+static void reply_members(struct request *request, struct view *view)
 {
     struct node_status status = {0};
     struct members members;
 
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
@@ -165,12 +149,17 @@ void members_get(struct request *request)
     json_end(&json);
 }
 
-void member_get(struct request *request)
+void members_get(struct request *request)
+{
+    read_then(request, reply_members);
+}
+
+static void reply_member(struct request *request, struct view *view)
 {
     struct node_status status = {0};
     struct members members;
 
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL) {
@@ -182,38 +171,28 @@ void member_get(struct request *request)
     json_end(&json);
 }
 
+void member_get(struct request *request)
+{
+    read_then(request, reply_member);
+}
+
 // ---- Changing ------------------------------------------------------------------------------------
 
-// The operation that was submitted.
-static struct member_op submitted(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
-
-    command_decode(blob->data, blob->length, &command);
-    command_next_op(&command, &op);
-    return op.member;
-}
-
-// A voter that is not ready; 0: all are. `except` does not count.
-static uint16_t find_missing(const struct node_status *status, uint16_t except)
-{
-    for (size_t i = 0; i < status->member_count; i++) {
-        const struct member_status *member = &status->members[i];
-        if (!member->spare && member->id != except && member->reason[0] != '\0')
-            return member->id;
-    }
-    return 0;
-}
-
-static size_t count_ready_voters(const struct node_status *status, uint16_t except)
+// Counts the voters but `except` that are ready. *missing is the first that is not; 0: all are.
+static size_t count_ready_voters(const struct node_status *status, uint16_t except,
+                                 unsigned *missing)
 {
     size_t count = 0;
 
+    *missing = 0;
     for (size_t i = 0; i < status->member_count; i++) {
         const struct member_status *member = &status->members[i];
-        count += !member->spare && member->id != except && member->reason[0] == '\0';
+        if (member->spare || member->id == except)
+            continue;
+        if (member->reason[0] == '\0')
+            count++;
+        else if (*missing == 0)
+            *missing = member->id;
     }
     return count;
 }
@@ -235,7 +214,8 @@ static enum error judge_loss(const struct node_status *status, const struct memb
                              uint16_t node, struct problem *problem)
 {
     size_t voters = status->voters - 1;
-    size_t ready = count_ready_voters(status, node);
+    unsigned missing;
+    size_t ready = count_ready_voters(status, node, &missing);
 
     if (status->voters == 1)
         return problem_set(problem, ERROR_LAST_VOTER,
@@ -249,15 +229,14 @@ static enum error judge_loss(const struct node_status *status, const struct memb
     return problem_set(problem, ERROR_QUORUM_AT_RISK,
                        "n%u is not ready: without n%u only %zu of %zu voters would be, and %zu are "
                        "needed. Bring n%u back or remove it first",
-                       (unsigned)find_missing(status, node), (unsigned)node, ready, voters,
-                       voters / 2 + 1, (unsigned)find_missing(status, node));
+                       missing, (unsigned)node, ready, voters, voters / 2 + 1, missing);
 }
 
-static void explain(const struct request *request, enum error error, struct problem *problem)
+static void explain(struct request *request, struct problem *problem)
 {
-    struct member_op op = submitted(request);
+    struct member_op op = submit_last_op(request).member;
+    enum error error = problem->error;
 
-    problem->error = error;
     if (error == ERROR_NO_MEMBER)
         problem_set(problem, error, "there is no member \"%.*s\" any more", SHOWN_BYTES,
                     request_path(request));
@@ -268,43 +247,25 @@ static void explain(const struct request *request, enum error error, struct prob
         problem_set(problem, error, "n%u votes since a moment ago: ask again", (unsigned)op.node);
 }
 
-static bool take_result(struct request *request, struct op_result *done)
-{
-    struct problem problem = {0};
-    enum error error;
-
-    if (!result_open_single(request, &error, done))
-        return false;
-    if (error == ERROR_OK)
-        return true;
-    explain(request, error, &problem);
-    reply_problem(request, &problem);
-    return false;
-}
-
 // A voter leaves when the others do without it: 202.
 static void finish_delete(struct request *request)
 {
     struct op_result done;
 
-    if (take_result(request, &done))
+    if (result_take(request, &done, explain))
         request->reply.status = done.type == OP_MEMBER_GONE ? 204 : 202;
 }
 
 // Who is not there may have left by this very request, which is repeated: the state knows its key. So does who is
 // leaving already.
-void member_delete(struct request *request)
+static void submit_delete(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_MEMBER_GONE, .member.address = ""};
     struct node_status status = {0};
     struct problem problem = {0};
     struct members members;
 
-    if (precondition_refuse(&request->headers, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL && request->headers.value[HEADER_IDEMPOTENCY_KEY] == NULL) {
@@ -324,90 +285,81 @@ void member_delete(struct request *request)
     submit_op(request, &op, true, finish_delete);
 }
 
+void member_delete(struct request *request)
+{
+    struct problem problem = {0};
+
+    if (precondition_refuse(&request->headers, &problem) == ERROR_OK)
+        read_then(request, submit_delete);
+    else
+        reply_problem(request, &problem);
+}
+
 static void finish_invite(struct request *request)
 {
     struct op_result done;
 
-    if (!take_result(request, &done))
+    if (!result_take(request, &done, explain))
         return;
-    struct member_op op = submitted(request);
+    struct member_op op = submit_last_op(request).member;
     struct json_writer json = reply_json(request, 201);
     json_open(&json, '{');
-    json_key(&json, "peer");
-    json_text(&json, op.address, op.address_length);
-    json_key(&json, "valid_ms");
-    json_number(&json, MEMBER_INVITATION_MS);
+    json_member_text(&json, "peer", op.address, op.address_length);
+    json_member_number(&json, "valid_ms", MEMBER_INVITATION_MS);
     json_close(&json, '}');
     json_end(&json);
 }
 
-// The one text of a body.
-static enum error read_text(struct json_object *root, const char *name,
-                            struct json_string_value *text, struct problem *problem)
+// Reads the only member of the body, a text. It lies in the document, or is empty if missing.
+static enum error read_text(const struct request *request, const char *name,
+                            struct json_document **document, struct json_string_value *text,
+                            struct problem *problem)
 {
-    const char *const names[] = {name, NULL};
-    enum json_presence presence = JSON_ABSENT;
+    const struct body_form form = {{name}, BODY_VALUES_MAX, "the body has one member"};
+    enum json_presence presence;
 
-    *text = (struct json_string_value){0};
-    enum error error = json_check_object(root, names, "the body", problem);
+    *text = (struct json_string_value){.text = ""};
+    enum error error = precondition_refuse(&request->headers, problem);
     if (error == ERROR_OK)
-        error = json_get_string(root, name, false, "the body", text, &presence, problem);
-    if (error == ERROR_OK && presence != JSON_VALUE)
-        *text = (struct json_string_value){.text = ""};
+        error = body_parse(request, &form, document, problem);
+    if (error == ERROR_OK)
+        error = json_get_string(json_root(*document), name, false, "the body", text, &presence,
+                                problem);
     return error;
 }
 
-static enum error read_peer(struct json_object *root, void *into, struct problem *problem)
+static enum error read_peer(const struct request *request, char peer[MEMBER_ADDRESS_MAX],
+                            struct problem *problem)
 {
+    struct json_document *document = NULL;
     struct json_string_value text;
     struct host_port place;
 
-    enum error error = read_text(root, "peer", &text, problem);
-    if (error != ERROR_OK)
-        return error;
-    if (!host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &place))
-        return problem_set(problem, ERROR_BAD_JSON,
-                           "\"peer\" of the body must be the address of the new node, as HOST, "
-                           "HOST:PORT or [V6]:PORT");
-    host_port_text(place.host, place.port, into);
-    return ERROR_OK;
-}
-
-static enum error read_role(struct json_object *root, void *into, struct problem *problem)
-{
-    struct json_string_value text;
-    uint8_t *wish = into;
-
-    enum error error = read_text(root, "role", &text, problem);
-    if (error != ERROR_OK)
-        return error;
-    for (*wish = MEMBER_AS_NEEDED; *wish < MEMBER_LEAVES; (*wish)++) {
-        if (text.length == strlen(wishes[*wish]) &&
-            memcmp(text.text, wishes[*wish], text.length) == 0)
-            return ERROR_OK;
-    }
-    return problem_set(problem, ERROR_BAD_JSON,
-                       "\"role\" of the body must be \"voter\", \"spare\" or \"as-needed\"");
-}
-
-static enum error parse_body(const struct request *request,
-                             enum error (*read)(struct json_object *root, void *into,
-                                                struct problem *problem),
-                             void *into, struct problem *problem)
-{
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many = "the body has one member"};
-    struct json_document *document = NULL;
-
-    enum error error = precondition_refuse(&request->headers, problem);
-    if (error == ERROR_OK)
-        error = json_parse(request->body.data, request->body.length, &limits, &document, problem);
-    if (error == ERROR_OK)
-        error = read(json_root(document), into, problem);
+    enum error error = read_text(request, "peer", &document, &text, problem);
+    if (error == ERROR_OK && !host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &place))
+        error = problem_set(problem, ERROR_BAD_JSON,
+                            "\"peer\" of the body must be the address of the new node, as HOST, "
+                            "HOST:PORT or [V6]:PORT");
+    else if (error == ERROR_OK)
+        host_port_text(place.host, place.port, peer);
     json_free(document);
     return error;
+}
+
+static enum error read_role(const struct request *request, uint8_t *wish, struct problem *problem)
+{
+    struct json_document *document = NULL;
+    struct json_string_value text;
+
+    enum error error = read_text(request, "role", &document, &text, problem);
+    *wish = MEMBER_AS_NEEDED;
+    while (*wish < MEMBER_LEAVES && !json_string_is(&text, wishes[*wish]))
+        ++*wish;
+    json_free(document);
+    if (error != ERROR_OK || *wish < MEMBER_LEAVES)
+        return error;
+    return problem_set(problem, ERROR_BAD_JSON,
+                       "\"role\" of the body must be \"voter\", \"spare\" or \"as-needed\"");
 }
 
 // Whoever is invited would dial in vain, or find that somebody is there.
@@ -433,7 +385,7 @@ void members_post(struct request *request)
     char peer[MEMBER_ADDRESS_MAX];
     struct problem problem = {0};
 
-    enum error error = parse_body(request, read_peer, peer, &problem);
+    enum error error = read_peer(request, peer, &problem);
     if (error == ERROR_OK)
         error = judge_invitation(request, peer, &problem);
     if (error != ERROR_OK) {
@@ -449,30 +401,26 @@ static void finish_put(struct request *request)
 {
     struct op_result done;
 
-    if (!take_result(request, &done))
+    if (!result_take(request, &done, explain))
         return;
-    struct member_op op = submitted(request);
+    struct member_op op = submit_last_op(request).member;
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    json_key(&json, "id");
-    json_number(&json, op.node);
-    write_text(&json, "wanted", wishes[op.wish]);
+    json_member_number(&json, "id", op.node);
+    json_member_string(&json, "wanted", wishes[op.wish]);
     json_close(&json, '}');
     json_end(&json);
 }
 
-void member_put(struct request *request)
+static void submit_wish(struct request *request, struct view *view)
 {
-    struct op op = {.type = OP_MEMBER_WISH, .member.address = ""};
+    const uint8_t *wish = request->kept;
+    struct op op = {.type = OP_MEMBER_WISH, .member = {.address = "", .wish = *wish}};
     struct node_status status = {0};
     struct problem problem = {0};
     struct members members;
 
-    if (parse_body(request, read_role, &op.member.wish, &problem) != ERROR_OK) {
-        reply_problem(request, &problem);
-        return;
-    }
-    if (!look(request, &status, &members))
+    if (!look(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL) {
@@ -487,4 +435,15 @@ void member_put(struct request *request)
     }
     op.member.node = member->id;
     submit_op(request, &op, false, finish_put);
+}
+
+void member_put(struct request *request)
+{
+    uint8_t *wish = request_keep(request, sizeof *wish, NULL);
+    struct problem problem = {0};
+
+    if (read_role(request, wish, &problem) == ERROR_OK)
+        read_then(request, submit_wish);
+    else
+        reply_problem(request, &problem);
 }

@@ -28,8 +28,9 @@ enum watch_phase {
     WATCH_START,    // nothing was written yet
     WATCH_SNAPSHOT, // what exists is being listed
     WATCH_FOLLOW,   // changes are written as they come
-    WATCH_FAILED,   // nothing more follows
 };
+
+enum barrier_state { BARRIER_NONE, BARRIER_PENDING, BARRIER_PASSED };
 
 struct watch {
     struct service *service; // not to be used once `stream` is NULL
@@ -39,7 +40,6 @@ struct watch {
     bool waiting;         // `wait` was added
     atomic_uint reasons;  // why the hub woke it
     atomic_int references;
-    char request_id[REQUEST_ID_MAX];
     // What was asked for.
     struct buffer names; // the filter's paths
     uint64_t held;       // of the lobby's budget, for them
@@ -65,12 +65,10 @@ struct watch {
     bool owes;            // a bookmark, or a comment
     size_t piece_bytes;   // behind which the piece ends
     // The barrier before the first look.
-    pthread_mutex_t lock;  // of the rest
-    struct stream *stream; // NULL once closed
-    struct read_wait barrier;
-    bool barrier_pending;
-    bool barrier_passed;
-    bool barrier_failed; // to be tried again
+    pthread_mutex_t lock;     // of `stream`
+    struct stream *stream;    // NULL once closed
+    struct read_wait barrier; // its deadline is 0 before the first one
+    _Atomic enum barrier_state barrier_state;
 };
 
 // Each looks at the state and writes what it finds. Returns what fill does.
@@ -83,8 +81,9 @@ void watch_begin_piece(struct watch *watch);
 enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t zxid);
 // Something that does not pass. The detail may be NULL.
 enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail);
-// Whether who watches still may, in this view. STREAM_IDLE: as before; else what fill does: his token has ended, or he may see
-// other things than before and begins anew.
-enum stream_step watch_look_who(struct watch *watch, struct view *view);
+// Opens a view and calls `look` (NULL: nothing), unless the user's token has ended or its rights
+// have changed. Returns what fill does.
+typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
+enum stream_step watch_look(struct watch *watch, watch_step look);
 // A bookmark at the position.
 void watch_bookmark(struct watch *watch);
