@@ -101,8 +101,7 @@ static void write_service(struct group *group, const struct znode *node)
         write_target(group->json, &value.address, &value.port);
         json_key(group->json, "labels");
         json_open(group->json, '{');
-        json_key(group->json, "__meta_curlew_path");
-        json_text(group->json, group->path.data, group->path.length);
+        json_member_text(group->json, "__meta_curlew_path", group->path.data, group->path.length);
         if (object)
             json_each_plain(json_root(document), write_label, &value);
         json_close(group->json, '}');
@@ -173,8 +172,7 @@ static enum error write_json(struct group *group)
     group->json = &json;
     if (!group->prometheus) {
         json_open(&json, '{');
-        json_key(&json, "path");
-        json_text(&json, request_path(group->request), group->request->path_length);
+        json_member_text(&json, "path", request_path(group->request), group->request->path_length);
         json_key(&json, "members");
     }
     json_open(&json, '[');

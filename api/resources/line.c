@@ -115,19 +115,14 @@ void line_write_place(struct json_writer *json, const struct znode *place, const
 {
     json_open(json, '{');
     if (ahead > 0) {
-        json_key(json, "ahead");
-        json_number(json, ahead);
+        json_member_number(json, "ahead", ahead);
     }
     if (place->place) {
-        json_key(json, "token");
-        json_number(json, place->stat.czxid);
+        json_member_number(json, "token", place->stat.czxid);
     }
-    json_key(json, "value");
-    json_text(json, place->data, place->stat.data_length);
-    json_key(json, "ctime");
-    json_number(json, place->stat.ctime);
-    json_key(json, "path");
-    json_text(json, path, length);
+    json_member_text(json, "value", place->data, place->stat.data_length);
+    json_member_number(json, "ctime", place->stat.ctime);
+    json_member_text(json, "path", path, length);
     json_close(json, '}');
 }
 
@@ -198,8 +193,7 @@ static enum error write_line(struct walk *walk)
 
     walk->json = &json;
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
+    json_member_text(&json, "path", request_path(request), request->path_length);
     json_key(&json, "held");
     json_open(&json, '[');
     enum error error = write_those(walk, true);

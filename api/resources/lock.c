@@ -53,7 +53,6 @@ static enum error find_locally(struct request *request, uint64_t token,
 // Opens the result of a command. Any error but `expected` makes the reply a problem.
 static bool open_result(struct request *request, struct result *result, enum error expected)
 {
-    buffer_clear(&request->reply.body);
     if (!result_open(request, result))
         return false;
     if (result->error == ERROR_OK || result->error == expected)
@@ -229,12 +228,9 @@ static void reply_token(struct request *request, uint64_t token)
     }
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    json_key(&json, "path");
-    json_text(&json, request_path(request), request->path_length);
-    json_key(&json, "token");
-    json_number(&json, token);
-    json_key(&json, "ttl_ms");
-    json_number(&json, (uint64_t)request->query.value[QUERY_TTL]);
+    json_member_text(&json, "path", request_path(request), request->path_length);
+    json_member_number(&json, "token", token);
+    json_member_number(&json, "ttl_ms", (uint64_t)request->query.value[QUERY_TTL]);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -264,7 +260,6 @@ static void finish_enter(struct request *request)
     struct problem problem = {0};
     struct result result;
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, &result))
         return;
     problem.error = result.error;

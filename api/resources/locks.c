@@ -21,8 +21,7 @@ struct known_line {
 struct listing {
     struct request *request;
     struct view *view;
-    struct json_writer *json;
-    struct id_page *page;
+    struct list_page *page;
     uint32_t looked; // places of lines
     struct known_line lines[LINES_REMEMBERED];
     enum error error;
@@ -65,16 +64,12 @@ static bool is_held(struct listing *listing, const struct place_info *place,
 static void write_one(struct json_writer *json, const struct place_info *place, uint32_t waiting)
 {
     json_open(json, '{');
-    json_key(json, "path");
-    json_text(json, place->path, path_parent_length(place->path, place->path_length));
-    json_key(json, "token");
-    json_number(json, place->node.stat.czxid);
-    json_key(json, "value");
-    json_text(json, place->node.data, place->node.stat.data_length);
-    json_key(json, "ctime");
-    json_number(json, place->node.stat.ctime);
-    json_key(json, "waiting");
-    json_number(json, waiting);
+    json_member_text(json, "path", place->path,
+                     path_parent_length(place->path, place->path_length));
+    json_member_number(json, "token", place->node.stat.czxid);
+    json_member_text(json, "value", place->node.data, place->node.stat.data_length);
+    json_member_number(json, "ctime", place->node.stat.ctime);
+    json_member_number(json, "waiting", waiting);
     json_close(json, '}');
 }
 
@@ -100,29 +95,19 @@ static bool write_held(void *context, const struct place_info *place)
         listing->request->reply.body.length >= listing->request->service->limits.page_bytes)
         return false;
     listing->page->count++;
-    write_one(listing->json, place, line->count.waiting);
+    write_one(&listing->page->json, place, line->count.waiting);
     return true;
 }
 
 static void list(struct request *request, struct view *view)
 {
-    struct json_writer json = reply_json(request, 200);
     struct id_page *page = request->kept;
-    struct listing listing = {.request = request, .view = view, .json = &json, .page = page};
-    struct problem problem = {0};
+    struct listing listing = {
+        .request = request, .view = view, .page = list_page_open(request, "locks")};
 
-    json_open(&json, '{');
-    json_key(&json, "locks");
-    json_open(&json, '[');
-    problem.error = view_places(view, &page->last, LOOKED_MAX, write_held, &listing, &page->more);
-    json_close(&json, ']');
-    id_page_write_next(page, &json);
-    json_close(&json, '}');
-    json_end(&json);
-    if (listing.error != ERROR_OK)
-        problem.error = listing.error;
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    enum error error =
+        view_places(view, &page->last, LOOKED_MAX, write_held, &listing, &page->list.more);
+    id_page_close(page, listing.error != ERROR_OK ? listing.error : error);
 }
 
 void locks_get(struct request *request)

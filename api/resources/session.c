@@ -7,10 +7,8 @@
 #include <string.h>
 
 #include "api/access.h"
-#include "api/resources/cursor.h"
+#include "api/resources/body.h"
 #include "api/resources/handlers.h"
-#include "api/resources/list_page.h"
-#include "api/json_reader.h"
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
@@ -29,14 +27,7 @@ static void write_id(struct json_writer *json, uint64_t id)
     char text[SESSION_ID_MAX];
 
     session_id_write(text, id);
-    json_key(json, "id");
-    json_string(json, text);
-}
-
-static void write_number(struct json_writer *json, const char *key, uint64_t number)
-{
-    json_key(json, key);
-    json_number(json, number);
+    json_member_string(json, "id", text);
 }
 
 // Takes the outcome, or makes the reply a problem and returns false.
@@ -44,7 +35,6 @@ static bool open_result(struct request *request, struct result *result)
 {
     struct problem problem = {0};
 
-    buffer_clear(&request->reply.body);
     if (!result_open(request, result))
         return false;
     problem.error = result->error;
@@ -106,34 +96,15 @@ static enum error take_name(struct json_object *root, struct session_op *op,
 static enum error parse_open(const struct request *request, struct json_document **document,
                              struct session_op *op, struct problem *problem)
 {
-    static const char *const members[] = {"timeout_ms", "name", NULL};
-    const struct json_limits limits = {.depth = request->service->limits.json_depth,
-                                       .containers = BODY_VALUES_MAX,
-                                       .scalars = BODY_VALUES_MAX,
-                                       .too_many =
-                                           "the body has two members, \"timeout_ms\" and \"name\""};
+    static const struct body_form form = {
+        .members = {"timeout_ms", "name"},
+        .values = BODY_VALUES_MAX,
+        .too_many = "the body has two members, \"timeout_ms\" and \"name\""};
 
-    enum error error =
-        json_parse(request->body.data, request->body.length, &limits, document, problem);
-    if (error != ERROR_OK)
-        return error;
-    struct json_object *root = json_root(*document);
-    error = json_check_object(root, members, "the body", problem);
+    enum error error = body_parse(request, &form, document, problem);
     if (error == ERROR_OK)
-        error = take_timeout(root, op, problem);
-    return error != ERROR_OK ? error : take_name(root, op, problem);
-}
-
-// The timeout that was submitted.
-static uint32_t submitted_timeout(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
-
-    command_decode(blob->data, blob->length, &command);
-    command_next_op(&command, &op);
-    return op.session.timeout_ms;
+        error = take_timeout(json_root(*document), op, problem);
+    return error != ERROR_OK ? error : take_name(json_root(*document), op, problem);
 }
 
 static void finish_open(struct request *request)
@@ -150,9 +121,8 @@ static void finish_open(struct request *request)
     struct json_writer json = reply_json(request, 201);
     json_open(&json, '{');
     write_id(&json, result.zxid);
-    json_key(&json, "credential");
-    json_string(&json, credential);
-    write_number(&json, "timeout_ms", submitted_timeout(request));
+    json_member_string(&json, "credential", credential);
+    json_member_number(&json, "timeout_ms", submit_last_op(request).session.timeout_ms);
     json_close(&json, '}');
     json_end(&json);
 }
@@ -197,43 +167,28 @@ void sessions_post(struct request *request)
 
 bool id_page_keep(struct request *request)
 {
-    struct id_page *page = request_keep(request, sizeof *page, NULL);
+    struct id_page *page = request_keep(request, sizeof *page, list_page_deinit);
+    const struct buffer *after = &page->list.after;
     struct problem problem = {0};
-    struct list_page named = {0};
 
-    if (list_page_parse(request, &named, &problem) == ERROR_OK &&
+    if (list_page_parse(request, &page->list, &problem) == ERROR_OK &&
         query_has(&request->query, QUERY_CURSOR) &&
-        !session_id_parse((const char *)named.after.data, named.after.length, &page->last))
+        !session_id_parse((const char *)after->data, after->length, &page->last))
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"cursor\" is not the \"next\" of a page of this list");
-    page->most = named.most;
-    list_page_deinit(&named);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     return problem.error == ERROR_OK;
 }
 
-void id_page_write_next(const struct id_page *page, struct json_writer *json)
+void id_page_close(struct id_page *page, enum error error)
 {
     char text[SESSION_ID_MAX];
-    struct buffer next = {0};
 
-    if (!page->more)
-        return;
     session_id_write(text, page->last);
-    cursor_encode(&next, text, strlen(text));
-    json_key(json, "next");
-    json_text(json, next.data, next.length);
-    buffer_deinit(&next);
+    buffer_text(&page->list.last, text);
+    list_page_close(&page->list, error);
 }
-
-struct listing {
-    const struct request *request;
-    struct json_writer *json;
-    struct id_page *page;
-    bool own_only;   // the user may not see the sessions of others
-    uint32_t passed; // sessions of others
-};
 
 // ---- One session ---------------------------------------------------------------------------------
 
@@ -315,48 +270,34 @@ static bool is_holder_or_operator(struct request *request)
     return false;
 }
 
-static void write_known(struct json_writer *json, const char *key, const char *text)
-{
-    json_key(json, key);
-    if (text[0] != '\0')
-        json_string(json, text);
-    else
-        json_null(json);
-}
-
 static void write_session(struct json_writer *json, const struct session_info *info)
 {
     write_id(json, info->id);
-    write_known(json, "name", info->name);
-    write_known(json, "address", info->address);
-    json_key(json, "bound");
-    json_boolean(json, info->binding.counter != 0);
-    json_key(json, "node");
-    if (info->binding.counter != 0)
-        json_number(json, info->binding.node);
-    else
-        json_null(json);
-    write_number(json, "timeout_ms", info->timeout_ms);
-    write_number(json, "ctime", info->created_ms);
-    write_number(json, "ephemeral_count", info->ephemeral_count);
+    json_known_string(json, "name", info->name);
+    json_known_string(json, "address", info->address);
+    json_member_boolean(json, "bound", info->binding.counter != 0);
+    json_known_number(json, "node", info->binding.node, info->binding.counter != 0);
+    json_member_number(json, "timeout_ms", info->timeout_ms);
+    json_member_number(json, "ctime", info->created_ms);
+    json_member_number(json, "ephemeral_count", info->ephemeral_count);
 }
 
 // A page is also cut by its bytes: paths are long.
 static bool write_owned(void *context, uint64_t node, const char *path, size_t length)
 {
-    const struct listing *listing = context;
-    struct id_page *page = listing->page;
-    bool full = page->count == page->most ||
-                listing->request->reply.body.length >= listing->request->service->limits.page_bytes;
+    struct id_page *page = context;
+    struct list_page *list = &page->list;
+    bool full = list->count == list->most ||
+                list->request->reply.body.length >= list->request->service->limits.page_bytes;
 
-    page->more = full && page->count > 0;
-    if (page->more)
+    list->more = full && list->count > 0;
+    if (list->more)
         return false;
     page->last = node;
-    if (access_level(listing->request, path, length) < LEVEL_READ)
+    if (access_level(list->request, path, length) < LEVEL_READ)
         return true;
-    json_text(listing->json, path, length);
-    page->count++;
+    json_text(&list->json, path, length);
+    list->count++;
     return true;
 }
 
@@ -375,18 +316,16 @@ static void describe(struct request *request, struct view *view)
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     write_session(&json, &info);
-    if (page != NULL) {
-        struct listing listing = {.request = request, .json = &json, .page = page};
-        json_key(&json, "paths");
-        json_open(&json, '[');
-        problem.error = view_session_nodes(view, info.id, page->last, write_owned, &listing);
-        json_close(&json, ']');
-        id_page_write_next(page, &json);
+    if (page == NULL) {
+        json_close(&json, '}');
+        json_end(&json);
+        return;
     }
-    json_close(&json, '}');
-    json_end(&json);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    json_key(&json, "paths");
+    json_open(&json, '[');
+    page->list.request = request;
+    page->list.json = json;
+    id_page_close(page, view_session_nodes(view, info.id, page->last, write_owned, page));
 }
 
 void session_get(struct request *request)
@@ -434,51 +373,45 @@ void session_delete(struct request *request)
 
 // ---- All sessions --------------------------------------------------------------------------------
 
+struct listing {
+    struct id_page *page;
+    bool own_only;   // the user may not see the sessions of others
+    uint32_t passed; // sessions of others
+};
+
 static bool write_item(void *context, const struct session_info *info)
 {
     struct listing *listing = context;
-    struct id_page *page = listing->page;
-    uint64_t user = principal_owner(&listing->request->asker.principal);
+    struct list_page *list = &listing->page->list;
+    uint64_t user = principal_owner(&list->request->asker.principal);
 
-    page->more = page->count == page->most || listing->passed == PASSED_MAX;
-    if (page->more)
+    list->more = list->count == list->most || listing->passed == PASSED_MAX;
+    if (list->more)
         return false;
-    page->last = info->id;
+    listing->page->last = info->id;
     // Those that belong to nobody, as all of ZooKeeper's clients do, are no stranger's own.
     if (listing->own_only && (user == 0 || info->owner != user)) {
         listing->passed++;
         return true;
     }
-    json_open(listing->json, '{');
-    write_session(listing->json, info);
-    json_close(listing->json, '}');
-    page->count++;
+    json_open(&list->json, '{');
+    write_session(&list->json, info);
+    json_close(&list->json, '}');
+    list->count++;
     return true;
 }
 
-static void list(struct request *request, struct view *view)
+static void list_sessions(struct request *request, struct view *view)
 {
-    struct json_writer json = reply_json(request, 200);
-    struct listing listing = {.request = request,
-                              .json = &json,
-                              .page = request->kept,
-                              .own_only = access_level(request, "/", 1) < LEVEL_READ};
-    struct problem problem = {0};
+    struct id_page *page = request->kept;
+    struct listing listing = {.page = page, .own_only = access_level(request, "/", 1) < LEVEL_READ};
 
-    json_open(&json, '{');
-    json_key(&json, "sessions");
-    json_open(&json, '[');
-    problem.error = view_sessions(view, listing.page->last, write_item, &listing);
-    json_close(&json, ']');
-    id_page_write_next(listing.page, &json);
-    json_close(&json, '}');
-    json_end(&json);
-    if (problem.error != ERROR_OK)
-        reply_problem(request, &problem);
+    list_page_open(request, "sessions");
+    id_page_close(page, view_sessions(view, page->last, write_item, &listing));
 }
 
 void sessions_get(struct request *request)
 {
     if (id_page_keep(request))
-        read_then(request, list);
+        read_then(request, list_sessions);
 }

@@ -2,7 +2,7 @@
 // What requests about sessions have in common.
 #pragma once
 
-#include "api/request.h"
+#include "api/resources/list_page.h"
 #include "storage/state/session.h"
 
 // Whether the credential that was given names the session of the path; else the reply is a problem. That
@@ -13,13 +13,11 @@ enum error session_find(const struct request *request, uint64_t id, struct sessi
 
 // A page of a list in the order of ids: sessions, the tokens of locks, or the znodes of a session.
 struct id_page {
-    uint32_t count;
-    uint32_t most;
-    uint64_t last; // the last id that was looked at; at first the one before the page
-    bool more;     // after it
+    struct list_page list; // first, for list_page_open
+    uint64_t last;         // the last id that was looked at; at first the one before the page
 };
 
 // Puts the page that ?limit and ?cursor name into request->kept. Otherwise the reply is a problem.
 bool id_page_keep(struct request *request);
-// Writes the member "next", if there is more.
-void id_page_write_next(const struct id_page *page, struct json_writer *json);
+// As list_page_close.
+void id_page_close(struct id_page *page, enum error error);

@@ -86,25 +86,13 @@ static const struct stream_source source = {.fill = fill, .gone = gone, .close =
 
 // ---- The request ---------------------------------------------------------------------------------
 
-// The binding that was submitted.
-static struct session_binding submitted_binding(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
-
-    command_decode(blob->data, blob->length, &command);
-    command_next_op(&command, &op);
-    return op.session.binding;
-}
-
 static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t zxid)
 {
     struct tether *tether = memory_alloc(sizeof *tether);
 
     *tether = (struct tether){.request = request,
                               .session = request->session.id,
-                              .binding = submitted_binding(request),
+                              .binding = submit_last_op(request).session.binding,
                               .grace_ms = (uint32_t)request->query.value[QUERY_GRACE],
                               .timeout_ms = timeout_ms,
                               .beats = BEATS,
