@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST, PUT and DELETE of /v1/locks/{path}: adding an entry to a queue, renewing it and removing it.
+// POST, PUT and DELETE of /v1/locks/{path}: adding, renewing and removing an entry of a queue.
 // A group is a queue in which every entry holds, so this serves /v1/groups/{path} as well.
 //
 // One command makes the place, its session, and binds that to the stream which the reply becomes. A repeated request with
