@@ -167,7 +167,7 @@ static void publish_status(struct core_loop *loop)
 {
     struct paxos_status status;
 
-    replica_status(loop->replica, &status);
+    status = *replica_status(loop->replica);
     note_leader(loop, &status);
     freshness_executed(&loop->freshness, status.applied);
     atomic_store_explicit(&loop->fresh_us, loop->freshness.fresh_us, memory_order_relaxed);
@@ -369,7 +369,7 @@ static void send_reports(struct core_loop *loop)
     struct paxos_status status;
     uint64_t now_us = clock_monotonic_ns() / 1000;
 
-    replica_status(loop->replica, &status);
+    status = *replica_status(loop->replica);
     report.role = status.role;
     report.serving = status.serving;
     report.ballot = status.ballot;
@@ -553,7 +553,7 @@ void core_loop_peer_down(struct core_loop *loop, uint16_t node)
 
 void core_loop_look(const struct core_loop *loop, struct paxos_status *status)
 {
-    replica_status(loop->replica, status);
+    *status = *replica_status(loop->replica);
 }
 
 // ---- Life --------------------------------------------------------------------------------------

@@ -42,6 +42,7 @@ _Static_assert((int)BATCH_COMMANDS <= (int)PENDING_CAPACITY, "a batch can be pen
 
 struct replica {
     struct paxos *paxos;
+    struct paxos_status status; // of the core, after its last step
     struct identity identity;
     struct replica_ports ports;
     uint64_t heartbeat_ns;
@@ -88,6 +89,7 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
     struct replica *replica = memory_zalloc(sizeof *replica);
 
     replica->paxos = paxos;
+    paxos_status(paxos, &replica->status);
     replica->identity = *identity;
     replica->ports = *ports;
     replica->heartbeat_ns = settings->heartbeat_us * 1000;
@@ -246,6 +248,7 @@ static void feed(struct replica *replica, struct paxos_input *input, struct repl
     input->wall_ms = now.wall_ms;
     input->random = next_random(replica);
     paxos_step(replica->paxos, input, &replica->output);
+    paxos_status(replica->paxos, &replica->status);
 }
 
 static void step(struct replica *replica, struct paxos_input *input, struct replica_time now)
@@ -256,18 +259,17 @@ static void step(struct replica *replica, struct paxos_input *input, struct repl
 
 // ---- Rounds ----------------------------------------------------------------------------------------
 
-static void begin_round(struct replica *replica, const struct paxos_status *status,
-                        struct replica_time now)
+static void begin_round(struct replica *replica, struct replica_time now)
 {
     replica->round_end_ns = now.monotonic_ns + replica->round_ns;
-    replica->round_last = status->last;
-    replica->round_decided = status->decided;
+    replica->round_last = replica->status.last;
+    replica->round_decided = replica->status.decided;
 }
 
 // A follower sees that the leader has had what it forwarded by the log going on.
-static bool round_under_way(const struct replica *replica, const struct paxos_status *status,
-                            struct replica_time now)
+static bool round_under_way(const struct replica *replica, struct replica_time now)
 {
+    const struct paxos_status *status = &replica->status;
     bool open = status->role == PAXOS_LEADER ? status->last > status->decided
                                              : status->last == replica->round_last &&
                                                    status->decided == replica->round_decided;
@@ -366,12 +368,10 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     size_t bytes;
     size_t least = forwarded_next(&replica->forwarded);
     size_t room = paxos_room(replica->paxos);
-    struct paxos_status status;
 
-    paxos_status(replica->paxos, &status);
     if (room < BATCH_OVERHEAD || !keeps_pace(replica, now.monotonic_ns) ||
         now.monotonic_ns < replica->held_until_ns ||
-        (round_under_way(replica, &status, now) && !fills_a_batch(replica)))
+        (round_under_way(replica, now) && !fills_a_batch(replica)))
         return false;
     uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
     if (bytes + least > PAXOS_VALUE_MAX) {
@@ -388,7 +388,7 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     forwarded_move(&replica->forwarded, &replica->batch, room);
     replica->sent = end;
     note_proposed(replica, now.monotonic_ns);
-    begin_round(replica, &status, now);
+    begin_round(replica, now);
     struct paxos_input input = {.type = PAXOS_PROPOSE,
                                 .value = blob_copy(replica->batch.data, replica->batch.length)};
     trim_batch(replica);
@@ -398,8 +398,7 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     return true;
 }
 
-static bool forward_once(struct replica *replica, const struct paxos_status *status,
-                         struct replica_time now)
+static bool forward_once(struct replica *replica, struct replica_time now)
 {
     size_t bytes;
 
@@ -409,23 +408,23 @@ static bool forward_once(struct replica *replica, const struct paxos_status *sta
 
     if (end == replica->sent)
         return false;
-    forward_begin(&replica->batch, status->ballot);
+    forward_begin(&replica->batch, replica->status.ballot);
     batch_begin(&replica->batch, atomic_load(&replica->format));
     write_own_part(replica, end);
     forward_end(&replica->batch);
     replica->sent = end;
     flying_add(&replica->flying, end, replica->batch.length, now.monotonic_ns);
-    begin_round(replica, status, now);
-    replica->ports.send(replica->ports.context, status->leader, replica->batch.data,
+    begin_round(replica, now);
+    replica->ports.send(replica->ports.context, replica->status.leader, replica->batch.data,
                         replica->batch.length);
     trim_batch(replica);
     return true;
 }
 
 // Another leader, or nothing came back for too long: what was not executed is sent again.
-static void rewind_if_needed(struct replica *replica, const struct paxos_status *status,
-                             struct replica_time now)
+static void rewind_if_needed(struct replica *replica, struct replica_time now)
 {
+    const struct paxos_status *status = &replica->status;
     uint64_t oldest = pending_oldest(replica->pending);
     bool other = ballot_compare(status->ballot, replica->sent_ballot) != 0;
 
@@ -455,33 +454,21 @@ static void ask_reads(struct replica *replica, struct replica_time now)
     carry_out(replica, now);
 }
 
-static void complete_reads(struct replica *replica)
-{
-    struct paxos_status status;
-
-    paxos_status(replica->paxos, &status);
-    read_queue_complete(&replica->reads, status.applied);
-}
-
 void replica_run(struct replica *replica, struct replica_time now)
 {
-    struct paxos_status status;
-
-    paxos_status(replica->paxos, &status);
-    if (status.leader != 0) {
-        rewind_if_needed(replica, &status, now);
-        if (status.role == PAXOS_LEADER) {
+    if (replica->status.leader != 0) {
+        rewind_if_needed(replica, now);
+        if (replica->status.role == PAXOS_LEADER) {
             while (propose_once(replica, now))
                 ;
         } else {
-            while (forward_once(replica, &status, now))
+            while (forward_once(replica, now))
                 ;
         }
         ask_reads(replica, now);
     }
-    complete_reads(replica);
-    paxos_status(replica->paxos, &status);
-    replica->in_round = status.leader != 0 && round_under_way(replica, &status, now);
+    read_queue_complete(&replica->reads, replica->status.applied);
+    replica->in_round = replica->status.leader != 0 && round_under_way(replica, now);
 }
 
 uint64_t replica_round_end_ns(const struct replica *replica)
@@ -492,13 +479,11 @@ uint64_t replica_round_end_ns(const struct replica *replica)
 static void receive_forward(struct replica *replica, uint16_t from, const uint8_t *data,
                             size_t length)
 {
-    struct paxos_status status;
     struct ballot ballot;
     struct reader batch;
 
-    paxos_status(replica->paxos, &status);
     if (forward_open(data, length, from, &ballot, &batch) != ERROR_OK ||
-        status.role != PAXOS_LEADER || ballot_compare(ballot, status.ballot) != 0)
+        replica->status.role != PAXOS_LEADER || ballot_compare(ballot, replica->status.ballot) != 0)
         return;
     forwarded_begin(&replica->forwarded, ballot);
     forwarded_add(&replica->forwarded, &batch, PAXOS_VALUE_MAX - BATCH_OVERHEAD);
@@ -549,7 +534,7 @@ void replica_applied(struct replica *replica, paxos_slot slot, struct replica_ti
 
     fitness_done(&replica->fitness.execute, slot, now.monotonic_ns);
     step(replica, &input, now);
-    complete_reads(replica);
+    read_queue_complete(&replica->reads, replica->status.applied);
 }
 
 void replica_peer_down(struct replica *replica, uint16_t node, struct replica_time now)
@@ -571,11 +556,9 @@ void replica_set_spares(struct replica *replica, const struct paxos_spares *spar
 void replica_peer_up(struct replica *replica, uint16_t node, struct replica_time now)
 {
     struct paxos_input input = {.type = PAXOS_PEER_UP, .node = node};
-    struct paxos_status status;
 
     step(replica, &input, now);
-    paxos_status(replica->paxos, &status);
-    if (status.leader == node) {
+    if (replica->status.leader == node) {
         replica->sent_ballot = (struct ballot){0};
         read_queue_ask_again(&replica->reads);
     }
@@ -760,9 +743,9 @@ void replica_result(struct replica *replica, const struct origin *origin, struct
     answer(replica, submission, ERROR_OK, blob_ref(result));
 }
 
-void replica_status(const struct replica *replica, struct paxos_status *status)
+const struct paxos_status *replica_status(const struct replica *replica)
 {
-    paxos_status(replica->paxos, status);
+    return &replica->status;
 }
 
 const struct fitness *replica_fitness(const struct replica *replica)

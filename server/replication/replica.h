@@ -150,7 +150,8 @@ void replica_result(struct replica *replica, const struct origin *origin, struct
 // So whatever waits or comes is answered NO_LEADER by the next tick. Thread: that of replica_result.
 void replica_retire(struct replica *replica);
 
-void replica_status(const struct replica *replica, struct paxos_status *status);
+// Borrowed from the replica, which updates it at every step of the core.
+const struct paxos_status *replica_status(const struct replica *replica);
 // How long this node takes for what the core hands it.
 const struct fitness *replica_fitness(const struct replica *replica);
 // Whether something waits until more is executed.

@@ -86,7 +86,7 @@ static void follow(struct node *node)
     struct attendance *attendance = node->attendance;
     struct paxos_status status;
 
-    replica_status(node->replica, &status);
+    status = *replica_status(node->replica);
     if (status.role != PAXOS_LEADER || ballot_compare(status.ballot, attendance->led) == 0)
         return;
     forget(attendance);
@@ -139,7 +139,7 @@ static void port_look(void *context, struct paxos_status *status)
 {
     struct node *node = context;
 
-    replica_status(node->replica, status);
+    *status = *replica_status(node->replica);
 }
 
 static void port_send(void *context, uint16_t to, const void *data, size_t length)

@@ -90,7 +90,7 @@ static void look(struct node *node)
 {
     struct paxos_status before = node->status;
 
-    replica_status(node->replica, &node->status);
+    node->status = *replica_status(node->replica);
     log_change(node, &before);
     if (before.role != PAXOS_LEADER)
         node->candidate_last = before.last;
@@ -492,7 +492,7 @@ void node_start(struct node *node)
     }
     node->live = live_new(node->state);
     plug_in(node, &result);
-    replica_status(node->replica, &node->status);
+    node->status = *replica_status(node->replica);
     attendance_start(node);
     stewardship_start(node);
     notifier_start(node);

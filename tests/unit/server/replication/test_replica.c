@@ -312,7 +312,7 @@ static void change_of_voters_finds_the_log_where_it_was_left(void **state)
     assert_int_equal(proposed(fixture), 1);
     struct paxos_status status;
     finish_some_persists(fixture);
-    replica_status(fixture->replica, &status);
+    status = *replica_status(fixture->replica);
     assert_int_equal(status.members.epoch, 2);
     await_answer(fixture, &test);
 }
@@ -432,7 +432,7 @@ static void receive_forwarded_of(struct fixture *fixture, uint16_t node, uint64_
         .type = OP_PUT, .path = "/x", .path_length = 2, .data = data->data, .data_length = length};
     command_encode_begin(&command, &header);
     command_encode_op(&command, &op);
-    replica_status(fixture->replica, &status);
+    status = *replica_status(fixture->replica);
     forward_begin(&frame, status.ballot);
     batch_begin(&frame, FORMAT_FIRST);
     batch_begin_part(&frame, &origin, 1);
