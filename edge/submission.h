@@ -39,6 +39,19 @@ struct read_wait {
         leader; // not before this node leads, for which it is handed leadership; 0: whoever does
     struct format_wish wish; // not before this format is active, for which the leader is asked
     uint64_t deadline_ns;    // clock_monotonic_ns by which it must be completed
+    uint64_t number; // the backend's: of the first question to the leader that covers the barrier
+    paxos_slot slot; // the backend's: the answer of the leader
     // Called from any thread, once. OK, or NO_LEADER (barrier), BEHIND (min_zxid, leader, wish), DRAINING.
     void (*complete)(struct read_wait *wait, enum error error);
 };
+
+// Completes all waits in the queue, which is empty afterwards.
+static inline void read_waits_complete(struct fifo *waits, enum error error)
+{
+    struct fifo_link *link;
+
+    while ((link = fifo_pop(waits)) != NULL) {
+        struct read_wait *wait = CONTAINER_OF(link, struct read_wait, link);
+        wait->complete(wait, error);
+    }
+}

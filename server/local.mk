@@ -62,7 +62,6 @@ server_libserver_a_SOURCES = \
 	server/members/start_status.c server/members/start_status.h \
 	server/members/steward.c server/members/steward.h \
 	server/members/succession.c server/members/succession.h \
-	server/members/wishes.c server/members/wishes.h \
 	server/replication/applier.c server/replication/applier.h \
 	server/replication/core_loop.c server/replication/core_loop.h \
 	server/replication/fitness.c server/replication/fitness.h \

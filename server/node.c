@@ -452,7 +452,6 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     node->options = options;
     node->lobby = lobby_start(&lobby_limits);
     waiters_init(&node->waiters);
-    wishes_init(&node->wishes);
     digests_init(&node->digests);
     node->started_ns = clock_monotonic_ns();
     atomic_init(&node->disk_free_bytes, UINT64_MAX);
@@ -526,7 +525,6 @@ void node_stop(struct node *node)
     registrar_free(node->registrar);
     succession_free(node->succession);
     waiters_deinit(&node->waiters);
-    wishes_deinit(&node->wishes);
     digests_deinit(&node->digests);
     audit_drain(&node->lobby->audit);
     lobby_stop(node->lobby);

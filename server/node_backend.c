@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/memory.h"
 #include "server/node_internal.h"
 
 // A node is in contact if its state is younger than the longer of these. In a healthy cluster the
@@ -35,41 +34,16 @@ static bool read_at_once(void *context)
     return node_is_alone(node) && core_loop_serving(node->loop);
 }
 
-// A barrier on its way, for one read.
-struct barrier {
-    struct replica_read read;
-    struct read_wait *wait;
-};
-
-static void barrier_passed(struct replica_read *read, enum error error)
-{
-    struct barrier *barrier = CONTAINER_OF(read, struct barrier, read);
-
-    barrier->wait->complete(barrier->wait, error);
-    free(barrier);
-}
-
 static void read_later(void *context, struct read_wait *wait)
 {
     struct node *node = context;
 
-    if (wait->renew != 0) {
+    if (wait->renew != 0)
         sessions_renew(node->sessions, wait);
-        return;
-    }
-    if (wait->leader != 0 || wait->wish.format != 0) {
-        wishes_add(&node->wishes, wait);
-        return;
-    }
-    if (!wait->barrier) {
+    else if (wait->barrier && wait->leader == 0 && wait->wish.format == 0)
+        core_loop_read(node->loop, wait);
+    else
         waiters_add(&node->waiters, wait);
-        return;
-    }
-    struct barrier *barrier = memory_zalloc(sizeof *barrier);
-    barrier->wait = wait;
-    barrier->read.deadline_ns = wait->deadline_ns;
-    barrier->read.complete = barrier_passed;
-    core_loop_read(node->loop, &barrier->read);
 }
 
 static bool touch(void *context, uint64_t session, const uint8_t *proof)

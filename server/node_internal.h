@@ -21,7 +21,6 @@
 #include "server/members/peer_list.h"
 #include "server/members/registrar.h"
 #include "server/members/succession.h"
-#include "server/members/wishes.h"
 #include "server/sessions/sessions.h"
 #include "server/members/start_status.h"
 #include "server/replication/waiters.h"
@@ -57,7 +56,6 @@ struct node {
     atomic_bool serving; // the start is over; until then `start` is what is told of the node
     struct start_status start;
     struct waiters waiters;
-    struct wishes wishes;
     struct digests digests;
     bool switch_announced; // in the log; by the core loop
     struct node_metrics metrics;

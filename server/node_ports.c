@@ -471,8 +471,7 @@ static void on_tick(void *context)
     struct paxos_status status;
 
     core_loop_look(node->loop, &status);
-    waiters_expire(&node->waiters, now_ns);
-    wishes_look(&node->wishes, status.leader, replica_format(node->replica), now_ns);
+    waiters_look(&node->waiters, status.leader, replica_format(node->replica), now_ns);
     node_look_at_upgrade(node);
     sessions_tick(node->sessions);
     registrar_tick(node->registrar);
@@ -513,8 +512,8 @@ static void describe(void *context, struct report *report)
     report->disk_full = atomic_load(&node->disk_full);
     report->closed = facts.closed;
     report->busy = sessions_report_busy(node->sessions, turns_longest_ns(&node->lobby->turns));
-    report->heir = wishes_heir(&node->wishes);
-    report->wish = wishes_format(&node->wishes);
+    report->heir = waiters_wishes(&node->waiters).heir;
+    report->wish = waiters_wishes(&node->waiters).format;
     report->release = facts.release;
     memcpy(report->expiries, facts.expiries, sizeof report->expiries);
     report->state = digests_newest(&node->digests);

@@ -52,7 +52,7 @@ static void announce(struct node *node, const struct upgrade *upgrade)
 // The format to switch to now; 0: none.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
-    struct format_wish own = wishes_format(&node->wishes);
+    struct format_wish own = waiters_wishes(&node->waiters).format;
     struct upgrade upgrade;
 
     if (is_granted(status, &own))

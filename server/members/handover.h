@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Chooses the node that the leader hands over to, from the wishes that all nodes report (wishes.h).
+// Chooses the node that the leader hands over to, from the wishes that all nodes report.
 #pragma once
 
 #include "server/replication/core_loop.h"

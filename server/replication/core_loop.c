@@ -279,7 +279,7 @@ static void carry_in(struct core_loop *loop, struct inbox *inbox)
     while ((link = fifo_pop(&inbox->submissions)) != NULL)
         replica_submit(loop->replica, CONTAINER_OF(link, struct submission, link));
     while ((link = fifo_pop(&inbox->reads)) != NULL)
-        replica_read(loop->replica, CONTAINER_OF(link, struct replica_read, link));
+        replica_read(loop->replica, CONTAINER_OF(link, struct read_wait, link));
     send_parcels(loop, &inbox->parcels);
 }
 
@@ -630,7 +630,7 @@ void core_loop_submit_all(struct core_loop *loop, struct fifo *submissions)
     wake_after(loop, !loop->in_round && claim_wake(loop));
 }
 
-void core_loop_read(struct core_loop *loop, struct replica_read *read)
+void core_loop_read(struct core_loop *loop, struct read_wait *read)
 {
     pthread_mutex_lock(&loop->lock);
     fifo_push(&loop->inbox.reads, &read->link);
@@ -768,7 +768,7 @@ static void free_inbox(struct core_loop *loop)
     while ((link = fifo_pop(&loop->inbox.parcels)) != NULL)
         free(CONTAINER_OF(link, struct parcel, link));
     while ((link = fifo_pop(&loop->inbox.reads)) != NULL) {
-        struct replica_read *read = CONTAINER_OF(link, struct replica_read, link);
+        struct read_wait *read = CONTAINER_OF(link, struct read_wait, link);
         read->complete(read, ERROR_DRAINING);
     }
 }

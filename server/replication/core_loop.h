@@ -59,7 +59,7 @@ void core_loop_look(const struct core_loop *loop, struct paxos_status *status);
 void core_loop_submit(struct core_loop *loop, struct submission *submission);
 // All in the queue, which is empty then.
 void core_loop_submit_all(struct core_loop *loop, struct fifo *submissions);
-void core_loop_read(struct core_loop *loop, struct replica_read *read);
+void core_loop_read(struct core_loop *loop, struct read_wait *read);
 void core_loop_wake(struct core_loop *loop);
 void core_loop_persisted(struct core_loop *loop, uint64_t persist_sequence);
 void core_loop_applied(struct core_loop *loop, paxos_slot slot);

@@ -4,12 +4,12 @@
 
 #include "base/assert.h"
 
-static struct replica_read *read_of(struct fifo_link *link)
+static struct read_wait *read_of(struct fifo_link *link)
 {
-    return CONTAINER_OF(link, struct replica_read, link);
+    return CONTAINER_OF(link, struct read_wait, link);
 }
 
-void read_queue_add(struct read_queue *queue, struct replica_read *read)
+void read_queue_add(struct read_queue *queue, struct read_wait *read)
 {
     fifo_push(&queue->fresh, &read->link);
 }
@@ -95,17 +95,9 @@ void read_queue_expire(struct read_queue *queue, uint64_t now_ns)
     expire(&queue->ready, now_ns);
 }
 
-static void end(struct fifo *reads)
-{
-    struct fifo_link *link;
-
-    while ((link = fifo_pop(reads)) != NULL)
-        read_of(link)->complete(read_of(link), ERROR_DRAINING);
-}
-
 void read_queue_end(struct read_queue *queue)
 {
-    end(&queue->fresh);
-    end(&queue->asked);
-    end(&queue->ready);
+    read_waits_complete(&queue->fresh, ERROR_DRAINING);
+    read_waits_complete(&queue->asked, ERROR_DRAINING);
+    read_waits_complete(&queue->ready, ERROR_DRAINING);
 }

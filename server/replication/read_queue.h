@@ -18,7 +18,7 @@ struct read_queue {
     uint64_t asked_ns;
 };
 
-void read_queue_add(struct read_queue *queue, struct replica_read *read);
+void read_queue_add(struct read_queue *queue, struct read_wait *read);
 // Whether there is something to ask, and no answer awaited.
 bool read_queue_wants(const struct read_queue *queue);
 // All that wait were asked with this number; 0: there was nobody to ask.

@@ -640,7 +640,7 @@ void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica
     step(replica, &input, now);
 }
 
-void replica_read(struct replica *replica, struct replica_read *read)
+void replica_read(struct replica *replica, struct read_wait *read)
 {
     read_queue_add(&replica->reads, read);
 }

@@ -130,15 +130,8 @@ void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica
 
 // A linearizable read, which replica_run asks for: one question serves all that wait then. `complete` is
 // called once, with OK when the live state may be looked at, or with NO_LEADER when the deadline has
-// passed.
-struct replica_read {
-    struct fifo_link link;
-    uint64_t deadline_ns;
-    uint64_t number; // the driver's
-    paxos_slot slot; // the driver's
-    void (*complete)(struct replica_read *read, enum error error);
-};
-void replica_read(struct replica *replica, struct replica_read *read);
+// passed. The driver looks at nothing else in the wait.
+void replica_read(struct replica *replica, struct read_wait *read);
 
 // The result of a command that was executed: answers the submission if it is one of this node's.
 // result NULL: skipped. committed_ns: when the port `apply` had its entry; 0: unknown. Thread: apply; only

@@ -14,7 +14,7 @@ struct renewal {
     struct ballot ballot;   // of the leader that has taken note
     uint64_t number;        // of the frame; 0: not asked
     uint64_t asked_ns;
-    struct replica_read read; // the barrier behind it
+    struct read_wait read; // the barrier behind it
     void *keeper;
 };
 

@@ -178,7 +178,7 @@ void session_keeper_retire(struct session_keeper *keeper)
 
 // Under another leader than the one that took note nothing is proven: that one may have begun to count
 // before the touch.
-static void barrier_passed(struct replica_read *read, enum error error)
+static void barrier_passed(struct read_wait *read, enum error error)
 {
     struct renewal *renewal = CONTAINER_OF(read, struct renewal, read);
     struct session_keeper *keeper = renewal->keeper;
@@ -199,8 +199,8 @@ static void barrier_passed(struct replica_read *read, enum error error)
 
 static void begin_barrier(struct session_keeper *keeper, struct renewal *renewal)
 {
-    renewal->read = (struct replica_read){.deadline_ns = renewal->wait->deadline_ns,
-                                          .complete = barrier_passed};
+    renewal->read =
+        (struct read_wait){.deadline_ns = renewal->wait->deadline_ns, .complete = barrier_passed};
     keeper->ports.barrier(keeper->ports.context, &renewal->read);
 }
 

@@ -28,7 +28,7 @@ struct session_keeper_ports {
     void (*look)(void *context, struct paxos_status *status);
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
     void (*submit)(void *context, struct submission *submission);
-    void (*barrier)(void *context, struct replica_read *read);
+    void (*barrier)(void *context, struct read_wait *read);
     // Makes the loop call session_keeper_turn soon.
     void (*wake)(void *context);
     // A proposal to end a silent session was executed, and it ended. Thread: any. NULL: never mind.

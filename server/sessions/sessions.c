@@ -59,7 +59,7 @@ static void submit(void *context, struct submission *submission)
     core_loop_submit(sessions->loop, submission);
 }
 
-static void barrier(void *context, struct replica_read *read)
+static void barrier(void *context, struct read_wait *read)
 {
     struct sessions *sessions = context;
 

@@ -167,7 +167,7 @@ static void port_submit(void *context, struct submission *submission)
     replica_submit(node->replica, submission);
 }
 
-static void port_barrier(void *context, struct replica_read *read)
+static void port_barrier(void *context, struct read_wait *read)
 {
     struct node *node = context;
 

@@ -43,11 +43,11 @@ static bool in_contact(void *context)
 }
 
 struct barrier {
-    struct replica_read read;
+    struct read_wait read;
     struct read_wait *wait;
 };
 
-static void passed(struct replica_read *read, enum error error)
+static void passed(struct read_wait *read, enum error error)
 {
     struct barrier *barrier = CONTAINER_OF(read, struct barrier, read);
 

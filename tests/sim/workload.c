@@ -50,7 +50,7 @@ struct workload {
 // One attempt of an operation at one node.
 struct request {
     struct submission submission;
-    struct replica_read read;
+    struct read_wait read;
     struct read_wait renewal;
     struct node *node;
     struct client *client;
@@ -367,7 +367,7 @@ static void look(struct world *world, struct node *node, struct client *client)
     finish(world, client, OPERATION_OK, ERROR_OK);
 }
 
-static void on_read(struct replica_read *read, enum error error)
+static void on_read(struct read_wait *read, enum error error)
 {
     struct request *request = CONTAINER_OF(read, struct request, read);
     struct node *node = request->node;
@@ -399,7 +399,7 @@ static void renew(struct request *request)
 }
 
 // The node did not know the session: it does now, or the session does not exist.
-static void on_known(struct replica_read *read, enum error error)
+static void on_known(struct read_wait *read, enum error error)
 {
     struct request *request = CONTAINER_OF(read, struct request, read);
     const struct operation *operation = operation_of(request->node->world, request->client);

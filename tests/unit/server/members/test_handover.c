@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whoever waits for a leader is told when it leads, or when his time is over, and only one is wanted at a time.
 #include "server/members/handover.h"
-#include "server/members/wishes.h"
+#include "server/replication/waiters.h"
 
 #include "tests/unit/cmocka_test.h"
 
@@ -13,50 +13,80 @@ static void note(struct read_wait *wait, enum error error)
     answers[wait - waits] = error;
 }
 
-static void add(struct wishes *wishes, size_t at, uint16_t leader, uint64_t deadline_ns)
+static void add(struct waiters *waiters, size_t at, uint16_t leader, uint64_t deadline_ns)
 {
     answers[at] = ERROR_COUNT;
     waits[at] = (struct read_wait){.leader = leader, .deadline_ns = deadline_ns, .complete = note};
-    wishes_add(wishes, &waits[at]);
+    waiters_add(waiters, &waits[at]);
 }
 
 static void wishes_come_true_one_after_the_other(void **state)
 {
-    struct wishes wishes;
+    struct waiters waiters;
 
     (void)state;
-    wishes_init(&wishes);
-    assert_int_equal(wishes_heir(&wishes), 0);
-    add(&wishes, 0, 2, 100);
-    add(&wishes, 1, 3, 100);
-    add(&wishes, 2, 2, 100);
-    wishes_look(&wishes, 1, FORMAT_FIRST, 50);
+    waiters_init(&waiters);
+    assert_int_equal(waiters_wishes(&waiters).heir, 0);
+    add(&waiters, 0, 2, 100);
+    add(&waiters, 1, 3, 100);
+    add(&waiters, 2, 2, 100);
+    waiters_look(&waiters, 1, FORMAT_FIRST, 50);
     assert_int_equal(answers[0], ERROR_COUNT);
-    assert_int_equal(wishes_heir(&wishes), 2);
-    wishes_look(&wishes, 2, FORMAT_FIRST, 60);
+    assert_int_equal(waiters_wishes(&waiters).heir, 2);
+    waiters_look(&waiters, 2, FORMAT_FIRST, 60);
     assert_int_equal(answers[0], ERROR_OK);
     assert_int_equal(answers[1], ERROR_COUNT);
     assert_int_equal(answers[2], ERROR_OK);
-    assert_int_equal(wishes_heir(&wishes), 3);
-    wishes_look(&wishes, 3, FORMAT_FIRST, 100); // at the last moment
+    assert_int_equal(waiters_wishes(&waiters).heir, 3);
+    waiters_look(&waiters, 3, FORMAT_FIRST, 100); // at the last moment
     assert_int_equal(answers[1], ERROR_OK);
-    assert_int_equal(wishes_heir(&wishes), 0);
-    wishes_deinit(&wishes);
+    assert_int_equal(waiters_wishes(&waiters).heir, 0);
+    waiters_deinit(&waiters);
 }
 
 static void who_waits_too_long_is_told_so(void **state)
 {
-    struct wishes wishes;
+    struct waiters waiters;
 
     (void)state;
-    wishes_init(&wishes);
-    add(&wishes, 0, 2, 100);
-    add(&wishes, 1, 3, 200);
-    wishes_look(&wishes, 0, FORMAT_FIRST, 100);
+    waiters_init(&waiters);
+    add(&waiters, 0, 2, 100);
+    add(&waiters, 1, 3, 200);
+    waiters_look(&waiters, 0, FORMAT_FIRST, 100);
     assert_int_equal(answers[0], ERROR_BEHIND);
     assert_int_equal(answers[1], ERROR_COUNT);
-    wishes_deinit(&wishes);
+    waiters_deinit(&waiters);
     assert_int_equal(answers[1], ERROR_DRAINING);
+}
+
+static void each_kind_of_wait_ends_by_its_own_event(void **state)
+{
+    struct waiters waiters;
+
+    (void)state;
+    waiters_init(&waiters);
+    waits[0] = (struct read_wait){.min_zxid = 5, .deadline_ns = 100, .complete = note};
+    waits[1] = (struct read_wait){.wish = {.format = 7}, .deadline_ns = 100, .complete = note};
+    answers[0] = answers[1] = ERROR_COUNT;
+    waiters_add(&waiters, &waits[0]);
+    waiters_add(&waiters, &waits[1]);
+    add(&waiters, 2, 3, 100);
+    assert_int_equal(waiters_wishes(&waiters).heir, 3);
+    assert_int_equal(waiters_wishes(&waiters).format.format, 7);
+    waiters_advance(&waiters, 4);
+    waiters_look(&waiters, 1, 6, 50);
+    assert_int_equal(answers[0], ERROR_COUNT);
+    waiters_advance(&waiters, 5);
+    assert_int_equal(answers[0], ERROR_OK);
+    assert_int_equal(answers[1], ERROR_COUNT);
+    waiters_look(&waiters, 1, 7, 50);
+    assert_int_equal(answers[1], ERROR_OK);
+    assert_int_equal(answers[2], ERROR_COUNT);
+    assert_int_equal(waiters_wishes(&waiters).format.format, 0);
+    answers[0] = ERROR_COUNT;
+    waiters_add(&waiters, &waits[0]);
+    assert_int_equal(answers[0], ERROR_OK);
+    waiters_deinit(&waiters);
 }
 
 // Node 1 leads ballot 7; a client of node 2 wants node 3.
@@ -87,6 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(wishes_come_true_one_after_the_other),
         cmocka_unit_test(who_waits_too_long_is_told_so),
+        cmocka_unit_test(each_kind_of_wait_ends_by_its_own_event),
         cmocka_unit_test(the_leader_hears_of_wishes_in_its_ballot),
     };
 

@@ -643,12 +643,12 @@ static void full_disk_takes_only_what_shrinks(void **state)
 }
 
 struct test_read {
-    struct replica_read read;
+    struct read_wait read;
     unsigned answers;
     enum error error;
 };
 
-static void complete_read(struct replica_read *read, enum error error)
+static void complete_read(struct read_wait *read, enum error error)
 {
     struct test_read *test = (struct test_read *)read;
 

@@ -26,7 +26,7 @@ struct stage {
     uint16_t sent_to;
     struct fifo submissions;
     unsigned submitted;
-    struct replica_read *barrier; // the last one that began
+    struct read_wait *barrier; // the last one that began
     unsigned barriers;
     unsigned wakes;
 };
@@ -56,7 +56,7 @@ static void submit(void *context, struct submission *submission)
     stage->submitted++;
 }
 
-static void barrier(void *context, struct replica_read *read)
+static void barrier(void *context, struct read_wait *read)
 {
     struct stage *stage = context;
 
@@ -232,7 +232,7 @@ static void renew(struct stage *stage, struct client *client, uint64_t id)
 
 static void pass_barrier(struct stage *stage, enum error error)
 {
-    struct replica_read *read = stage->barrier;
+    struct read_wait *read = stage->barrier;
 
     assert_non_null(read);
     stage->barrier = NULL;
