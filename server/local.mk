@@ -10,9 +10,13 @@ server_libserver_a_SOURCES = \
 	server/tree_room.c server/tree_room.h \
 	server/names.c server/names.h \
 	server/node.c server/node.h \
+	server/node_apply.c \
 	server/node_backend.c \
 	server/node_internal.h \
+	server/node_loop.c \
 	server/node_metrics.c server/node_metrics.h \
+	server/node_network.c \
+	server/node_peers.c \
 	server/node_ports.c \
 	server/node_upgrade.c \
 	server/options.c server/options.h \
@@ -62,7 +66,6 @@ server_libserver_a_SOURCES = \
 	server/members/start_status.c server/members/start_status.h \
 	server/members/steward.c server/members/steward.h \
 	server/members/succession.c server/members/succession.h \
-	server/replication/applier.c server/replication/applier.h \
 	server/replication/core_loop.c server/replication/core_loop.h \
 	server/replication/fitness.c server/replication/fitness.h \
 	server/replication/flush_group.c server/replication/flush_group.h \
@@ -81,7 +84,6 @@ server_libserver_a_SOURCES = \
 	server/sessions/renewals.c server/sessions/renewals.h \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
 	server/sessions/session_keeper.c server/sessions/session_keeper.h \
-	server/sessions/sessions.c server/sessions/sessions.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h
 
 bin_PROGRAMS += curlewd

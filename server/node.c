@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Assembly: the parts of a node are started in the order of their needs, and stopped in that of the ring
-// that node_ports.c describes.
+// that node_internal.h describes.
 #include "server/node.h"
 
 #include <stdio.h>
@@ -56,18 +56,22 @@ static uint64_t silence_ms(const struct options *options)
     return silence > SILENCE_MIN_MS ? silence : SILENCE_MIN_MS;
 }
 
+static struct network_settings network_of(const struct node *node)
+{
+    return (struct network_settings){.list = &node->list,
+                                     .self = node->self,
+                                     .tls = tls_of(node->options),
+                                     .secret = given(node->options->peer_secret),
+                                     .silence_ms = node->silence_ms};
+}
+
 // Whom nobody can reach founds a cluster of its own at once.
 static enum error found(struct node *node, struct failure *failure)
 {
     struct cluster_member self = {.node = node->identity.node};
     uint8_t cluster[16];
-    struct founding_settings settings = {.disk = node->disk,
-                                         .list = &node->list,
-                                         .self = node->self,
-                                         .tls = tls_of(node->options),
-                                         .secret = given(node->options->peer_secret),
-                                         .silence_ms = silence_ms(node->options),
-                                         .start = &node->start};
+    struct founding_settings settings = {
+        .disk = node->disk, .network = network_of(node), .start = &node->start};
 
     if (node->identity.member_count > 0)
         return genesis_check_list(&node->identity, &node->list, failure);
@@ -181,24 +185,6 @@ static void start_courier(struct node *node)
     node->courier = courier_start(&settings, &ports);
 }
 
-static enum error open_network(struct node *node, const struct paxos *paxos,
-                               struct failure *failure)
-{
-    struct paxos_status status;
-
-    paxos_status(paxos, &status);
-    struct network_settings settings = {.list = &node->list,
-                                        .self = node->self,
-                                        .tls = tls_of(node->options),
-                                        .secret = given(node->options->peer_secret),
-                                        .silence_ms = silence_ms(node->options),
-                                        .log_end = status.last};
-    struct network_ports ports = node_network_ports(node);
-
-    return network_open(core_loop_uv(node->loop), &settings, node->disk, &node->identity, &ports,
-                        &node->network, failure);
-}
-
 static void start_registrar(struct node *node)
 {
     struct registrar_ports ports = node_registrar_ports(node);
@@ -229,62 +215,36 @@ static enum error require_place(const struct node *node, struct failure *failure
                        (unsigned)node->identity.node);
 }
 
-static void start_applier(struct node *node)
-{
-    struct applier_events events = node_applier_events(node);
-    struct live_view live;
-
-    if (live_acquire(node->live, &live) != ERROR_OK)
-        fatal_exit("the recovered state could not be read", ERROR_IO);
-    struct state_position position = *view_position(live.view);
-    live_release(node->live, &live);
-    atomic_store(&node->zxid, position.zxid);
-    waiters_advance(&node->waiters, position.zxid);
-    digests_note(&node->digests, &position);
-    replica_note_format(node->replica, position.format);
-    if (!node_is_alone(node))
-        network_note_format(node->network, position.format);
-    node->applier = applier_start(node->live, &events);
-}
-
 // The loop does not run yet, so nobody is heard before everything else is there.
-static enum error prepare_loop(struct node *node, const struct paxos *paxos,
-                               struct failure *failure)
-{
-    struct core_loop_ports ports = node_loop_ports(node);
-
-    node->loop = core_loop_new(&node->identity, &ports);
-    start_registrar(node);
-    enum error error = require_place(node, failure);
-    return error == ERROR_OK && node->self.port != 0 ? open_network(node, paxos, failure) : error;
-}
-
-static void start_threads(struct node *node, const struct recovery_result *recovered)
+static enum error prepare_loop(struct node *node, struct paxos *paxos, struct failure *failure)
 {
     struct replica_ports ports = node_replica_ports(node);
     struct replica_settings settings = {.heartbeat_us = node->options->heartbeat_ms * 1000,
                                         .seed = random_u64(),
                                         .round_us = ROUND_US,
                                         .flush_us = node->opening_ns / 1000};
-    struct sessions_settings sessions_settings = {.node = node->identity.node,
-                                                  .boot = node->identity.boot_count,
-                                                  .contact_ns = silence_ms(node->options) * 1000000,
-                                                  .expirations = &node->metrics.expirations};
+    struct network_settings network = network_of(node);
 
-    node->replica = replica_new(recovered->paxos, &node->identity, &settings, &ports);
-    node->writer = journal_writer_start(node->journal, node_on_persisted, node);
-    node->sessions = sessions_start(node->loop, node->live, &sessions_settings);
-    start_applier(node);
-    start_keeper(node, recovered);
-    if (!node_is_alone(node))
-        start_courier(node);
-    // Before the loop starts: afterwards these members could replace newer ones, and a node that
-    // has just joined would be overlooked. No test: the race is too short to hit.
-    node_follow_members(node);
-    node_metrics_note_leader(&node->metrics, false);
-    core_loop_start(node->loop, node->replica, node->network);
-    if (!node_is_alone(node))
-        start_succession(node);
+    node->replica = replica_new(paxos, &node->identity, &settings, &ports);
+    node_loop_init(node);
+    start_registrar(node);
+    enum error error = require_place(node, failure);
+    if (error != ERROR_OK || node->self.port == 0)
+        return error;
+    network.log_end = replica_status(node->replica)->last;
+    return network_open(node, &network, failure);
+}
+
+static void start_sessions(struct node *node)
+{
+    struct session_keeper_settings settings = {.contact_ns = node->silence_ms * 1000000,
+                                               .heard = &node->heard};
+    struct session_keeper_ports ports = node_session_ports(node);
+    struct departures_ports departures = node_departures_ports(node);
+
+    node->session_keeper = session_keeper_new(&settings, &ports);
+    node->departures = departures_new(&departures, &node->heard);
+    node->reaper = reaper_start(node->loop, node->live);
 }
 
 static enum error start_parts(struct node *node, struct failure *failure)
@@ -292,14 +252,21 @@ static enum error start_parts(struct node *node, struct failure *failure)
     struct recovery_result recovered;
 
     enum error error = recover(node, &recovered, failure);
+    if (error == ERROR_OK)
+        error = prepare_loop(node, recovered.paxos, failure);
     if (error != ERROR_OK)
         return error;
-    error = prepare_loop(node, recovered.paxos, failure);
-    if (error == ERROR_OK)
-        start_threads(node, &recovered);
-    else
-        paxos_free(recovered.paxos);
-    return error;
+    node->writer = journal_writer_start(node->journal, node->loop, &node->metrics.flush,
+                                        &node->metrics.flush_us);
+    start_sessions(node);
+    node_apply_start(node);
+    start_keeper(node, &recovered);
+    if (!node_is_alone(node))
+        start_courier(node);
+    node_loop_start(node);
+    if (!node_is_alone(node))
+        start_succession(node);
+    return ERROR_OK;
 }
 
 static void log_address(const struct node *node, const char *message)
@@ -450,6 +417,7 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
         .path = options->data_dir, .id = (uint16_t)options->id, .list = &node->list};
 
     node->options = options;
+    node->silence_ms = silence_ms(options);
     node->lobby = lobby_start(&lobby_limits);
     waiters_init(&node->waiters);
     digests_init(&node->digests);
@@ -504,24 +472,27 @@ void node_stop(struct node *node)
         return;
     atomic_store(&node->draining, true);
     succession_stop(node->succession);
-    sessions_drain(node->sessions);
-    if (node->loop != NULL)
+    if (node->core.started) {
+        reaper_stop(node->reaper);
+        session_keeper_drain(node->session_keeper);
+        departures_drain(node->departures);
         core_loop_drain(node->loop);
-    if (node->keeper != NULL)
         keeper_drain(node->keeper);
+    }
     lobby_drain(node->lobby);
     api_stop(node->api);
-    if (node->loop != NULL)
-        core_loop_stop(node->loop);
+    node_loop_stop(node);
     courier_stop(node->courier);
     journal_writer_stop(node->writer);
-    applier_stop(node->applier);
+    node_apply_stop(node);
     zookeeper_free(node->zookeeper);
     // After the catch-up thread, which calls the keeper while it receives a checkpoint. No test: it
     // needs SIGTERM during a transfer, in a build with TSan.
     keeper_stop(node->keeper);
-    core_loop_free(node->loop);
-    sessions_free(node->sessions);
+    node_loop_free(node);
+    reaper_free(node->reaper);
+    session_keeper_free(node->session_keeper);
+    departures_free(node->departures);
     registrar_free(node->registrar);
     succession_free(node->succession);
     waiters_deinit(&node->waiters);

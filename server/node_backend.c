@@ -13,7 +13,7 @@
 // age reaches two rounds of heartbeats, and a round takes up to 1.2 heartbeats.
 enum { CONTACT_MS = 2000, CONTACT_HEARTBEATS = 3 };
 
-static void submit(void *context, struct submission *submission)
+void node_submit(void *context, struct submission *submission)
 {
     struct node *node = context;
 
@@ -39,7 +39,7 @@ static void read_later(void *context, struct read_wait *wait)
     struct node *node = context;
 
     if (wait->renew != 0)
-        sessions_renew(node->sessions, wait);
+        session_keeper_renew(node->session_keeper, wait);
     else if (wait->barrier && wait->leader == 0 && wait->wish.format == 0)
         core_loop_read(node->loop, wait);
     else
@@ -50,14 +50,16 @@ static bool touch(void *context, uint64_t session, const uint8_t *proof)
 {
     struct node *node = context;
 
-    return sessions_touch(node->sessions, session, proof);
+    return session_keeper_touch(node->session_keeper, session, proof);
 }
 
 static void name_stream(void *context, struct session_binding *binding)
 {
     struct node *node = context;
 
-    sessions_name_stream(node->sessions, binding);
+    binding->node = node->identity.node;
+    binding->boot = node->identity.boot_count;
+    binding->counter = atomic_fetch_add(&node->streams, 1) + 1;
 }
 
 static void depart(void *context, uint64_t session, const struct session_binding *binding,
@@ -65,7 +67,7 @@ static void depart(void *context, uint64_t session, const struct session_binding
 {
     struct node *node = context;
 
-    sessions_depart(node->sessions, session, binding, grace_ms);
+    departures_add(node->departures, session, binding, grace_ms);
 }
 
 static uint64_t staleness_ms(void *context)
@@ -150,22 +152,7 @@ static void metrics(void *context, struct buffer *text)
     struct node_status now = {0};
 
     status(context, &now);
-    struct node_metrics_sources sources = {.identity = &node->identity,
-                                           .metrics = &node->metrics,
-                                           .ready = now.serving,
-                                           .disk_full = now.disk_full,
-                                           .damaged = now.damaged,
-                                           .open = !node->entrance.entry.closed,
-                                           .staleness_ms = UINT64_MAX};
-
-    if (atomic_load(&node->serving)) {
-        sources.loop = node->loop;
-        sources.live = node->live;
-        sources.journal = node->journal;
-        sources.disk = node->disk;
-        sources.staleness_ms = staleness_ms(context);
-    }
-    node_metrics_write(&sources, text);
+    node_metrics_write(node, &now, now.starting ? UINT64_MAX : staleness_ms(node), text);
     certificates_metrics(node->certificates, text);
     if (node->zookeeper != NULL)
         zookeeper_metrics(node->zookeeper, text);
@@ -210,7 +197,7 @@ static bool has_room(void *context, uint64_t bytes)
 struct backend node_backend(struct node *node)
 {
     return (struct backend){.context = node,
-                            .submit = submit,
+                            .submit = node_submit,
                             .submit_all = submit_all,
                             .status = status,
                             .read_at_once = read_at_once,

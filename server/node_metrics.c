@@ -12,6 +12,7 @@
 #include "base/exposition.h"
 #include "base/log_queue.h"
 #include "config.h"
+#include "server/node_internal.h"
 
 enum { LABELS_MAX = 96 };
 
@@ -19,32 +20,34 @@ static const uint64_t ns_per_s = 1000000000;
 
 // ---- Consensus ---------------------------------------------------------------------------------
 
-static void write_identity(struct buffer *text, const struct node_metrics_sources *sources)
+static void write_identity(struct buffer *text, const struct node *node,
+                           const struct node_status *now)
 {
     exposition_family(text, "curlew_build_info", "gauge", "The version that runs.");
     exposition_number(text, "curlew_build_info", "version=\"" PACKAGE_VERSION "\"", 1);
-    exposition_gauge(text, "curlew_node_id", "Number of this node.", sources->identity->node);
-    exposition_gauge(text, "curlew_ready", "Whether /readyz answers 200.", sources->ready);
+    exposition_gauge(text, "curlew_node_id", "Number of this node.", node->identity.node);
+    exposition_gauge(text, "curlew_ready", "Whether /readyz answers 200.", now->serving);
     exposition_gauge(text, "curlew_disk_full", "Whether only reads and deletes are served.",
-                     sources->disk_full);
+                     now->disk_full);
     exposition_gauge(text, "curlew_disk_damaged",
-                     "Whether a file was damaged or unreadable since the start.", sources->damaged);
-    exposition_gauge(text, "curlew_access_open", "Whether clients need no token.", sources->open);
+                     "Whether a file was damaged or unreadable since the start.", now->damaged);
+    exposition_gauge(text, "curlew_access_open", "Whether clients need no token.",
+                     !node->entrance.entry.closed);
 }
 
-static void write_leadership(struct buffer *text, const struct node_metrics_sources *sources,
-                             const struct paxos_status *status)
+static void write_leadership(struct buffer *text, const struct node *node,
+                             const struct paxos_status *status, uint64_t staleness_ms)
 {
     exposition_gauge(text, "curlew_has_leader", "Whether this node knows a leader.",
                      status->leader != 0);
     exposition_gauge(text, "curlew_is_leader", "Whether this node leads and serves.",
                      status->role == PAXOS_LEADER && status->serving);
     exposition_counter(text, "curlew_leader_changes_total", "Leaders that this node has seen.",
-                       counter_read(&sources->metrics->elections));
-    if (sources->staleness_ms != UINT64_MAX) {
+                       counter_read(&node->metrics.elections));
+    if (staleness_ms != UINT64_MAX) {
         exposition_family(text, "curlew_staleness_seconds", "gauge",
                           "How old a local read of this node may be.");
-        exposition_seconds(text, "curlew_staleness_seconds", NULL, sources->staleness_ms * 1000000);
+        exposition_seconds(text, "curlew_staleness_seconds", NULL, staleness_ms * 1000000);
     }
 }
 
@@ -69,7 +72,7 @@ static void peer_labels(char into[LABELS_MAX], const struct core_loop_peer *peer
     snprintf(into, LABELS_MAX, "peer=\"%u\"", (unsigned)peer->node);
 }
 
-static void write_peers(struct buffer *text, const struct node_metrics_sources *sources,
+static void write_peers(struct buffer *text, const struct node *node,
                         const struct core_loop_status *status)
 {
     char labels[LABELS_MAX];
@@ -98,7 +101,7 @@ static void write_peers(struct buffer *text, const struct node_metrics_sources *
     for (size_t i = 0; i < status->peer_count; i++) {
         peer_labels(labels, &status->peers[i]);
         exposition_histogram(text, "curlew_peer_rtt_seconds", labels,
-                             &sources->metrics->round_trip[status->peers[i].place]);
+                             &node->metrics.round_trip[status->peers[i].place]);
     }
 }
 
@@ -144,21 +147,21 @@ static void write_state(struct buffer *text, struct live *live)
                      position.history_zxids);
 }
 
-static void write_disk(struct buffer *text, const struct node_metrics_sources *sources)
+static void write_disk(struct buffer *text, const struct node *node)
 {
     struct journal_statistics journal;
     struct state_room room;
     uint64_t free_bytes;
 
-    journal_statistics(sources->journal, &journal);
+    journal_statistics(node->journal, &journal);
     exposition_gauge(text, "curlew_journal_bytes", "Files of the journal, spare ones included.",
                      (journal.segments + journal.spares) * JOURNAL_SEGMENT_BYTES);
     exposition_counter(text, "curlew_journal_written_bytes_total", "Written to the journal.",
                        journal.appended_bytes);
-    if (live_room(sources->live, 0, &room) == ERROR_OK)
+    if (live_room(node->live, 0, &room) == ERROR_OK)
         exposition_gauge(text, "curlew_store_bytes", "Pages in use of the live tree.",
                          room.used_bytes);
-    if (sources->disk->operations->free_bytes(sources->disk, "", &free_bytes) == ERROR_OK)
+    if (node->disk->operations->free_bytes(node->disk, "", &free_bytes) == ERROR_OK)
         exposition_gauge(text, "curlew_disk_free_bytes",
                          "Free space of the data directory's file system.", free_bytes);
 }
@@ -213,23 +216,24 @@ static void write_process(struct buffer *text)
                        duration_ns(usage.ru_utime) + duration_ns(usage.ru_stime));
 }
 
-void node_metrics_write(const struct node_metrics_sources *sources, struct buffer *text)
+void node_metrics_write(struct node *node, const struct node_status *now, uint64_t staleness_ms,
+                        struct buffer *text)
 {
     struct core_loop_status status = {0};
 
-    write_identity(text, sources);
+    write_identity(text, node, now);
     write_process(text);
-    if (sources->loop == NULL) {
-        write_leadership(text, sources, &status.paxos);
+    if (now->starting) {
+        write_leadership(text, node, &status.paxos, staleness_ms);
         return;
     }
-    core_loop_status(sources->loop, &status);
-    write_leadership(text, sources, &status.paxos);
-    write_log(text, &status.paxos, core_loop_outstanding(sources->loop));
-    write_peers(text, sources, &status);
-    write_durations(text, sources->metrics);
-    write_state(text, sources->live);
-    write_disk(text, sources);
+    core_loop_status(node->loop, &status);
+    write_leadership(text, node, &status.paxos, staleness_ms);
+    write_log(text, &status.paxos, replica_outstanding(node->replica));
+    write_peers(text, node, &status);
+    write_durations(text, &node->metrics);
+    write_state(text, node->live);
+    write_disk(text, node);
 }
 
 // ---- For ZooKeeper's tools -----------------------------------------------------------------------

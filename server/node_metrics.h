@@ -6,9 +6,9 @@
 #include "base/bytes.h"
 #include "base/metrics.h"
 #include "edge/figures.h"
-#include "server/replication/core_loop.h"
-#include "storage/durable/journal.h"
-#include "storage/state/live.h"
+#include "edge/status.h"
+
+struct node;
 
 // What the threads of the node add to.
 struct node_metrics {
@@ -25,23 +25,10 @@ struct node_metrics {
     atomic_uint_fast64_t open_files, open_files_ns; // the last count, and its time
 };
 
-// What is looked at when somebody asks. Before the node serves there is no more than an identity.
-struct node_metrics_sources {
-    const struct identity *identity;
-    struct node_metrics *metrics;
-    struct core_loop *loop; // NULL: the node is starting
-    struct live *live;
-    struct journal *journal;
-    struct disk *disk;
-    bool ready;
-    bool disk_full;
-    bool damaged;          // a file of the disk was
-    bool open;             // clients need no token
-    uint64_t staleness_ms; // of a local read; UINT64_MAX: unknown
-};
-
-// Appends everything that there is. What cannot be read is left out. Thread: any.
-void node_metrics_write(const struct node_metrics_sources *sources, struct buffer *text);
+// Appends everything that there is. What cannot be read is left out. staleness_ms: of a local read;
+// UINT64_MAX: unknown. Thread: any.
+void node_metrics_write(struct node *node, const struct node_status *now, uint64_t staleness_ms,
+                        struct buffer *text);
 // The node has begun to look for a leader, has found one, or has lost it. Thread: the core loop's, once it runs.
 void node_metrics_note_leader(struct node_metrics *metrics, bool known);
 // Fills in the figures of consensus, disk and process. Thread: any.

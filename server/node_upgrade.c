@@ -1,36 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node's part in an upgrade: it compares its state with those of its peers, and as the leader
-// switches the format when the rules of edge/upgrade.h allow it.
+// The leader's part in an upgrade: it switches the format when the rules of edge/upgrade.h allow it.
 #include <inttypes.h>
 
-#include "base/clock.h"
 #include "base/log.h"
 #include "edge/upgrade.h"
 #include "server/node_internal.h"
-
-void node_note_format(struct node *node, uint32_t format)
-{
-    uint32_t before = replica_format(node->replica);
-
-    if (format == before)
-        return;
-    replica_note_format(node->replica, format);
-    log_write(LOG_INFO, "the cluster has switched its format", "before=%u now=%u", before, format);
-}
-
-void node_on_digest(void *context, uint16_t peer, struct slot_digest theirs,
-                    struct comparison *comparison)
-{
-    struct node *node = context;
-    bool known = comparison->likeness == LIKENESS_DIFFERENT;
-
-    digests_compare(&node->digests, theirs, comparison);
-    if (!known && comparison->likeness == LIKENESS_DIFFERENT)
-        log_write(LOG_ERROR, "a peer has a different state",
-                  "peer=%u slot=%" PRIu64
-                  " action=\"see docs/troubleshooting.md, The states differ\"",
-                  (unsigned)peer, comparison->different_slot);
-}
 
 static bool is_granted(const struct node_status *status, const struct format_wish *wish)
 {
@@ -69,18 +43,15 @@ static uint32_t choose_format(struct node *node, const struct node_status *statu
 
 void node_look_at_upgrade(struct node *node)
 {
-    struct paxos_status paxos;
     struct node_status status;
 
     if (!node_is_alone(node))
-        network_note_format(node->network, replica_format(node->replica));
-    core_loop_look(node->loop, &paxos);
-    if (replica_format(node->replica) >= FORMAT_NEWEST || !paxos.serving ||
+        peers_note_format(node->peers, replica_format(node->replica));
+    if (replica_format(node->replica) >= FORMAT_NEWEST || !replica_status(node->replica)->serving ||
         atomic_load(&node->draining))
         return;
     node_status(node, &status);
     uint32_t format = choose_format(node, &status);
-    struct replica_time now = {.monotonic_ns = clock_monotonic_ns(), .wall_ms = clock_wall_ms()};
     if (format != 0)
-        replica_switch_format(node->replica, format, now);
+        replica_switch_format(node->replica, format, node_now());
 }

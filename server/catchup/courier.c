@@ -9,7 +9,6 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "server/catchup/errands.h"
 #include "server/fatal.h"
 
 struct courier {
@@ -51,38 +50,12 @@ static void *run(void *argument)
     return NULL;
 }
 
-static void add(struct courier *courier, const struct errand *errand, const void *data)
+void courier_add(struct courier *courier, const struct errand *errand, const void *data)
 {
     pthread_mutex_lock(&courier->lock);
     if (errands_add(courier->errands, errand, data))
         pthread_cond_signal(&courier->wake);
     pthread_mutex_unlock(&courier->lock);
-}
-
-void courier_lagging(struct courier *courier, uint16_t to, paxos_slot from, struct ballot ballot,
-                     paxos_slot executed)
-{
-    add(courier,
-        &(struct errand){.kind = ERRAND_LAGGING,
-                         .node = to,
-                         .from = from,
-                         .ballot = ballot,
-                         .executed = executed},
-        NULL);
-}
-
-void courier_receive(struct courier *courier, uint16_t from, const void *data, size_t length,
-                     paxos_slot executed)
-{
-    add(courier,
-        &(struct errand){
-            .kind = ERRAND_RECEIVE, .node = from, .executed = executed, .length = length},
-        data);
-}
-
-void courier_tick(struct courier *courier)
-{
-    add(courier, &(struct errand){.kind = ERRAND_TICK}, NULL);
 }
 
 struct courier *courier_start(const struct transfer_settings *settings,

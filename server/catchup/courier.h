@@ -3,7 +3,7 @@
 // writing files for a peer waits for nobody but the disk.
 #pragma once
 
-#include "server/catchup/transfer.h"
+#include "server/catchup/errands.h"
 
 struct courier;
 
@@ -13,10 +13,6 @@ struct courier *courier_start(const struct transfer_settings *settings,
 // NULL is allowed.
 void courier_stop(struct courier *courier);
 
-// As transfer_lagging, transfer_receive (the bytes are copied) and transfer_tick; what may be dropped is told at
-// errands_add. Thread: the core loop.
-void courier_lagging(struct courier *courier, uint16_t to, paxos_slot from, struct ballot ballot,
-                     paxos_slot executed);
-void courier_receive(struct courier *courier, uint16_t from, const void *data, size_t length,
-                     paxos_slot executed);
-void courier_tick(struct courier *courier);
+// Queues a copy of the errand and of its frame, or drops them: see errands_add. Thread: the core
+// loop.
+void courier_add(struct courier *courier, const struct errand *errand, const void *data);

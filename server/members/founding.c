@@ -9,7 +9,6 @@
 #include "base/log.h"
 #include "server/members/genesis.h"
 #include "server/members/joining.h"
-#include "server/members/network.h"
 #include "storage/durable/identity.h"
 #include "storage/state/members.h"
 
@@ -59,7 +58,7 @@ static struct other *other_of(struct founding *founding, uint16_t node)
 // Whether this node founds nothing, but asks to be let in.
 static bool joins(const struct founding *founding)
 {
-    const struct peer_list *list = founding->settings->list;
+    const struct peer_list *list = founding->settings->network.list;
 
     return founding->belated ||
            (list->count > 0 && peer_list_find(list, founding->identity->node) == NULL);
@@ -131,7 +130,7 @@ static void give_to_all(struct founding *founding, const struct genesis *genesis
 
 static bool is_first(const struct founding *founding)
 {
-    const struct peer_list *list = founding->settings->list;
+    const struct peer_list *list = founding->settings->network.list;
 
     return list->count == 0 || list->entries[0].node == founding->identity->node;
 }
@@ -184,7 +183,7 @@ static void note_seeker(struct founding *founding, const struct hello *hello)
 // This node asks whom its list names, and is sought by whom its cluster has.
 static void note_cluster(struct founding *founding, const struct hello *hello)
 {
-    bool listed = joining_is_listed(founding->settings->list, hello);
+    bool listed = joining_is_listed(founding->settings->network.list, hello);
     bool was_to_found = !joins(founding);
 
     founding->astray = !listed && (founding->astray || !founding->belated);
@@ -216,8 +215,8 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
     struct other *other = other_of(founding, hello->node);
     struct failure why = {0};
 
-    if (other == NULL || genesis_judge(founding->identity, founding->settings->list, hello, &why) ==
-                             GENESIS_REFUSE) {
+    if (other == NULL || genesis_judge(founding->identity, founding->settings->network.list, hello,
+                                       &why) == GENESIS_REFUSE) {
         peers_refuse(founding->peers, token, why.text);
         return;
     }
@@ -258,7 +257,7 @@ static void take_number(struct founding *founding, const struct hello *hello)
 static void on_stranger(void *context, uint64_t token, const struct hello *hello)
 {
     struct founding *founding = context;
-    const struct peer_list *list = founding->settings->list;
+    const struct peer_list *list = founding->settings->network.list;
     struct failure why = {0};
 
     if (genesis_same_list(founding->identity, list, hello, &why) != ERROR_OK) {
@@ -306,8 +305,8 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     (void)channel;
     if (founding->identity->member_count > 0)
         return;
-    enum error error =
-        genesis_decode(data, length, founding->identity, founding->settings->list, &genesis, &why);
+    enum error error = genesis_decode(data, length, founding->identity,
+                                      founding->settings->network.list, &genesis, &why);
     if (error == ERROR_OK && !is_sought_by_others(founding, &genesis)) {
         finish(founding, store(founding, &genesis));
     } else if (error == ERROR_FOREIGN) {
@@ -347,7 +346,8 @@ static void list_missing(const struct founding *founding, struct buffer *into)
 
     for (size_t i = 0; i < founding->other_count; i++) {
         const struct other *other = &founding->others[i];
-        const struct peer_entry *entry = peer_list_find(founding->settings->list, other->node);
+        const struct peer_entry *entry =
+            peer_list_find(founding->settings->network.list, other->node);
         if (entry == NULL || is_here(founding, other))
             continue;
         peer_entry_text(entry, place);
@@ -396,7 +396,7 @@ static void tell(const struct founding *founding)
     }
     list_missing(founding, &missing);
     if (joins(founding)) {
-        const struct host_port *self = &founding->settings->self;
+        const struct host_port *self = &founding->settings->network.self;
         host_port_text(self->host, self->port, place);
         start_status_say(founding->settings->start,
                          founding->identity->node == 0
@@ -453,7 +453,7 @@ static void on_look(uv_timer_t *look)
 
 static void note_others(struct founding *founding)
 {
-    const struct peer_list *list = founding->settings->list;
+    const struct peer_list *list = founding->settings->network.list;
 
     for (size_t i = 0; i < list->count; i++) {
         if (list->entries[i].node != founding->identity->node)
@@ -465,11 +465,6 @@ enum error founding_run(const struct founding_settings *settings, struct identit
                         struct failure *failure)
 {
     struct founding founding = {.settings = settings, .identity = identity, .failure = failure};
-    const struct network_settings network = {.list = settings->list,
-                                             .self = settings->self,
-                                             .tls = settings->tls,
-                                             .secret = settings->secret,
-                                             .silence_ms = settings->silence_ms};
     const struct peers_ports ports = {.context = &founding,
                                       .hello = on_hello,
                                       .stranger = on_stranger,
@@ -482,7 +477,7 @@ enum error founding_run(const struct founding_settings *settings, struct identit
     note_others(&founding);
     int failed = uv_loop_init(&founding.uv);
     ASSERT(failed == 0);
-    struct peers_settings peers_settings = network_peers(&network, identity, &addresses);
+    struct peers_settings peers_settings = network_peers(&settings->network, identity, &addresses);
     founding.hello = peers_settings.hello;
     enum error error = peers_open(&founding.uv, &peers_settings, &ports, &founding.peers, failure);
     if (error == ERROR_OK) {

@@ -5,18 +5,13 @@
 // time.
 #pragma once
 
-#include "paxos/net/peers.h"
-#include "server/members/peer_list.h"
+#include "server/members/network.h"
 #include "server/members/start_status.h"
 #include "storage/durable/disk.h"
 
 struct founding_settings {
     struct disk *disk;
-    const struct peer_list *list;
-    struct host_port self; // where the others reach this node
-    struct peer_tls tls;
-    const char *secret; // as in peers_settings
-    uint64_t silence_ms;
+    struct network_settings network;
     struct start_status *start; // is told whom the founding waits for
 };
 

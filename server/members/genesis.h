@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The founding of a cluster by blank nodes, and who may belong to it: what a node makes of another's
 // hello, and the one frame that passes between them. No socket and no file: server/members/founding.c and
-// server/members/network.c carry it out.
+// server/node_network.c carry it out.
 //
 // All listed nodes must be present, blank, and started with the same list. Then the one with the lowest
 // id makes {cluster, every node and incarnation}, stores it and gives it to the others, who take it only

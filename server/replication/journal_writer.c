@@ -15,8 +15,9 @@
 
 struct journal_writer {
     struct journal *journal;
-    journal_writer_done done;
-    void *context;
+    struct core_loop *loop;
+    struct histogram *flush;
+    struct summary *flush_us;
     pthread_t thread;
     struct mailbox jobs;
     struct flush_group group; // that is written
@@ -36,7 +37,10 @@ static void write_group(struct journal_writer *writer)
         journal_append(writer->journal, group->records, group->count, &group->scalars);
     if (error != ERROR_OK)
         fatal_exit("the journal could not be written", error);
-    writer->done(writer->context, group->persist_sequence, clock_monotonic_ns() - began_ns);
+    uint64_t took_ns = clock_monotonic_ns() - began_ns;
+    histogram_observe(writer->flush, took_ns);
+    summary_observe(writer->flush_us, took_ns / 1000);
+    core_loop_persisted(writer->loop, group->persist_sequence);
 }
 
 static void *run(void *argument)
@@ -56,14 +60,15 @@ static void *run(void *argument)
     return NULL;
 }
 
-struct journal_writer *journal_writer_start(struct journal *journal, journal_writer_done done,
-                                            void *context)
+struct journal_writer *journal_writer_start(struct journal *journal, struct core_loop *loop,
+                                            struct histogram *flush, struct summary *flush_us)
 {
     struct journal_writer *writer = memory_zalloc(sizeof *writer);
 
     writer->journal = journal;
-    writer->done = done;
-    writer->context = context;
+    writer->loop = loop;
+    writer->flush = flush;
+    writer->flush_us = flush_us;
     mailbox_init(&writer->jobs);
     int failed = pthread_create(&writer->thread, NULL, run, writer);
     ASSERT(failed == 0);

@@ -25,7 +25,8 @@ enum {
 };
 
 struct reaper {
-    struct reaper_ports ports;
+    struct core_loop *loop;
+    struct live *live;
     uint64_t log_time_us; // of the last entry that was seen
     uint64_t seen_ns;     // when it was first seen
     atomic_size_t under_way;
@@ -125,7 +126,7 @@ static void look(struct reaper *reaper)
 {
     struct live_view view;
 
-    if (live_acquire(reaper->ports.live, &view) != ERROR_OK)
+    if (live_acquire(reaper->live, &view) != ERROR_OK)
         return;
     uint64_t now_us = log_time_now_us(reaper, view.view);
     enum error error = view_expired_tokens(view.view, now_us, found_token, reaper);
@@ -133,7 +134,7 @@ static void look(struct reaper *reaper)
         error = view_due(view.view, now_us, found_znode, reaper);
     if (error == ERROR_OK && reaper->found_count < BURST)
         error = view_quotas(view.view, "", 0, found_quota, reaper);
-    live_release(reaper->ports.live, &view);
+    live_release(reaper->live, &view);
     if (error != ERROR_OK)
         fatal_exit("what is due could not be read", error);
 }
@@ -150,7 +151,7 @@ static void propose(struct reaper *reaper)
         reaping->submission.received_ns = clock_monotonic_ns();
         reaping->submission.deadline_ns = reaping->submission.received_ns + REAP_WITHIN_NS;
         atomic_fetch_add(&reaper->under_way, 1);
-        reaper->ports.submit(reaper->ports.context, &reaping->submission);
+        core_loop_submit(reaper->loop, &reaping->submission);
     }
 }
 
@@ -177,7 +178,7 @@ static void *run(void *argument)
         if (atomic_load(&reaper->under_way) > 0)
             continue;
         atomic_store(&reaper->many, false);
-        if (!reaper->ports.leads(reaper->ports.context))
+        if (!core_loop_serving(reaper->loop))
             continue;
         look(reaper);
         propose(reaper);
@@ -185,12 +186,13 @@ static void *run(void *argument)
     return NULL;
 }
 
-struct reaper *reaper_start(const struct reaper_ports *ports)
+struct reaper *reaper_start(struct core_loop *loop, struct live *live)
 {
     struct reaper *reaper = memory_zalloc(sizeof *reaper);
     pthread_condattr_t monotonic;
 
-    reaper->ports = *ports;
+    reaper->loop = loop;
+    reaper->live = live;
     pthread_mutex_init(&reaper->lock, NULL);
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
@@ -203,8 +205,6 @@ struct reaper *reaper_start(const struct reaper_ports *ports)
 
 void reaper_stop(struct reaper *reaper)
 {
-    if (reaper == NULL)
-        return;
     pthread_mutex_lock(&reaper->lock);
     reaper->stopping = true;
     pthread_cond_signal(&reaper->wake);

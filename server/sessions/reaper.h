@@ -3,19 +3,12 @@
 // due, and proposes to delete them; and which quotas are still being counted. What is proposed in vain is proposed again.
 #pragma once
 
-#include "edge/submission.h"
+#include "server/replication/core_loop.h"
 #include "storage/state/live.h"
 
 struct reaper;
 
-struct reaper_ports {
-    void *context;
-    struct live *live;
-    bool (*leads)(void *context);
-    void (*submit)(void *context, struct submission *submission);
-};
-
-struct reaper *reaper_start(const struct reaper_ports *ports);
+struct reaper *reaper_start(struct core_loop *loop, struct live *live);
 // Ends the thread: nothing more is proposed.
 void reaper_stop(struct reaper *reaper);
 // Requires that no proposal is under way any more. NULL is allowed.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The apply thread of a node, as server/replication/applier.c is one: runs of entries in one transaction, answers
+// The apply thread of a node, as server/node_apply.c is one: runs of entries in one transaction, answers
 // once it is visible.
 #include <stdlib.h>
 

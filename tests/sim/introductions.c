@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes meet before they believe each other, as server/members/network.c sees to, and disks are exchanged for
+// Nodes meet before they believe each other, as server/node_network.c sees to, and disks are exchanged for
 // blank or older ones: whoever has met the node before must refuse what comes back.
 #include <inttypes.h>
 #include <string.h>

@@ -36,11 +36,10 @@ struct founder {
 static void *run(void *argument)
 {
     struct founder *founder = argument;
-    const struct founding_settings settings = {.disk = founder->disk,
-                                               .list = &founder->list,
-                                               .self = founder->self,
-                                               .silence_ms = 3000,
-                                               .start = &founder->start};
+    const struct founding_settings settings = {
+        .disk = founder->disk,
+        .network = {.list = &founder->list, .self = founder->self, .silence_ms = 3000},
+        .start = &founder->start};
     struct failure failure = {{0}};
 
     if (founding_run(&settings, &founder->identity, &failure) != ERROR_OK)

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+// The apply thread: the only writer of the live state. It executes runs of decided entries, one
+// write transaction per run, and then tells the other parts. A run is bounded by time: a long queue
+// is executed in several transactions, so that the first answers do not wait for the last entry.
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/mailbox.h"
+#include "base/memory.h"
+#include "server/fatal.h"
+#include "server/node_internal.h"
+
+enum { RUN_NS = 5000000 };
+
+struct job {
+    struct fifo_link link;
+    paxos_slot install;    // load this checkpoint; 0: execute the entry
+    struct entry entry;    // with a reference to its value
+    uint64_t committed_ns; // when it was handed over
+};
+
+// A result that waits for its transaction.
+struct outcome_item {
+    struct origin origin;
+    struct blob *result; // a reference
+    uint64_t committed_ns;
+};
+
+struct applier {
+    pthread_t thread;
+    struct mailbox jobs;
+    struct outcome_item *outcomes; // of the transaction that is open
+    size_t outcome_count;
+    size_t outcome_capacity;
+    uint64_t committed_ns; // of the entry that is executed
+};
+
+void node_apply_entry(void *context, const struct entry *entry)
+{
+    struct node *node = context;
+    struct job *job = memory_alloc(sizeof *job);
+
+    summary_observe(&node->metrics.entry_bytes, entry->value->length);
+    job->install = 0;
+    job->entry = *entry;
+    job->committed_ns = clock_monotonic_ns();
+    blob_ref(entry->value);
+    mailbox_push(&node->applier->jobs, &job->link);
+}
+
+void node_apply_checkpoint(void *context, paxos_slot slot)
+{
+    struct node *node = context;
+    struct job *job = memory_zalloc(sizeof *job);
+
+    job->install = slot;
+    mailbox_push(&node->applier->jobs, &job->link);
+}
+
+// ---- What the other parts are told ---------------------------------------------------------------
+
+static void keep_outcome(void *context, const struct origin *origin, struct blob *result)
+{
+    struct applier *applier = context;
+
+    if (result == NULL)
+        return;
+    if (applier->outcome_count == applier->outcome_capacity) {
+        applier->outcome_capacity = applier->outcome_capacity * 2 + 64;
+        applier->outcomes = memory_realloc(applier->outcomes,
+                                           applier->outcome_capacity * sizeof *applier->outcomes);
+    }
+    applier->outcomes[applier->outcome_count++] = (struct outcome_item){
+        .origin = *origin, .result = blob_ref(result), .committed_ns = applier->committed_ns};
+}
+
+static void hand_out(struct node *node)
+{
+    struct applier *applier = node->applier;
+
+    for (size_t i = 0; i < applier->outcome_count; i++) {
+        struct outcome_item *item = &applier->outcomes[i];
+        replica_result(node->replica, &item->origin, item->result, item->committed_ns);
+        blob_unref(item->result);
+    }
+    applier->outcome_count = 0;
+}
+
+static void note_format(struct node *node, uint32_t format)
+{
+    uint32_t before = replica_format(node->replica);
+
+    if (format == before)
+        return;
+    replica_note_format(node->replica, format);
+    log_write(LOG_INFO, "the cluster has switched its format", "before=%u now=%u", before, format);
+}
+
+static void require_sessions(enum error error)
+{
+    if (error != ERROR_OK)
+        fatal_exit("the sessions could not be read", error);
+}
+
+static void tell_session(struct node *node, uint64_t session)
+{
+    hub_session_changed(node->lobby->hub, session);
+    zookeeper_session_changed(node->zookeeper, session);
+}
+
+static void note_sessions(struct node *node, const struct state *state)
+{
+    require_sessions(session_keeper_changed(node->session_keeper, node->live, state));
+    for (size_t i = 0; i < state_changed_sessions(state); i++)
+        tell_session(node, state_changed_session(state, i));
+}
+
+static void note_members(struct node *node)
+{
+    struct members members;
+
+    registrar_read(node->registrar, node->live);
+    registrar_members(node->registrar, &members);
+    atomic_store(&node->left,
+                 members_is_former(&members, node->identity.node, node->identity.incarnation,
+                                   node->identity.boot_count));
+    core_loop_members_changed(node->loop);
+}
+
+// Everything up to the position is executed and visible, and its results are handed out.
+static void note_applied(struct node *node, const struct state_position *position)
+{
+    waiters_advance(&node->waiters, position->zxid);
+    hub_changed(node->lobby->hub, position->zxid);
+    zookeeper_applied(node->zookeeper, position->zxid);
+    core_loop_applied(node->loop, position->applied);
+    if (atomic_load(&node->left)) {
+        replica_retire(node->replica);
+        session_keeper_retire(node->session_keeper);
+    }
+}
+
+// ---- Checkpoints of other nodes ------------------------------------------------------------------
+
+// The first sequence of this run of the node that the live state has not executed.
+static uint64_t next_own_sequence(struct node *node)
+{
+    struct live_view live;
+    uint64_t next = 0;
+
+    if (live_acquire(node->live, &live) != ERROR_OK ||
+        view_origin(live.view, node->identity.node, node->identity.boot_count, &next) != ERROR_OK)
+        fatal_exit("the installed state could not be read", ERROR_IO);
+    live_release(node->live, &live);
+    return next;
+}
+
+static void install(struct node *node, struct job *job)
+{
+    struct failure failure = {0};
+    struct checkpoint_info info;
+    struct state *state = NULL;
+    enum error error = installer_load(&node->installer, job->install, &state, &info, &failure);
+
+    if (error != ERROR_OK)
+        fatal_exit(failure.text, error);
+    free(job);
+    live_replace(node->live, state);
+    digests_note(&node->digests, &info.position);
+    note_format(node, info.position.format);
+    note_members(node);
+    require_sessions(session_keeper_load(node->session_keeper, node->live));
+    tell_session(node, 0);
+    // A node that has left has lost its row of sequences, so any command may have been executed.
+    replica_installed(node->replica,
+                      atomic_load(&node->left) ? UINT64_MAX : next_own_sequence(node));
+    keeper_installed(node->keeper, &info);
+    counter_add(&node->metrics.installed, 1);
+    log_write(LOG_INFO, "a checkpoint of another node was installed",
+              "slot=%" PRIu64 " zxid=%" PRIu64, info.position.applied, info.position.zxid);
+    atomic_store(&node->zxid, info.position.zxid);
+    note_applied(node, &info.position);
+}
+
+// ---- Entries -------------------------------------------------------------------------------------
+
+static void require(enum error error)
+{
+    if (error != ERROR_OK)
+        fatal_exit("the live state could not be changed", error);
+}
+
+static struct job *job_of(struct fifo_link *link)
+{
+    return CONTAINER_OF(link, struct job, link);
+}
+
+// Executes entries from the front of the queue in one transaction. Results leave last, so a client
+// that has its answer reads what it has written, and finds its zxid in the status of the node.
+static void execute_run(struct node *node, struct fifo *jobs)
+{
+    struct state *state = live_state(node->live);
+    uint64_t began_ns = clock_monotonic_ns();
+    uint64_t until_ns = began_ns + RUN_NS;
+    paxos_slot slot = 0;
+
+    require(state_begin(state));
+    do {
+        struct job *job = job_of(fifo_pop(jobs));
+        ASSERT(slot == 0 || job->entry.slot == slot + 1);
+        node->applier->committed_ns = job->committed_ns;
+        require(state_execute(state, &job->entry, keep_outcome, node->applier));
+        digests_note(&node->digests, state_writing_position(state));
+        slot = job->entry.slot;
+        blob_unref(job->entry.value);
+        free(job);
+    } while (!fifo_empty(jobs) && job_of(jobs->head)->install == 0 &&
+             clock_monotonic_ns() < until_ns);
+    struct state_position position = *state_writing_position(state);
+    require(state_commit(state));
+    histogram_observe(&node->metrics.apply, clock_monotonic_ns() - began_ns);
+    note_format(node, position.format);
+    atomic_store(&node->zxid, position.zxid);
+    if (state_changed_sessions(state) > 0)
+        note_sessions(node, state);
+    if (state_changed_members(state))
+        note_members(node);
+    hand_out(node);
+    note_applied(node, &position);
+}
+
+// ---- The thread ----------------------------------------------------------------------------------
+
+static void *run(void *argument)
+{
+    struct node *node = argument;
+    struct fifo jobs;
+
+    pthread_setname_np(pthread_self(), "apply");
+    while (mailbox_wait(&node->applier->jobs, &jobs)) {
+        while (!fifo_empty(&jobs)) {
+            if (job_of(jobs.head)->install != 0)
+                install(node, job_of(fifo_pop(&jobs)));
+            else
+                execute_run(node, &jobs);
+        }
+    }
+    return NULL;
+}
+
+static void note_recovered(struct node *node)
+{
+    struct live_view live;
+
+    if (live_acquire(node->live, &live) != ERROR_OK)
+        fatal_exit("the recovered state could not be read", ERROR_IO);
+    struct state_position position = *view_position(live.view);
+    live_release(node->live, &live);
+    atomic_store(&node->zxid, position.zxid);
+    waiters_advance(&node->waiters, position.zxid);
+    digests_note(&node->digests, &position);
+    replica_note_format(node->replica, position.format);
+    note_members(node);
+    require_sessions(session_keeper_load(node->session_keeper, node->live));
+}
+
+void node_apply_start(struct node *node)
+{
+    note_recovered(node);
+    node->applier = memory_zalloc(sizeof *node->applier);
+    mailbox_init(&node->applier->jobs);
+    int failed = pthread_create(&node->applier->thread, NULL, run, node);
+    ASSERT(failed == 0);
+}
+
+void node_apply_stop(struct node *node)
+{
+    struct applier *applier = node->applier;
+
+    if (applier == NULL)
+        return;
+    mailbox_close(&applier->jobs);
+    pthread_join(applier->thread, NULL);
+    mailbox_deinit(&applier->jobs);
+    free(applier->outcomes);
+    free(applier);
+}

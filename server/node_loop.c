@@ -1,0 +1,289 @@
+// SPDX-License-Identifier: Apache-2.0
+// The core loop: the thread that runs the replica and the connections to its peers. It never
+// touches a file, the live state or HTTP.
+//
+// A libuv loop with one descriptor to wake it, one timer, and the sockets of the peers. Frames go into the
+// replica as they are read; when the loop has looked at everything there is one turn. It carries in what
+// other threads have handed over, in this order: what was executed, what is durable (both make room), then
+// what is new. What a turn has made is written to the peers at its end.
+//
+// SCHED_BATCH is not used: it gives 7 % more writes on an idle machine, but beside busy processes a
+// write takes 20 ms instead of 0.2.
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+
+#include "base/assert.h"
+#include "base/log.h"
+#include "server/node_internal.h"
+
+enum {
+    TICK_NS = 50000000,
+    DRAIN_MS = 2000, // for what waits when the node is about to end
+    LINGER_MS = 500, // for the last frames to leave
+};
+
+// ---- The end of a turn -------------------------------------------------------------------------
+
+static void log_leader(uint16_t before, const struct paxos_status *status)
+{
+    if (status->leader == 0)
+        log_write(LOG_WARNING, "there is no leader", "before=%u", (unsigned)before);
+    else
+        log_write(LOG_INFO, "the leader is", "node=%u ballot=%" PRIu64 ".%u",
+                  (unsigned)status->leader, status->ballot.round, (unsigned)status->ballot.node);
+}
+
+// What an operator asks first after an incident: who led when.
+static void note_leader(struct node *node, const struct paxos_status *status)
+{
+    if (status->leader == node->core.noted_leader)
+        return;
+    node_metrics_note_leader(&node->metrics, status->leader != 0);
+    if (!node_is_alone(node))
+        log_leader(node->core.noted_leader, status);
+    node->core.noted_leader = status->leader;
+}
+
+static void on_timer(uv_timer_t *timer);
+
+static uint64_t earlier(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+// When replica_tick is due.
+static uint64_t tick_due_ns(const struct node *node)
+{
+    return earlier(replica_deadline_ns(node->replica), node->core.tick_ns + TICK_NS);
+}
+
+// libuv counts milliseconds from the time at which it last looked.
+static void set_timer(struct node *node)
+{
+    uint64_t due_ns = earlier(tick_due_ns(node), replica_round_end_ns(node->replica));
+    uint64_t now_ns = clock_monotonic_ns();
+
+    uint64_t delay_ms = due_ns > now_ns ? (due_ns - now_ns + 999999) / 1000000 : 0;
+    uv_update_time(&node->core.uv);
+    uv_timer_start(&node->core.timer, on_timer, delay_ms, 0);
+}
+
+static void close_handles(struct node *node)
+{
+    node->core.closing = true;
+    uv_close((uv_handle_t *)&node->core.wake, NULL);
+    uv_close((uv_handle_t *)&node->core.timer, NULL);
+    uv_close((uv_handle_t *)&node->core.after_poll, NULL);
+    if (!node_is_alone(node))
+        network_close(node->network, LINGER_MS);
+}
+
+static void end_turn(struct node *node, bool stopping)
+{
+    replica_run(node->replica, node_now());
+    const struct paxos_status *status = replica_status(node->replica);
+    note_leader(node, status);
+    freshness_executed(&node->core.freshness, status->applied);
+    core_loop_publish(node->loop, node->replica, node->core.freshness.fresh_us);
+    if (!node_is_alone(node))
+        peers_flush(node->peers);
+    if (stopping && replica_outstanding(node->replica) == 0)
+        close_handles(node);
+    else
+        set_timer(node);
+}
+
+// ---- Events of other threads -------------------------------------------------------------------
+
+static void send_parcels(struct node *node, struct fifo *parcels)
+{
+    struct fifo_link *link;
+
+    while ((link = fifo_pop(parcels)) != NULL) {
+        struct parcel *parcel = CONTAINER_OF(link, struct parcel, link);
+        node_peers_send(node, parcel->to, PEER_BULK, parcel->data, parcel->length);
+        free(parcel);
+    }
+}
+
+static void carry_in(struct node *node, struct inbox *inbox)
+{
+    struct replica *replica = node->replica;
+    struct fifo_link *link;
+
+    if (inbox->applied != 0)
+        replica_applied(replica, inbox->applied, node_now());
+    if (inbox->persisted != 0)
+        replica_persisted(replica, inbox->persisted, node_now());
+    replica_set_disk_full(replica, atomic_load(&node->disk_full));
+    if (inbox->has_install && keeper_ask(node->keeper, inbox->install.position.slot))
+        keeper_answer(node->keeper, replica_install(replica, &inbox->install, node_now()));
+    if (inbox->members_changed && !node_is_alone(node))
+        network_follow(node->network);
+    if (inbox->change != NULL)
+        core_loop_answer_change(node->loop,
+                                replica_change_members(replica, inbox->change, node_now()));
+    if (inbox->drain)
+        replica_drain(replica, clock_monotonic_ns() + DRAIN_MS * 1000000ull, node_now());
+    while ((link = fifo_pop(&inbox->submissions)) != NULL)
+        replica_submit(replica, CONTAINER_OF(link, struct submission, link));
+    while ((link = fifo_pop(&inbox->reads)) != NULL)
+        replica_read(replica, CONTAINER_OF(link, struct read_wait, link));
+    send_parcels(node, &inbox->parcels);
+}
+
+static void turn(struct node *node)
+{
+    struct inbox inbox = core_loop_take(node->loop);
+
+    node->core.due = false;
+    carry_in(node, &inbox);
+    uint64_t now_ns = clock_monotonic_ns();
+    session_keeper_turn(node->session_keeper, now_ns);
+    departures_turn(node->departures, now_ns);
+    // A new cluster switches before its first write, or with it.
+    if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
+        node_look_at_upgrade(node);
+    end_turn(node, inbox.stopping);
+}
+
+static void on_wake(uv_poll_t *wake, int status, int events)
+{
+    struct node *node = wake->data;
+    eventfd_t ignored;
+
+    (void)status;
+    (void)events;
+    eventfd_read(core_loop_wake_fd(node->loop), &ignored);
+    node->core.due = true;
+}
+
+// ---- Time --------------------------------------------------------------------------------------
+
+// Follows each tick, after the frames that had arrived by then were read.
+static void advance_sessions(struct node *node)
+{
+    uint64_t turn_ns = turns_longest_ns(&node->lobby->turns);
+    uint64_t now_ns = clock_monotonic_ns();
+    uint64_t here_ns = heard_time_is_busy(turn_ns) ? turn_ns : 0;
+    uint64_t elsewhere_ns = node_peers_turn_ns(node, now_ns);
+
+    heard_time_look(&node->heard, now_ns, here_ns > elsewhere_ns ? here_ns : elsewhere_ns);
+    session_keeper_advance(node->session_keeper, heard_time_passed_ns(&node->heard), now_ns);
+}
+
+static void on_after_poll(uv_check_t *check)
+{
+    struct node *node = check->data;
+
+    if (node->core.due && !node->core.closing)
+        turn(node);
+    if (node->core.ticked && !node->core.closing)
+        advance_sessions(node);
+    node->core.ticked = false;
+}
+
+static void tick(struct node *node, uint64_t now_ns)
+{
+    bool in_vain = atomic_load(&node->draining) || atomic_load(&node->left);
+
+    node->core.tick_ns = now_ns;
+    node->core.ticked = true;
+    node_peers_publish(node);
+    waiters_look(&node->waiters, replica_status(node->replica)->leader,
+                 replica_format(node->replica), in_vain ? UINT64_MAX : now_ns);
+    node_look_at_upgrade(node);
+    session_keeper_tick(node->session_keeper, clock_monotonic_ns());
+    registrar_tick(node->registrar);
+    if (node_is_alone(node))
+        return;
+    courier_add(node->courier, &(struct errand){.kind = ERRAND_TICK}, NULL);
+    node_peers_tick(node);
+}
+
+static void tick_replica(struct node *node)
+{
+    for (size_t i = 0; i < node->roster.count; i++) {
+        uint16_t peer = node->roster.peers[i].node;
+        if (peers_queued(node->peers, peer, PEER_CONTROL) > 0)
+            replica_peer_busy(node->replica, peer, node_now());
+    }
+    replica_tick(node->replica, node_now());
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct node *node = timer->data;
+    uint64_t now_ns = clock_monotonic_ns();
+    bool due = now_ns >= tick_due_ns(node);
+
+    if (now_ns >= node->core.tick_ns + TICK_NS)
+        tick(node, now_ns);
+    if (due)
+        tick_replica(node);
+    turn(node);
+}
+
+// ---- Life --------------------------------------------------------------------------------------
+
+static void *run(void *argument)
+{
+    struct node *node = argument;
+
+    pthread_setname_np(pthread_self(), "core");
+    replica_start(node->replica, node_now());
+    end_turn(node, false);
+    uv_run(&node->core.uv, UV_RUN_DEFAULT);
+    return NULL;
+}
+
+void node_loop_init(struct node *node)
+{
+    struct core_thread *core = &node->core;
+
+    node->loop = core_loop_new(node->replica);
+    node_peers_follow(node);
+    int failed = uv_loop_init(&core->uv);
+    ASSERT(failed == 0);
+    failed = uv_poll_init(&core->uv, &core->wake, core_loop_wake_fd(node->loop));
+    ASSERT(failed == 0);
+    uv_timer_init(&core->uv, &core->timer);
+    uv_check_init(&core->uv, &core->after_poll);
+    core->wake.data = core->timer.data = core->after_poll.data = node;
+}
+
+void node_loop_start(struct node *node)
+{
+    struct core_thread *core = &node->core;
+
+    node_metrics_note_leader(&node->metrics, false);
+    if (!node_is_alone(node))
+        peers_note_format(node->peers, replica_format(node->replica));
+    uv_poll_start(&core->wake, UV_READABLE, on_wake);
+    uv_check_start(&core->after_poll, on_after_poll);
+    core->started = pthread_create(&core->thread, NULL, run, node) == 0;
+    ASSERT(core->started);
+}
+
+void node_loop_stop(struct node *node)
+{
+    if (!node->core.started)
+        return;
+    core_loop_stop(node->loop);
+    pthread_join(node->core.thread, NULL);
+}
+
+void node_loop_free(struct node *node)
+{
+    if (node->loop == NULL)
+        return;
+    replica_free(node->replica);
+    if (!node->core.closing)
+        close_handles(node);
+    uv_run(&node->core.uv, UV_RUN_DEFAULT);
+    network_free(node->network);
+    int busy = uv_loop_close(&node->core.uv);
+    ASSERT(busy == 0);
+    core_loop_free(node->loop);
+}

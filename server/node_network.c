@@ -1,0 +1,505 @@
+// SPDX-License-Identifier: Apache-2.0
+// The connections of a running node: which peers are let in, and where their frames go. Thread: the
+// core loop's.
+//
+// A hello waits until the other's boot_count is durable here, which a thread of libuv's pool sees to:
+// the core loop never waits for a disk.
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/fifo.h"
+#include "base/log.h"
+#include "base/memory.h"
+#include "server/fatal.h"
+#include "server/replication/forward.h"
+#include "server/members/genesis.h"
+#include "server/members/joining.h"
+#include "server/members/places.h"
+#include "server/members/recollection.h"
+#include "server/node_internal.h"
+#include "storage/durable/identity.h"
+
+enum { SEEK_MS = 1000 }; // without a member, until it is sought elsewhere
+
+// Something that is being noted in the identity: the boot_count of a hello, or who belongs to the cluster.
+struct introduction {
+    struct fifo_link link;
+    uint64_t token;
+    struct node_met met;
+    struct host_port address; // where it says that it is
+    bool follows;             // the newest members
+    struct identity *next;    // what it becomes with them; NULL: a hello
+    enum error error;
+    struct failure failure;
+};
+
+struct network {
+    struct node *node;
+    uv_loop_t *loop;
+    uv_timer_t seek;
+    struct network_settings settings;
+    struct members members; // as the state says; none: the founders alone
+    struct members noted;   // of them, those that the identity has
+    struct places_known places;
+    struct identity *identity;
+    bool closed;
+    bool noting; // `work` is under way, on the first introduction
+    struct fifo introductions;
+    uv_work_t work;
+    uint16_t blank[PAXOS_NODES_MAX];            // nodes that wait for our genesis; 0: none
+    struct recollection known[PAXOS_NODES_MAX]; // by node modulo the size
+};
+
+// ---- Who is let in ---------------------------------------------------------------------------------
+
+static void note_next(struct network *network);
+
+static void note(uv_work_t *work)
+{
+    struct network *network = work->data;
+    struct introduction *first =
+        CONTAINER_OF(network->introductions.head, struct introduction, link);
+
+    first->error =
+        first->next != NULL
+            ? identity_note_members(network->node->disk, first->next, &first->failure)
+            : identity_meet(network->node->disk, network->identity, &first->met, &first->failure);
+}
+
+static void dial_members(struct network *network)
+{
+    struct network_addresses addresses;
+    struct peers_settings settings =
+        network_peers(&network->settings, network->identity, &addresses);
+
+    peers_set(network->node->peers, settings.others, settings.other_count);
+}
+
+// Closes the connections of members that have left, because `next` may have new holders of their numbers.
+static void drop_former(struct network *network, const struct identity *next)
+{
+    struct identity *identity = network->identity;
+    size_t count = 0;
+
+    for (size_t i = 0; i < identity->member_count; i++) {
+        const struct cluster_member *known = &identity->members[i];
+        const struct cluster_member *now = identity_member(next, known->node);
+        if (now != NULL &&
+            memcmp(now->incarnation, known->incarnation, sizeof now->incarnation) == 0)
+            identity->members[count++] = *known;
+    }
+    identity->member_count = count;
+    dial_members(network);
+}
+
+// Those that stay come first: whatever is sent meanwhile goes to them.
+static void take_members(struct network *network, const struct identity *next)
+{
+    struct paxos_spares spares = {.count = next->member_count};
+
+    drop_former(network, next);
+    network->identity->member_count = next->member_count;
+    memcpy(network->identity->members, next->members, sizeof next->members);
+    dial_members(network);
+    node_peers_follow(network->node);
+    for (size_t i = 0; i < next->member_count; i++)
+        spares.node[i] = next->members[i].node;
+    replica_set_spares(network->node->replica, &spares, node_now());
+    network->node->core.due = true;
+}
+
+static struct recollection *recollection_of(struct network *network, uint16_t node)
+{
+    return &network->known[node % PAXOS_NODES_MAX];
+}
+
+static void let_in(struct network *network, const struct introduction *introduction)
+{
+    recollection_let_in(recollection_of(network, introduction->met.node), &introduction->met);
+    if (places_hear(&network->places, network->identity, introduction->met.node,
+                    &introduction->address))
+        dial_members(network);
+    peers_accept(network->node->peers, introduction->token);
+}
+
+// What a process has written may come when it has ended, behind what its successor says: nobody waits for an answer.
+static void turn_away(struct network *network, const struct introduction *introduction)
+{
+    const struct node_met *met = &introduction->met;
+
+    if (!identity_ran_before(met, &recollection_of(network, met->node)->met))
+        peers_refuse(network->node->peers, introduction->token, introduction->failure.text);
+}
+
+static void noted(uv_work_t *work, int status)
+{
+    struct network *network = work->data;
+    struct introduction *first =
+        CONTAINER_OF(fifo_pop(&network->introductions), struct introduction, link);
+
+    ASSERT(status == 0);
+    network->noting = false;
+    if (first->error != ERROR_OK && first->error != ERROR_FOREIGN)
+        fatal_exit("what a peer said of itself could not be noted", first->error);
+    if (!network->closed && first->next != NULL)
+        take_members(network, first->next);
+    else if (!network->closed && first->error == ERROR_OK)
+        let_in(network, first);
+    else if (!network->closed)
+        turn_away(network, first);
+    free(first->next);
+    free(first);
+    note_next(network);
+}
+
+// Whether the members are others than those that were noted.
+static bool prepare(struct network *network, struct introduction *change)
+{
+    change->next = memory_alloc(sizeof *change->next);
+    *change->next = *network->identity;
+    places_follow(change->next, &network->noted, &network->members);
+    if (network->noted.count == 0)
+        places_take_list(change->next, network->settings.list);
+    network->noted = network->members;
+    // Padding may differ between equal members. Then the identity is written once more than needed.
+    return change->next->member_count != network->identity->member_count ||
+           // NOLINTNEXTLINE(bugprone-suspicious-memory-comparison)
+           memcmp(change->next->members, network->identity->members,
+                  sizeof change->next->members) != 0;
+}
+
+static void note_next(struct network *network)
+{
+    if (network->noting || fifo_empty(&network->introductions))
+        return;
+    struct introduction *first =
+        CONTAINER_OF(network->introductions.head, struct introduction, link);
+    if (first->follows && !prepare(network, first)) {
+        fifo_pop(&network->introductions);
+        free(first->next);
+        free(first);
+        note_next(network);
+        return;
+    }
+    network->noting = true;
+    network->work.data = network;
+    int failed = uv_queue_work(network->loop, &network->work, note, noted);
+    ASSERT(failed == 0);
+}
+
+static void introduce(struct network *network, uint64_t token, const struct hello *hello)
+{
+    struct introduction *introduction = memory_zalloc(sizeof *introduction);
+
+    introduction->token = token;
+    introduction->met =
+        (struct node_met){.node = hello->node, .boot = hello->boot, .runs = hello->runs};
+    memcpy(introduction->met.incarnation, hello->incarnation, sizeof hello->incarnation);
+    introduction->address = hello->address;
+    fifo_push(&network->introductions, &introduction->link);
+    note_next(network);
+}
+
+// Whether the node waits for our genesis.
+static uint16_t *find_blank(struct network *network, uint16_t node)
+{
+    for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
+        if (network->blank[i] == node)
+            return &network->blank[i];
+    }
+    return NULL;
+}
+
+static void note_blank(struct network *network, uint16_t node, bool blank)
+{
+    uint16_t *place = find_blank(network, node);
+
+    if (place != NULL && !blank)
+        *place = 0;
+    if (place != NULL || !blank)
+        return;
+    place = find_blank(network, 0);
+    *(place != NULL ? place : network->blank) = node; // nodes that have left may have been blank
+}
+
+static void on_hello(void *context, uint64_t token, const struct hello *hello)
+{
+    struct network *network = context;
+    struct failure why = {0};
+    enum genesis_verdict verdict =
+        genesis_judge(network->identity, network->settings.list, hello, &why);
+
+    if (verdict == GENESIS_REFUSE ||
+        (verdict == GENESIS_ACCEPT &&
+         joining_require_member(&network->members, hello, &why) != ERROR_OK) ||
+        recollection_refuses(recollection_of(network, hello->node), hello, &why)) {
+        peers_refuse(network->node->peers, token, why.text);
+        return;
+    }
+    note_blank(network, hello->node, verdict == GENESIS_GIVE);
+    if (verdict == GENESIS_GIVE)
+        peers_accept(network->node->peers, token);
+    else
+        introduce(network, token, hello);
+}
+
+// Whether a blank node is a member already, at this address.
+static bool is_entered(const struct members *members, const struct hello *hello,
+                       const char *address)
+{
+    const struct member *row = members_of(members, hello->incarnation);
+
+    return row != NULL && strcmp(row->address, address) == 0;
+}
+
+// For how long nothing was heard of each member, by the rows.
+static void look_for_members(const struct network *network, struct joining_view *view)
+{
+    struct peer_state state;
+
+    for (size_t i = 0; i < network->members.count; i++) {
+        uint16_t node = network->members.row[i].node;
+        const struct cluster_member *member = identity_member(network->identity, node);
+        view->silent_ms[i] = node != network->identity->node;
+        if (view->silent_ms[i] == 0 || member == NULL)
+            continue;
+        peers_state(network->node->peers, node, &state);
+        view->silent_ms[i] = state.connected ? 0 : 1 + uv_now(network->loop) - state.since_ms;
+        view->awaited[i] = member->boot == 0;
+    }
+}
+
+static bool is_expected(const struct network *network, const struct hello *hello)
+{
+    return network->settings.tls.authority != NULL || network->settings.secret != NULL ||
+           joining_is_listed(network->settings.list, hello);
+}
+
+// A node that is none of the others. One that this node does not know yet, though others do, is not answered: when it is
+// known it dials again.
+static void on_stranger(void *context, uint64_t token, const struct hello *hello)
+{
+    struct network *network = context;
+    struct joining_view view = {.identity = network->identity,
+                                .members = &network->members,
+                                .expected = is_expected(network, hello),
+                                .wall_ms = clock_wall_ms()};
+    char address[HOST_PORT_MAX];
+    struct failure why = {0};
+
+    look_for_members(network, &view);
+    enum error error = genesis_same_list(network->identity, network->settings.list, hello, &why);
+    if (error == ERROR_OK)
+        error = joining_judge(&view, hello, &why);
+    if (error != ERROR_OK) {
+        peers_refuse(network->node->peers, token, why.text);
+        return;
+    }
+    if (!hello_is_blank(hello) || !joining_address(hello, address) ||
+        is_entered(&network->members, hello, address))
+        return;
+    struct joiner joiner = {.wish = hello->node, .address = address};
+    memcpy(joiner.incarnation, hello->incarnation, sizeof joiner.incarnation);
+    log_write(LOG_INFO, "a new node asks to be let in", "address=%s", address);
+    registrar_join(network->node->registrar, &joiner);
+}
+
+static void on_up(void *context, uint16_t node, enum peer_channel channel)
+{
+    struct network *network = context;
+    struct buffer frame = {0};
+    struct genesis genesis;
+
+    if (channel != PEER_CONTROL)
+        return;
+    if (find_blank(network, node) == NULL) {
+        log_write(LOG_INFO, "peer connected", "peer=%u", (unsigned)node);
+        replica_peer_up(network->node->replica, node, node_now());
+        network->node->core.due = true;
+        return;
+    }
+    genesis_of(network->identity, &genesis);
+    if (!genesis_date(&genesis, network->identity, &network->members, node))
+        return; // a node with a newer state gives it
+    genesis_encode(&genesis, &frame);
+    peers_send(network->node->peers, node, PEER_CONTROL, frame.data, frame.length);
+    peers_flush(network->node->peers);
+    buffer_deinit(&frame);
+}
+
+// ---- Frames ----------------------------------------------------------------------------------------
+
+static void take_report(struct network *network, uint16_t from, const void *data, size_t length)
+{
+    struct report report;
+
+    if (report_decode(data, length, &report) != ERROR_OK)
+        return;
+    recollection_hear(recollection_of(network, from), from, report.applied);
+    node_peers_hear(network->node, from, &report);
+}
+
+static void on_receive(void *context, uint16_t from, enum peer_channel channel, const void *data,
+                       size_t length)
+{
+    struct network *network = context;
+    struct node *node = network->node;
+
+    (void)channel;
+    if (length == 0)
+        return;
+    switch (*(const uint8_t *)data) {
+    case FRAME_PAXOS:
+    case FRAME_FORWARD:
+        replica_receive(node->replica, from, data, length, node_now());
+        node->core.due = true;
+        break;
+    case FRAME_OFFER:
+    case FRAME_WANT:
+    case FRAME_RANGE:
+        courier_add(node->courier,
+                    &(struct errand){.kind = ERRAND_RECEIVE,
+                                     .node = from,
+                                     .executed = replica_status(node->replica)->applied,
+                                     .length = length},
+                    data);
+        break;
+    case FRAME_REPORT:
+        take_report(network, from, data, length);
+        break;
+    case FRAME_TOUCH:
+    case FRAME_TOUCHED:
+        session_keeper_receive(node->session_keeper, from, data, length);
+        node->core.due = true;
+        break;
+    default:
+        break;
+    }
+}
+
+static void on_down(void *context, uint16_t node)
+{
+    struct network *network = context;
+
+    log_write(LOG_WARNING, "peer disconnected", "peer=%u", (unsigned)node);
+    replica_peer_down(network->node->replica, node, node_now());
+    network->node->core.due = true;
+}
+
+static void on_drained(void *context, uint16_t node)
+{
+    (void)context;
+    (void)node;
+}
+
+// ---- Members that come and go -----------------------------------------------------------------------
+
+// A node without a row keeps its identity: it has left, or its state is older than its membership.
+void network_follow(struct network *network)
+{
+    const struct identity *identity = network->identity;
+
+    registrar_members(network->node->registrar, &network->members);
+    const struct member *own = members_of(&network->members, identity->incarnation);
+    if (own == NULL || own->node != identity->node)
+        return;
+    struct introduction *change = memory_zalloc(sizeof *change);
+    change->follows = true;
+    fifo_push(&network->introductions, &change->link);
+    note_next(network);
+}
+
+static bool is_without(const struct network *network, uint16_t node, uint64_t for_ms)
+{
+    struct peer_state state;
+
+    peers_state(network->node->peers, node, &state);
+    return !state.connected && uv_now(network->loop) >= state.since_ms + for_ms;
+}
+
+bool network_find_moved(const struct network *network, struct joiner *moved,
+                        char address[HOST_PORT_MAX])
+{
+    const struct identity *identity = network->identity;
+
+    for (size_t i = 0; i < identity->member_count; i++) {
+        const struct cluster_member *member = &identity->members[i];
+        const struct member *row = members_of(&network->members, member->incarnation);
+        const struct host_port said = places_said(&network->places, member->node);
+        if (row == NULL || said.port == 0 || is_without(network, member->node, 0))
+            continue;
+        host_port_text(said.host, said.port, address);
+        if (strcmp(row->address, address) == 0)
+            continue;
+        *moved = (struct joiner){.wish = member->node, .address = address};
+        return true;
+    }
+    return false;
+}
+
+static void on_seek(uv_timer_t *seek)
+{
+    struct network *network = seek->data;
+    struct identity *identity = network->identity;
+    bool moved = false;
+
+    for (size_t i = 0; i < identity->member_count && !network->noting; i++) {
+        uint16_t node = identity->members[i].node;
+        if (node != identity->node && is_without(network, node, SEEK_MS))
+            moved |= places_seek(&network->places, identity, node);
+    }
+    if (moved)
+        dial_members(network);
+}
+
+// ---- Life ------------------------------------------------------------------------------------------
+
+enum error network_open(struct node *node, const struct network_settings *settings,
+                        struct failure *failure)
+{
+    uv_loop_t *loop = &node->core.uv;
+    struct identity *identity = &node->identity;
+    struct network *network = memory_zalloc(sizeof *network);
+    const struct peers_ports peers_ports = {.context = network,
+                                            .hello = on_hello,
+                                            .stranger = on_stranger,
+                                            .receive = on_receive,
+                                            .up = on_up,
+                                            .down = on_down,
+                                            .drained = on_drained};
+
+    *network =
+        (struct network){.node = node, .loop = loop, .settings = *settings, .identity = identity};
+    struct network_addresses addresses;
+    places_take_list(identity, settings->list);
+    struct peers_settings peers_settings = network_peers(settings, identity, &addresses);
+    enum error error = peers_open(loop, &peers_settings, &peers_ports, &node->peers, failure);
+    if (error != ERROR_OK) {
+        free(network);
+        return error;
+    }
+    network->places = (struct places_known){.rows = &network->members, .list = settings->list};
+    uv_timer_init(loop, &network->seek);
+    network->seek.data = network;
+    uv_timer_start(&network->seek, on_seek, SEEK_MS, SEEK_MS);
+    node->network = network;
+    return ERROR_OK;
+}
+
+void network_close(struct network *network, uint64_t linger_ms)
+{
+    network->closed = true;
+    uv_close((uv_handle_t *)&network->seek, NULL);
+    peers_close(network->node->peers, linger_ms);
+}
+
+void network_free(struct network *network)
+{
+    if (network == NULL)
+        return;
+    ASSERT(fifo_empty(&network->introductions));
+    peers_free(network->node->peers);
+    free(network);
+}
