@@ -29,7 +29,7 @@ edge_libedge_a_SOURCES = \
 	edge/session_changes.c edge/session_changes.h \
 	edge/shared_port.c edge/shared_port.h \
 	edge/status.h \
-	edge/submission.h \
+	edge/submission.c edge/submission.h \
 	edge/token.c edge/token.h \
 	edge/tls_front.c edge/tls_front.h \
 	edge/tunnel.c edge/tunnel.h \

@@ -45,13 +45,8 @@ struct read_wait {
     void (*complete)(struct read_wait *wait, enum error error);
 };
 
+// A command of one operation that names no user, for the node's own maintenance. The caller owns
+// the reference.
+struct blob *submission_encode(const struct op *op);
 // Completes all waits in the queue, which is empty afterwards.
-static inline void read_waits_complete(struct fifo *waits, enum error error)
-{
-    struct fifo_link *link;
-
-    while ((link = fifo_pop(waits)) != NULL) {
-        struct read_wait *wait = CONTAINER_OF(link, struct read_wait, link);
-        wait->complete(wait, error);
-    }
-}
+void read_waits_complete(struct fifo *waits, enum error error);

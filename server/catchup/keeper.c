@@ -582,22 +582,13 @@ static struct loan_wait *next_borrower(struct keeper *keeper)
     return link != NULL ? CONTAINER_OF(link, struct loan_wait, link) : NULL;
 }
 
-static void ask_again(struct keeper *keeper)
-{
-    struct fifo patient = fifo_take(&keeper->patient);
-    struct fifo_link *link;
-
-    pthread_mutex_lock(&keeper->lock);
-    while ((link = fifo_pop(&patient)) != NULL)
-        fifo_push(&keeper->borrowers, link);
-    pthread_mutex_unlock(&keeper->lock);
-}
-
 static void serve_borrowers(struct keeper *keeper)
 {
     struct loan_wait *wait;
 
-    ask_again(keeper);
+    pthread_mutex_lock(&keeper->lock);
+    fifo_append(&keeper->borrowers, &keeper->patient);
+    pthread_mutex_unlock(&keeper->lock);
     while ((wait = next_borrower(keeper)) != NULL) {
         enum error error = lend(keeper, wait);
         if (error == ERROR_OVERLOADED && clock_monotonic_ns() < wait->deadline_ns) {

@@ -122,15 +122,14 @@ static void answered(struct submission *submission, enum error error, struct blo
     free(entering);
 }
 
-static void submit(struct registrar *registrar, struct buffer *command)
+static void submit(struct registrar *registrar, struct blob *command)
 {
     struct entering *entering = memory_zalloc(sizeof *entering);
 
     entering->registrar = registrar;
-    entering->submission.command = blob_copy(command->data, command->length);
+    entering->submission.command = command;
     entering->submission.deadline_ns = clock_monotonic_ns() + ENTER_WITHIN_NS;
     entering->submission.complete = answered;
-    buffer_deinit(command);
     atomic_fetch_add(&registrar->under_way, 1);
     registrar->ports.submit(registrar->ports.context, &entering->submission);
 }
@@ -152,7 +151,8 @@ static void enter_founders(struct registrar *registrar)
                                    .address_length = strlen(row->address)}};
         command_encode_op(&encoded, &op);
     }
-    submit(registrar, &encoded);
+    submit(registrar, blob_copy(encoded.data, encoded.length));
+    buffer_deinit(&encoded);
 }
 
 // The number to propose for a new directory; 0: the state chooses.
@@ -169,8 +169,6 @@ static uint16_t unused_number(const struct registrar *registrar, const struct me
 
 void registrar_join(struct registrar *registrar, const struct joiner *joiner)
 {
-    struct command command = {.op_count = 1};
-    struct buffer encoded = {0};
     struct members members;
 
     registrar_members(registrar, &members);
@@ -182,20 +180,14 @@ void registrar_join(struct registrar *registrar, const struct joiner *joiner)
                                .departures = members.departures,
                                .address = joiner->address,
                                .address_length = strlen(joiner->address)}};
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
-    submit(registrar, &encoded);
+    submit(registrar, submission_encode(&op));
 }
 
 void registrar_dismiss(struct registrar *registrar, uint16_t node)
 {
-    struct command command = {.op_count = 1};
     struct op op = {.type = OP_MEMBER_GONE, .member = {.node = node, .address = ""}};
-    struct buffer encoded = {0};
 
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
-    submit(registrar, &encoded);
+    submit(registrar, submission_encode(&op));
 }
 
 // This node, or another one.

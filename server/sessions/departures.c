@@ -164,26 +164,14 @@ static void take_in(struct departures *departures, uint64_t passed_ns)
     }
 }
 
-static struct blob *encode(const struct departure *departure)
-{
-    struct command command = {.op_count = 1};
-    struct op op = {.type = OP_SESSION_UNBIND_CLOSE,
-                    .session = {.id = departure->session, .binding = departure->binding}};
-    struct buffer encoded = {0};
-
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
-    struct blob *blob = blob_copy(encoded.data, encoded.length);
-    buffer_deinit(&encoded);
-    return blob;
-}
-
 static void propose(struct departures *departures, struct departure *departure, uint64_t now_ns)
 {
+    struct op op = {.type = OP_SESSION_UNBIND_CLOSE,
+                    .session = {.id = departure->session, .binding = departure->binding}};
     uint64_t deadline_ns = now_ns + DEPARTURES_ANSWER_WITHIN_MS * ns_per_ms;
 
     blob_unref(departure->submission.command);
-    departure->submission = (struct submission){.command = encode(departure),
+    departure->submission = (struct submission){.command = submission_encode(&op),
                                                 .deadline_ns = deadline_ns,
                                                 .shrinks = true,
                                                 .received_ns = now_ns,

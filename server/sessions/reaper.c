@@ -61,17 +61,12 @@ static void answered(struct submission *submission, enum error error, struct blo
 // Whether there is room for more.
 static bool add(struct reaper *reaper, const struct op *op)
 {
-    struct command command = {.op_count = 1};
-    struct buffer encoded = {0};
-
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, op);
     struct reaping *reaping = memory_zalloc(sizeof *reaping);
+
     reaping->reaper = reaper;
-    reaping->submission.command = blob_copy(encoded.data, encoded.length);
+    reaping->submission.command = submission_encode(op);
     reaping->submission.shrinks = true;
     reaping->submission.complete = answered;
-    buffer_deinit(&encoded);
     fifo_push(&reaper->found, &reaping->link);
     return ++reaper->found_count < BURST;
 }

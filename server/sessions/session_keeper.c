@@ -329,17 +329,11 @@ static void take_ended(struct session_keeper *keeper)
 // so a proposal that outlives its leadership must have no effect.
 static struct blob *encode_ending(const struct ending *ending, struct ballot ballot)
 {
-    struct command command = {.op_count = 1};
     struct op op = {
         .type = OP_SESSION_EXPIRE,
         .session = {.id = ending->id, .generation = ending->generation, .leader = ballot}};
-    struct buffer encoded = {0};
 
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
-    struct blob *blob = blob_copy(encoded.data, encoded.length);
-    buffer_deinit(&encoded);
-    return blob;
+    return submission_encode(&op);
 }
 
 // Without a deadline: as long as it may still be decided no renewal may be answered.
@@ -409,13 +403,9 @@ static void follow_role(struct session_keeper *keeper, const struct paxos_status
 
 static void take_renewals(struct session_keeper *keeper)
 {
-    struct fifo_link *link;
-
     pthread_mutex_lock(&keeper->lock);
-    struct fifo all = fifo_take(&keeper->renewals_in);
+    fifo_append(&keeper->renewals.fresh, &keeper->renewals_in);
     pthread_mutex_unlock(&keeper->lock);
-    while ((link = fifo_pop(&all)) != NULL)
-        fifo_push(&keeper->renewals.fresh, link);
 }
 
 static void end_renewals(struct session_keeper *keeper)

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+// Helpers for the code that makes submissions or holds waits.
+#include "edge/submission.h"
+
+struct blob *submission_encode(const struct op *op)
+{
+    const struct command command = {.op_count = 1};
+    struct buffer encoded = {0};
+
+    command_encode_begin(&encoded, &command);
+    command_encode_op(&encoded, op);
+    struct blob *blob = blob_copy(encoded.data, encoded.length);
+    buffer_deinit(&encoded);
+    return blob;
+}
+
+void read_waits_complete(struct fifo *waits, enum error error)
+{
+    struct fifo_link *link;
+
+    while ((link = fifo_pop(waits)) != NULL) {
+        struct read_wait *wait = CONTAINER_OF(link, struct read_wait, link);
+        wait->complete(wait, error);
+    }
+}
