@@ -184,6 +184,15 @@ static void on_after_poll(uv_check_t *check)
     node->core.ticked = false;
 }
 
+static void tick_registrar(struct node *node)
+{
+    char address[HOST_PORT_MAX];
+    struct joiner moved;
+    bool found = !node_is_alone(node) && network_find_moved(node->network, &moved, address);
+
+    registrar_tick(node->registrar, found ? &moved : NULL);
+}
+
 static void tick(struct node *node, uint64_t now_ns)
 {
     bool in_vain = atomic_load(&node->draining) || atomic_load(&node->left);
@@ -195,7 +204,7 @@ static void tick(struct node *node, uint64_t now_ns)
                  replica_format(node->replica), in_vain ? UINT64_MAX : now_ns);
     node_look_at_upgrade(node);
     session_keeper_tick(node->session_keeper, clock_monotonic_ns());
-    registrar_tick(node->registrar);
+    tick_registrar(node);
     if (node_is_alone(node))
         return;
     courier_add(node->courier, &(struct errand){.kind = ERRAND_TICK}, NULL);

@@ -220,17 +220,9 @@ static bool leads(void *context)
     return core_loop_serving(node->loop);
 }
 
-static bool find_moved(void *context, struct joiner *moved, char address[HOST_PORT_MAX])
-{
-    struct node *node = context;
-
-    return !node_is_alone(node) && network_find_moved(node->network, moved, address);
-}
-
 struct registrar_ports node_registrar_ports(struct node *node)
 {
-    return (struct registrar_ports){
-        .context = node, .submit = node_submit, .leads = leads, .moved = find_moved};
+    return (struct registrar_ports){.context = node, .submit = node_submit, .leads = leads};
 }
 
 // ---- Ports of the succession ---------------------------------------------------------------------

@@ -190,33 +190,27 @@ void registrar_dismiss(struct registrar *registrar, uint16_t node)
     submit(registrar, submission_encode(&op));
 }
 
-// This node, or another one.
-static bool find_moved(struct registrar *registrar, struct joiner *moved,
-                       char address[HOST_PORT_MAX])
+static bool has_moved(struct registrar *registrar)
 {
     struct members members;
 
     registrar_members(registrar, &members);
     const struct member *own = members_find(&members, registrar->node);
-    if (own != NULL && registrar->address[0] != '\0' &&
-        strcmp(own->address, registrar->address) != 0) {
-        *moved = (struct joiner){.wish = own->node, .address = registrar->address};
-        return true;
-    }
-    return registrar->ports.moved != NULL &&
-           registrar->ports.moved(registrar->ports.context, moved, address);
+    return own != NULL && registrar->address[0] != '\0' &&
+           strcmp(own->address, registrar->address) != 0;
 }
 
-void registrar_tick(struct registrar *registrar)
+void registrar_tick(struct registrar *registrar, const struct joiner *moved)
 {
-    char address[HOST_PORT_MAX];
-    struct joiner moved;
+    const struct joiner self = {.wish = registrar->node, .address = registrar->address};
 
     if (atomic_load(&registrar->under_way) != 0 ||
         !registrar->ports.leads(registrar->ports.context))
         return;
     if (!is_founded(registrar))
         enter_founders(registrar);
-    else if (find_moved(registrar, &moved, address))
-        registrar_join(registrar, &moved);
+    else if (has_moved(registrar))
+        registrar_join(registrar, &self);
+    else if (moved != NULL)
+        registrar_join(registrar, moved);
 }

@@ -22,9 +22,6 @@ struct registrar_ports {
     void *context;
     void (*submit)(void *context, struct submission *submission);
     bool (*leads)(void *context);
-    // Another member that is not where its row says; false: all are. `address` holds the text. May be NULL: there is no
-    // other.
-    bool (*moved)(void *context, struct joiner *moved, char address[HOST_PORT_MAX]);
 };
 
 // The founders are those of the identity, at the addresses of the list; this node is at `self`, or nowhere if that
@@ -39,7 +36,8 @@ void registrar_read(struct registrar *registrar, struct live *live);
 void registrar_members(struct registrar *registrar, struct members *members);
 // To be called a few times a second, by one thread, and of effect where this node leads: enters the founders, if it was
 // not done, and the new address of a member that has moved.
-void registrar_tick(struct registrar *registrar);
+// moved: another member that is not where its row says, or NULL.
+void registrar_tick(struct registrar *registrar, const struct joiner *moved);
 // Proposes that it becomes a member, and returns at once. The rows tell what has come of it. Harmless to repeat,
 // and to be repeated while it asks. Thread: any.
 void registrar_join(struct registrar *registrar, const struct joiner *joiner);

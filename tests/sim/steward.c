@@ -201,7 +201,7 @@ static uint64_t look(struct node *node)
     struct members members;
 
     registrar_read(own->registrar, node->live);
-    registrar_tick(own->registrar);
+    registrar_tick(own->registrar, NULL);
     read_state(node, &members, &position);
     wipe_departed(node->world, &members);
     let_next_in(node, &members);

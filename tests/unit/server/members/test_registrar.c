@@ -84,16 +84,16 @@ static void the_leader_enters_the_founders_once(void **state)
 
     (void)state;
     fixture->leads = false;
-    registrar_tick(fixture->registrar);
+    registrar_tick(fixture->registrar, NULL);
     assert_int_equal(fixture->submitted, 0);
     registrar_members(fixture->registrar, &told); // though there are no rows yet
     assert_int_equal(told.count, 2);
     fixture->leads = true;
-    registrar_tick(fixture->registrar);
+    registrar_tick(fixture->registrar, NULL);
     struct members rows = await_rows(fixture, 2);
     assert_string_equal(rows.row[1].address, "b:1");
     assert_memory_equal(rows.row[1].incarnation, "b", 2);
-    registrar_tick(fixture->registrar);
+    registrar_tick(fixture->registrar, NULL);
     assert_int_equal(fixture->submitted, 1);
     close_fixture(fixture);
 }
@@ -105,7 +105,7 @@ static void who_asks_becomes_a_spare(void **state)
     struct members told;
 
     (void)state;
-    registrar_tick(fixture->registrar);
+    registrar_tick(fixture->registrar, NULL);
     await_rows(fixture, 2);
     registrar_join(fixture->registrar, &joiner);
     registrar_join(fixture->registrar, &joiner);
@@ -128,7 +128,7 @@ static struct registrar *start_alone(struct fixture *fixture, const struct host_
     struct registrar *registrar = registrar_new(&identity, &nobody, place, &fixture->ports);
 
     registrar_read(registrar, fixture->backend.live);
-    registrar_tick(registrar);
+    registrar_tick(registrar, NULL);
     return registrar;
 }
 
