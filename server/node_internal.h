@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts of a node, for the files that put them together. Events flow in a ring: api -> core loop ->
-// journal thread -> core loop -> apply thread -> api. Each file calls only those after it:
+// The parts of a node, for the files that put them together. Events flow in a ring: api -> core
+// loop -> journal thread -> core loop -> apply thread -> api. Each file calls only those after it:
 //
 //   node.c          starts and stops the parts
 //   node_ports.c    callbacks of the parts that the simulator or unit tests also run
@@ -155,8 +155,8 @@ void node_loop_free(struct node *node);
 
 // ---- node_network.c, node_peers.c, node_upgrade.c. Thread: the core loop's -----------------------
 
-// Opens the connections. From then on only the network changes the identity: it notes the peers that
-// it has met. Errors: those of peers_open. Ownership: network_free after network_close.
+// Opens the connections. From then on only the network changes the identity: it notes the peers
+// that it has met. Errors: those of peers_open. Ownership: network_free after network_close.
 enum error network_open(struct node *node, const struct network_settings *settings,
                         struct failure *failure);
 // A member that is connected and says that it is elsewhere than its row; false: there is none. `address` holds the text.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The callbacks of the parts that also run in the simulator or in unit tests, which supply their own.
-// All other parts are called directly.
+// The callbacks of the parts that also run in the simulator or in unit tests, which supply their
+// own. All other parts are called directly.
 #include "server/fatal.h"
 #include "server/memory_limit.h"
 #include "server/node_internal.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The leader's part in an upgrade: it switches the format when the rules of edge/upgrade.h allow it.
+// The leader's part in an upgrade: it switches the format when edge/upgrade.h allows it.
 #include <inttypes.h>
 
 #include "base/log.h"

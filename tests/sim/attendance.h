@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sessions in a simulated node: the shipped keeper, plugged in as server/sessions/sessions.c does it, and what this
+// Sessions in a simulated node: the shipped keeper, plugged in as server/node_ports.c does it, and what this
 // node has heard of them, kept a second time: whoever proposes the end of a session must have heard
 // nothing of it for its whole timeout, while it ran (invariant 36).
 #pragma once
