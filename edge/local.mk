@@ -26,7 +26,7 @@ edge_libedge_a_SOURCES = \
 	edge/root_token.c edge/root_token.h \
 	edge/session_changes.c edge/session_changes.h \
 	edge/status.h \
-	edge/submission.h \
+	edge/submission.c edge/submission.h \
 	edge/token.c edge/token.h \
 	edge/tunnel.c edge/tunnel.h \
 	edge/turns.c edge/turns.h \

@@ -7,14 +7,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/memory.h"
 #include "server/node_internal.h"
 
 // A node is in contact if its state is younger than the longer of these. In a healthy cluster the
 // age reaches two rounds of heartbeats, and a round takes up to 1.2 heartbeats.
 enum { CONTACT_MS = 2000, CONTACT_HEARTBEATS = 3 };
 
-static void submit(void *context, struct submission *submission)
+void node_submit(void *context, struct submission *submission)
 {
     struct node *node = context;
 
@@ -35,55 +34,32 @@ static bool read_at_once(void *context)
     return node_is_alone(node) && core_loop_serving(node->loop);
 }
 
-// A barrier on its way, for one read.
-struct barrier {
-    struct replica_read read;
-    struct read_wait *wait;
-};
-
-static void barrier_passed(struct replica_read *read, enum error error)
-{
-    struct barrier *barrier = CONTAINER_OF(read, struct barrier, read);
-
-    barrier->wait->complete(barrier->wait, error);
-    free(barrier);
-}
-
 static void read_later(void *context, struct read_wait *wait)
 {
     struct node *node = context;
 
-    if (wait->renew != 0) {
-        sessions_renew(node->sessions, wait);
-        return;
-    }
-    if (wait->leader != 0 || wait->wish.format != 0) {
-        wishes_add(&node->wishes, wait);
-        return;
-    }
-    if (!wait->barrier) {
+    if (wait->renew != 0)
+        session_keeper_renew(node->session_keeper, wait);
+    else if (wait->barrier && wait->leader == 0 && wait->wish.format == 0)
+        core_loop_read(node->loop, wait);
+    else
         waiters_add(&node->waiters, wait);
-        return;
-    }
-    struct barrier *barrier = memory_zalloc(sizeof *barrier);
-    barrier->wait = wait;
-    barrier->read.deadline_ns = wait->deadline_ns;
-    barrier->read.complete = barrier_passed;
-    core_loop_read(node->loop, &barrier->read);
 }
 
 static bool touch(void *context, uint64_t session, const uint8_t *proof)
 {
     struct node *node = context;
 
-    return sessions_touch(node->sessions, session, proof);
+    return session_keeper_touch(node->session_keeper, session, proof);
 }
 
 static void name_stream(void *context, struct session_binding *binding)
 {
     struct node *node = context;
 
-    sessions_name_stream(node->sessions, binding);
+    binding->node = node->identity.node;
+    binding->boot = node->identity.boot_count;
+    binding->counter = atomic_fetch_add(&node->streams, 1) + 1;
 }
 
 static void depart(void *context, uint64_t session, const struct session_binding *binding,
@@ -91,7 +67,7 @@ static void depart(void *context, uint64_t session, const struct session_binding
 {
     struct node *node = context;
 
-    sessions_depart(node->sessions, session, binding, grace_ms);
+    departures_add(node->departures, session, binding, grace_ms);
 }
 
 static uint64_t staleness_ms(void *context)
@@ -176,22 +152,7 @@ static void metrics(void *context, struct buffer *text)
     struct node_status now = {0};
 
     status(context, &now);
-    struct node_metrics_sources sources = {.identity = &node->identity,
-                                           .metrics = &node->metrics,
-                                           .ready = now.serving,
-                                           .disk_full = now.disk_full,
-                                           .damaged = now.damaged,
-                                           .open = !node->entrance.entry.closed,
-                                           .staleness_ms = UINT64_MAX};
-
-    if (atomic_load(&node->serving)) {
-        sources.loop = node->loop;
-        sources.live = node->live;
-        sources.journal = node->journal;
-        sources.disk = node->disk;
-        sources.staleness_ms = staleness_ms(context);
-    }
-    node_metrics_write(&sources, text);
+    node_metrics_write(node, &now, now.starting ? UINT64_MAX : staleness_ms(node), text);
     certificates_metrics(node->certificates, text);
     if (node->zookeeper != NULL)
         zookeeper_metrics(node->zookeeper, text);
@@ -236,7 +197,7 @@ static bool has_room(void *context, uint64_t bytes)
 struct backend node_backend(struct node *node)
 {
     return (struct backend){.context = node,
-                            .submit = submit,
+                            .submit = node_submit,
                             .submit_all = submit_all,
                             .status = status,
                             .read_at_once = read_at_once,

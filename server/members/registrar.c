@@ -122,15 +122,14 @@ static void answered(struct submission *submission, enum error error, struct blo
     free(entering);
 }
 
-static void submit(struct registrar *registrar, struct buffer *command)
+static void submit(struct registrar *registrar, struct blob *command)
 {
     struct entering *entering = memory_zalloc(sizeof *entering);
 
     entering->registrar = registrar;
-    entering->submission.command = blob_copy(command->data, command->length);
+    entering->submission.command = command;
     entering->submission.deadline_ns = clock_monotonic_ns() + ENTER_WITHIN_NS;
     entering->submission.complete = answered;
-    buffer_deinit(command);
     atomic_fetch_add(&registrar->under_way, 1);
     registrar->ports.submit(registrar->ports.context, &entering->submission);
 }
@@ -152,7 +151,8 @@ static void enter_founders(struct registrar *registrar)
                                    .address_length = strlen(row->address)}};
         command_encode_op(&encoded, &op);
     }
-    submit(registrar, &encoded);
+    submit(registrar, blob_copy(encoded.data, encoded.length));
+    buffer_deinit(&encoded);
 }
 
 // The number to propose for a new directory; 0: the state chooses.
@@ -169,8 +169,6 @@ static uint16_t unused_number(const struct registrar *registrar, const struct me
 
 void registrar_join(struct registrar *registrar, const struct joiner *joiner)
 {
-    struct command command = {.op_count = 1};
-    struct buffer encoded = {0};
     struct members members;
 
     registrar_members(registrar, &members);
@@ -182,49 +180,37 @@ void registrar_join(struct registrar *registrar, const struct joiner *joiner)
                                .departures = members.departures,
                                .address = joiner->address,
                                .address_length = strlen(joiner->address)}};
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
-    submit(registrar, &encoded);
+    submit(registrar, submission_encode(&op));
 }
 
 void registrar_dismiss(struct registrar *registrar, uint16_t node)
 {
-    struct command command = {.op_count = 1};
     struct op op = {.type = OP_MEMBER_GONE, .member = {.node = node, .address = ""}};
-    struct buffer encoded = {0};
 
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
-    submit(registrar, &encoded);
+    submit(registrar, submission_encode(&op));
 }
 
-// This node, or another one.
-static bool find_moved(struct registrar *registrar, struct joiner *moved,
-                       char address[HOST_PORT_MAX])
+static bool has_moved(struct registrar *registrar)
 {
     struct members members;
 
     registrar_members(registrar, &members);
     const struct member *own = members_find(&members, registrar->node);
-    if (own != NULL && registrar->address[0] != '\0' &&
-        strcmp(own->address, registrar->address) != 0) {
-        *moved = (struct joiner){.wish = own->node, .address = registrar->address};
-        return true;
-    }
-    return registrar->ports.moved != NULL &&
-           registrar->ports.moved(registrar->ports.context, moved, address);
+    return own != NULL && registrar->address[0] != '\0' &&
+           strcmp(own->address, registrar->address) != 0;
 }
 
-void registrar_tick(struct registrar *registrar)
+void registrar_tick(struct registrar *registrar, const struct joiner *moved)
 {
-    char address[HOST_PORT_MAX];
-    struct joiner moved;
+    const struct joiner self = {.wish = registrar->node, .address = registrar->address};
 
     if (atomic_load(&registrar->under_way) != 0 ||
         !registrar->ports.leads(registrar->ports.context))
         return;
     if (!is_founded(registrar))
         enter_founders(registrar);
-    else if (find_moved(registrar, &moved, address))
-        registrar_join(registrar, &moved);
+    else if (has_moved(registrar))
+        registrar_join(registrar, &self);
+    else if (moved != NULL)
+        registrar_join(registrar, moved);
 }

@@ -130,15 +130,8 @@ void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica
 
 // A linearizable read, which replica_run asks for: one question serves all that wait then. `complete` is
 // called once, with OK when the live state may be looked at, or with NO_LEADER when the deadline has
-// passed.
-struct replica_read {
-    struct fifo_link link;
-    uint64_t deadline_ns;
-    uint64_t number; // the driver's
-    paxos_slot slot; // the driver's
-    void (*complete)(struct replica_read *read, enum error error);
-};
-void replica_read(struct replica *replica, struct replica_read *read);
+// passed. The driver looks at nothing else in the wait.
+void replica_read(struct replica *replica, struct read_wait *read);
 
 // The result of a command that was executed: answers the submission if it is one of this node's.
 // result NULL: skipped. committed_ns: when the port `apply` had its entry; 0: unknown. Thread: apply; only
@@ -150,7 +143,8 @@ void replica_result(struct replica *replica, const struct origin *origin, struct
 // So whatever waits or comes is answered NO_LEADER by the next tick. Thread: that of replica_result.
 void replica_retire(struct replica *replica);
 
-void replica_status(const struct replica *replica, struct paxos_status *status);
+// Borrowed from the replica, which updates it at every step of the core.
+const struct paxos_status *replica_status(const struct replica *replica);
 // How long this node takes for what the core hands it.
 const struct fitness *replica_fitness(const struct replica *replica);
 // Whether something waits until more is executed.
