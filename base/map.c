@@ -50,14 +50,16 @@ static void grow(struct map *map)
     *map = larger;
 }
 
-void map_put(struct map *map, uint64_t key, void *value)
+void *map_put(struct map *map, uint64_t key, void *value)
 {
     ASSERT(value != NULL);
     if (map->count * 4 >= map->capacity * 3)
         grow(map);
     struct map_slot *slot = &map->slots[find(map, key)];
+    void *old = slot->value;
     map->count += slot->key == 0;
     *slot = (struct map_slot){.key = key, .value = value};
+    return old;
 }
 
 // Whether an entry at `at` whose home is `home` may move to `hole`, which lies before it in its run.
@@ -101,4 +103,30 @@ bool map_next(const struct map *map, size_t *at, uint64_t *key, void **value)
     *key = map->slots[*at].key;
     *value = map->slots[(*at)++].value;
     return true;
+}
+
+// The lowest bit of a hash is set, because 0 is not a key.
+struct map_link *map_chain(const struct map *map, uint64_t hash)
+{
+    return map_get(map, hash | 1);
+}
+
+void map_link(struct map *map, uint64_t hash, struct map_link *link)
+{
+    *link = (struct map_link){.next = map_put(map, hash | 1, link)};
+    if (link->next != NULL)
+        link->next->previous = link;
+}
+
+void map_unlink(struct map *map, uint64_t hash, struct map_link *link)
+{
+    if (link->next != NULL)
+        link->next->previous = link->previous;
+    if (link->previous != NULL) {
+        link->previous->next = link->next;
+        return;
+    }
+    struct map_link *first =
+        link->next != NULL ? map_put(map, hash | 1, link->next) : map_remove(map, hash | 1);
+    ASSERT(first == link);
 }

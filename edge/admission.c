@@ -1,26 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// A small hash table from address to count, with a lock that is taken once per connection.
+// Connections are counted by a hash of their address. Two addresses with the same 63 bits would
+// only share a limit, and the random seed keeps clients from choosing such addresses.
 #include "edge/admission.h"
 
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/map.h"
 #include "base/memory.h"
 #include "base/random.h"
-
-enum { BUCKETS = 256 };
-
-struct counted {
-    struct counted *next;
-    uint8_t address[16];
-    uint32_t connections;
-};
 
 struct admission {
     pthread_mutex_t lock;
@@ -28,8 +21,8 @@ struct admission {
     uint32_t total_max;
     uint32_t per_address_max;
     atomic_uint undecided;
-    uint64_t seed; // so that nobody can choose addresses of one bucket
-    struct counted *buckets[BUCKETS];
+    uint64_t seed;
+    struct map counts; // key of an address -> the number of its connections, in place of a pointer
 };
 
 struct admission *admission_new(uint32_t total_max, uint32_t per_address_max)
@@ -47,84 +40,58 @@ void admission_free(struct admission *admission)
 {
     if (admission == NULL)
         return;
-    for (size_t i = 0; i < BUCKETS; i++) {
-        while (admission->buckets[i] != NULL) {
-            struct counted *counted = admission->buckets[i];
-            admission->buckets[i] = counted->next;
-            free(counted);
-        }
-    }
+    map_deinit(&admission->counts);
     pthread_mutex_destroy(&admission->lock);
     free(admission);
 }
 
-static void normalise(const struct sockaddr *address, uint8_t into[16])
+// An IPv4 address has the same key as its IPv6 form.
+static uint64_t key_of(const struct admission *admission, const struct sockaddr *address)
 {
-    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+    uint8_t bytes[16] = {[10] = 0xff, [11] = 0xff};
+    const char *from = (const char *)address;
 
-    memset(into, 0, 16);
-    if (address->sa_family == AF_INET) {
-        struct sockaddr_in v4;
-        memcpy(&v4, address, sizeof v4);
-        memcpy(into, mapped, sizeof mapped);
-        memcpy(into + 12, &v4.sin_addr, 4);
-    } else if (address->sa_family == AF_INET6) {
-        struct sockaddr_in6 v6;
-        memcpy(&v6, address, sizeof v6);
-        memcpy(into, &v6.sin6_addr, 16);
-    }
+    if (address->sa_family == AF_INET)
+        memcpy(bytes + 12, from + offsetof(struct sockaddr_in, sin_addr), 4);
+    else if (address->sa_family == AF_INET6)
+        memcpy(bytes, from + offsetof(struct sockaddr_in6, sin6_addr), 16);
+    return hash64(bytes, sizeof bytes, admission->seed) | 1;
 }
 
-// The link that points at the address's entry, or at the end of its bucket.
-static struct counted **find(struct admission *admission, const uint8_t address[16])
+// Requires the lock, here and below.
+static uintptr_t count_of(const struct admission *admission, uint64_t key)
 {
-    struct counted **link = &admission->buckets[hash64(address, 16, admission->seed) % BUCKETS];
-
-    while (*link != NULL && memcmp((*link)->address, address, 16) != 0)
-        link = &(*link)->next;
-    return link;
+    return (uintptr_t)map_get(&admission->counts, key);
 }
 
-// `link`: what find gave for the address. Requires the lock.
-static void count_in(struct admission *admission, struct counted **link, const uint8_t address[16])
+static void count_in(struct admission *admission, uint64_t key)
 {
-    if (*link == NULL) {
-        *link = memory_zalloc(sizeof **link);
-        memcpy((*link)->address, address, 16);
-    }
-    (*link)->connections++;
+    map_put(&admission->counts, key, (void *)(count_of(admission, key) + 1));
     admission->total++;
 }
 
 enum error admission_enter(struct admission *admission, const struct sockaddr *address)
 {
-    uint8_t key[16];
+    uint64_t key = key_of(admission, address);
+    uint32_t most = admission->per_address_max;
     enum error error = ERROR_OK;
 
-    normalise(address, key);
     pthread_mutex_lock(&admission->lock);
-    struct counted **link = find(admission, key);
-    uint32_t connections = *link != NULL ? (*link)->connections : 0;
-    uint32_t most = admission->per_address_max;
-    if (most == 0 && admission->total < admission->total_max)
-        most = admission->total_max - admission->total;
     if (admission->total >= admission->total_max)
         error = ERROR_OVERLOADED;
-    else if (connections >= most)
+    else if (count_of(admission, key) >=
+             (most > 0 ? most : admission->total_max - admission->total))
         error = ERROR_TOO_MANY_REQUESTS;
-    if (error == ERROR_OK)
-        count_in(admission, link, key);
+    else
+        count_in(admission, key);
     pthread_mutex_unlock(&admission->lock);
     return error;
 }
 
 void admission_keep(struct admission *admission, const struct sockaddr *address)
 {
-    uint8_t key[16];
-
-    normalise(address, key);
     pthread_mutex_lock(&admission->lock);
-    count_in(admission, find(admission, key), key);
+    count_in(admission, key_of(admission, address));
     pthread_mutex_unlock(&admission->lock);
 }
 
@@ -145,17 +112,15 @@ uint32_t admission_undecided(const struct admission *admission)
 
 void admission_leave(struct admission *admission, const struct sockaddr *address)
 {
-    uint8_t key[16];
+    uint64_t key = key_of(admission, address);
 
-    normalise(address, key);
     pthread_mutex_lock(&admission->lock);
-    struct counted **link = find(admission, key);
-    struct counted *counted = *link;
-    ASSERT(counted != NULL);
+    uintptr_t count = count_of(admission, key);
+    ASSERT(count > 0);
+    if (count > 1)
+        map_put(&admission->counts, key, (void *)(count - 1));
+    else
+        map_remove(&admission->counts, key);
     admission->total--;
-    if (--counted->connections == 0) {
-        *link = counted->next;
-        free(counted);
-    }
     pthread_mutex_unlock(&admission->lock);
 }

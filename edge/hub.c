@@ -39,7 +39,7 @@ struct hub {
     struct hub_keys keys;
     size_t lasting_count;
     struct deadlines deadlines;
-    struct hub_wait *first;
+    LIST_HEAD(, hub_wait) waits;
     bool draining;
     bool stopping;
 };
@@ -77,11 +77,7 @@ static void enter(struct hub *hub, struct hub_wait *wait)
     for (size_t i = 0; i < wait->key_count; i++)
         hub_keys_add(&hub->keys, wait, &wait->keys[i]);
     wait->added = true;
-    wait->previous = NULL;
-    wait->next = hub->first;
-    if (wait->next != NULL)
-        wait->next->previous = wait;
-    hub->first = wait;
+    LIST_INSERT_HEAD(&hub->waits, wait, link);
     hub->lasting_count += wait->lasting;
     wait->deadline.at_ns = due_ns(wait, wait->deadline_ns, clock_monotonic_ns());
     deadlines_add(&hub->deadlines, &wait->deadline);
@@ -95,12 +91,7 @@ static void leave(struct hub *hub, struct hub_wait *wait)
     for (size_t i = 0; i < wait->key_count; i++)
         hub_keys_remove(&hub->keys, &wait->keys[i]);
     wait->added = false;
-    if (wait->next != NULL)
-        wait->next->previous = wait->previous;
-    if (wait->previous != NULL)
-        wait->previous->next = wait->next;
-    else
-        hub->first = wait->next;
+    LIST_REMOVE(wait, link);
     hub->lasting_count -= wait->lasting;
     deadlines_remove(&hub->deadlines, &wait->deadline);
     if (is_for_session(wait))
@@ -303,7 +294,8 @@ static void match_session(void *context, uint64_t id)
 
 static void note_all_sessions(struct hub *hub)
 {
-    for (struct hub_wait *wait = hub->first; wait != NULL; wait = wait->next) {
+    for (struct hub_wait *wait = LIST_FIRST(&hub->waits); wait != NULL;
+         wait = LIST_NEXT(wait, link)) {
         if (is_for_session(wait))
             note(hub, wait, 1, 1);
     }
@@ -328,8 +320,8 @@ void hub_session_changed(struct hub *hub, uint64_t session)
 static void note_all(struct hub *hub, uint64_t first)
 {
     pthread_mutex_lock(&hub->lock);
-    for (struct hub_wait *wait = hub->first; wait != NULL;) {
-        struct hub_wait *next = wait->next;
+    for (struct hub_wait *wait = LIST_FIRST(&hub->waits); wait != NULL;) {
+        struct hub_wait *next = LIST_NEXT(wait, link);
         note(hub, wait, first, UINT64_MAX);
         wait = next;
     }
@@ -374,8 +366,8 @@ static bool scan(struct hub *hub)
 
 static void wake_all(struct hub *hub, enum hub_reason reason)
 {
-    for (struct hub_wait *wait = hub->first; wait != NULL;) {
-        struct hub_wait *next = wait->next;
+    for (struct hub_wait *wait = LIST_FIRST(&hub->waits); wait != NULL;) {
+        struct hub_wait *next = LIST_NEXT(wait, link);
         wake(hub, wait, reason);
         wait = next;
     }
@@ -484,7 +476,7 @@ void hub_stop(struct hub *hub)
     pthread_mutex_unlock(&hub->lock);
     eventfd_write(hub->wake, 1);
     pthread_join(hub->thread, NULL);
-    ASSERT(hub->first == NULL);
+    ASSERT(LIST_EMPTY(&hub->waits));
     deadlines_deinit(&hub->deadlines);
     session_changes_deinit(&hub->sessions);
     pthread_mutex_destroy(&hub->lock);

@@ -7,6 +7,9 @@
 // and is refused (HUB_LATE) when the hub has read further than that.
 #pragma once
 
+#include <sys/queue.h>
+
+#include "base/map.h"
 #include "edge/deadlines.h"
 #include "edge/turns.h"
 #include "storage/state/live.h"
@@ -31,8 +34,7 @@ struct hub_key {
     enum hub_kind kind;
     // The hub's:
     struct hub_wait *wait;
-    struct hub_key *next;
-    struct hub_key *previous;
+    struct map_link link;
     uint64_t hash;
 };
 
@@ -71,8 +73,7 @@ struct hub_wait {
     struct hub_range ranges[HUB_RANGES]; // what matched and was not taken, in order
     size_t range_count;
     struct deadline deadline;
-    struct hub_wait *next;
-    struct hub_wait *previous;
+    LIST_ENTRY(hub_wait) link;
 };
 
 enum hub_added {

@@ -8,12 +8,10 @@
 #include "storage/state/history.h"
 
 struct hub_keys {
-    struct hub_key **buckets; // owned
-    size_t bucket_count;      // a power of two
-    size_t count;
+    struct map chains; // of struct hub_key
     size_t kind_count[HUB_SESSION + 1];
     size_t tree_length; // no path of a watched tree is longer
-    uint64_t seed;      // so that nobody can choose paths of one bucket
+    uint64_t seed;      // so that clients cannot choose paths with the same hash
 };
 
 void hub_keys_init(struct hub_keys *keys);

@@ -22,6 +22,7 @@ edge_libedge_a_SOURCES = \
 	edge/lobby.c edge/lobby.h \
 	edge/monitor.c edge/monitor.h \
 	edge/newcomers.c edge/newcomers.h \
+	edge/path_hash.c edge/path_hash.h \
 	edge/protocol.h \
 	edge/rates.c edge/rates.h \
 	edge/refusals.c edge/refusals.h \

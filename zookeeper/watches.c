@@ -7,27 +7,27 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/fifo.h"
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/random.h"
+#include "edge/path_hash.h"
 #include "storage/state/path.h"
 #include "zookeeper/wire.h"
 
 // A path that somebody watches.
 struct zk_place {
-    struct zk_place *next; // of the same hash
-    struct zk_watch *first;
+    struct map_link link;
+    LIST_HEAD(, zk_watch) watches;
     uint64_t hash;
     size_t length;
     char path[];
 };
 
 struct zk_watch {
-    struct zk_watch *next_here; // at the same place
-    struct zk_watch **here;     // what points at this one
-    struct zk_watch *next_own;  // of the same watcher
-    struct zk_watch **own;
-    struct zk_watch *next; // of the same hash
+    struct map_link link;
+    LIST_ENTRY(zk_watch) of_place;
+    LIST_ENTRY(zk_watch) of_watcher;
     struct zk_place *place;
     struct zk_watcher *watcher;
     unsigned kinds;
@@ -40,7 +40,7 @@ struct zk_payer {
     size_t bytes; // of all of them
 };
 
-enum { ENTRY_BYTES = 40 }; // what each of them takes besides: in its table, and of the allocator
+enum { ENTRY_BYTES = 32 }; // what each of them takes besides: in its table, and of the allocator
 
 void zk_watches_init(struct zk_watches *watches, size_t limit)
 {
@@ -117,73 +117,38 @@ bool zk_watches_have_room(const struct zk_watches *watches, const struct zk_watc
 
 // ---- Places ------------------------------------------------------------------------------------
 
-static uint64_t key_of(uint64_t hash)
-{
-    return hash | 1; // 0 is no key
-}
-
-// Where the name ends that begins there, with the slash before it.
-static size_t name_end(const char *path, size_t begin, size_t length)
-{
-    const char *slash = memchr(path + begin + 1, '/', length - begin - 1);
-
-    return slash != NULL ? (size_t)(slash - path) : length;
-}
-
-// Name by name, so that one pass over a path has the hashes of all that is above it: that can be thousands.
-static uint64_t hash_path(const struct zk_watches *watches, const char *path, size_t length)
-{
-    uint64_t hash = watches->seed;
-
-    for (size_t begin = 0, end; begin < length; begin = end) {
-        end = name_end(path, begin, length);
-        hash = hash64(path + begin, end - begin, hash);
-    }
-    return hash;
-}
-
 static struct zk_place *find_hash(const struct zk_watches *watches, const char *path, size_t length,
                                   uint64_t hash)
 {
-    struct zk_place *place = map_get(&watches->places, key_of(hash));
-
-    while (place != NULL && (place->length != length || memcmp(place->path, path, length) != 0))
-        place = place->next;
-    return place;
+    for (struct map_link *at = map_chain(&watches->places, hash); at != NULL; at = at->next) {
+        struct zk_place *place = CONTAINER_OF(at, struct zk_place, link);
+        if (place->length == length && memcmp(place->path, path, length) == 0)
+            return place;
+    }
+    return NULL;
 }
 
 static struct zk_place *find_place(const struct zk_watches *watches, const char *path,
                                    size_t length)
 {
-    return find_hash(watches, path, length, hash_path(watches, path, length));
+    return find_hash(watches, path, length, path_hash(path, length, watches->seed));
 }
 
 static struct zk_place *add_place(struct zk_watches *watches, const char *path, size_t length)
 {
     struct zk_place *place = memory_zalloc(sizeof *place + length);
 
-    place->hash = key_of(hash_path(watches, path, length));
-    place->next = map_get(&watches->places, place->hash);
+    place->hash = path_hash(path, length, watches->seed);
     place->length = length;
     memcpy(place->path, path, length);
-    map_put(&watches->places, place->hash, place);
+    map_link(&watches->places, place->hash, &place->link);
     watches->bytes += place_bytes(place);
     return place;
 }
 
 static void remove_place(struct zk_watches *watches, struct zk_place *place)
 {
-    struct zk_place *first = map_get(&watches->places, place->hash);
-
-    if (first != place) {
-        while (first->next != place)
-            first = first->next;
-        first->next = place->next;
-    } else if (place->next != NULL) {
-        map_put(&watches->places, place->hash, place->next);
-    } else {
-        map_remove(&watches->places, place->hash);
-    }
+    map_unlink(&watches->places, place->hash, &place->link);
     watches->bytes -= place_bytes(place);
     free(place);
 }
@@ -195,41 +160,20 @@ static uint64_t hash_watch(const struct zk_watches *watches, const struct zk_pla
 {
     uint64_t both[2] = {place->hash, watcher->id};
 
-    return hash64(both, sizeof both, watches->seed) | 1;
+    return hash64(both, sizeof both, watches->seed);
 }
 
 static struct zk_watch *find_watch(const struct zk_watches *watches, const struct zk_place *place,
                                    const struct zk_watcher *watcher)
 {
-    struct zk_watch *watch = map_get(&watches->watches, hash_watch(watches, place, watcher));
+    uint64_t hash = hash_watch(watches, place, watcher);
 
-    while (watch != NULL && (watch->place != place || watch->watcher != watcher))
-        watch = watch->next;
-    return watch;
-}
-
-static void link_watch(struct zk_watch *watch, struct zk_place *place, struct zk_watcher *watcher)
-{
-    watch->next_here = place->first;
-    watch->here = &place->first;
-    if (watch->next_here != NULL)
-        watch->next_here->here = &watch->next_here;
-    place->first = watch;
-    watch->next_own = watcher->first;
-    watch->own = &watcher->first;
-    if (watch->next_own != NULL)
-        watch->next_own->own = &watch->next_own;
-    watcher->first = watch;
-}
-
-static void unlink_watch(struct zk_watch *watch)
-{
-    *watch->here = watch->next_here;
-    if (watch->next_here != NULL)
-        watch->next_here->here = watch->here;
-    *watch->own = watch->next_own;
-    if (watch->next_own != NULL)
-        watch->next_own->own = watch->own;
+    for (struct map_link *at = map_chain(&watches->watches, hash); at != NULL; at = at->next) {
+        struct zk_watch *watch = CONTAINER_OF(at, struct zk_watch, link);
+        if (watch->place == place && watch->watcher == watcher)
+            return watch;
+    }
+    return NULL;
 }
 
 void zk_watches_add(struct zk_watches *watches, struct zk_watcher *watcher, const char *path,
@@ -241,13 +185,12 @@ void zk_watches_add(struct zk_watches *watches, struct zk_watcher *watcher, cons
         place = add_place(watches, path, length);
     struct zk_watch *watch = find_watch(watches, place, watcher);
     if (watch == NULL) {
-        uint64_t hash = hash_watch(watches, place, watcher);
         watch = memory_zalloc(sizeof *watch);
         watch->place = place;
         watch->watcher = watcher;
-        watch->next = map_get(&watches->watches, hash);
-        map_put(&watches->watches, hash, watch);
-        link_watch(watch, place, watcher);
+        map_link(&watches->watches, hash_watch(watches, place, watcher), &watch->link);
+        LIST_INSERT_HEAD(&place->watches, watch, of_place);
+        LIST_INSERT_HEAD(&watcher->watches, watch, of_watcher);
         watches->count++;
         watches->bytes += sizeof *watch + ENTRY_BYTES;
         watcher->bytes += own_bytes(watch);
@@ -265,26 +208,17 @@ static void remove_watch(struct zk_watches *watches, struct zk_watch *watch)
 {
     struct zk_place *place = watch->place;
     struct zk_watcher *watcher = watch->watcher;
-    uint64_t hash = hash_watch(watches, place, watcher);
-    struct zk_watch *first = map_get(&watches->watches, hash);
 
-    if (first != watch) {
-        while (first->next != watch)
-            first = first->next;
-        first->next = watch->next;
-    } else if (watch->next != NULL) {
-        map_put(&watches->watches, hash, watch->next);
-    } else {
-        map_remove(&watches->watches, hash);
-    }
-    unlink_watch(watch);
+    map_unlink(&watches->watches, hash_watch(watches, place, watcher), &watch->link);
+    LIST_REMOVE(watch, of_place);
+    LIST_REMOVE(watch, of_watcher);
     watcher->bytes -= own_bytes(watch);
     if (watcher->payer != NULL)
         watcher->payer->bytes -= own_bytes(watch);
     free(watch);
     watches->count--;
     watches->bytes -= sizeof *watch + ENTRY_BYTES;
-    if (place->first == NULL)
+    if (LIST_EMPTY(&place->watches))
         remove_place(watches, place);
 }
 
@@ -326,8 +260,8 @@ void zk_watches_remove(struct zk_watches *watches, struct zk_watcher *watcher, c
 
 void zk_watches_leave(struct zk_watches *watches, struct zk_watcher *watcher)
 {
-    while (watcher->first != NULL)
-        drop_kinds(watches, watcher->first, ZK_WATCH_ALL);
+    while (!LIST_EMPTY(&watcher->watches))
+        drop_kinds(watches, LIST_FIRST(&watcher->watches), ZK_WATCH_ALL);
     stop_charging(watches, watcher);
 }
 
@@ -345,10 +279,10 @@ struct shot {
 // Those at a place, which is NULL where nobody watches. Whoever was told of this event already is not told again.
 static void shoot_at(const struct shot *shot, struct zk_place *place, unsigned kinds)
 {
-    struct zk_watch *watch = place != NULL ? place->first : NULL;
+    struct zk_watch *watch = place != NULL ? LIST_FIRST(&place->watches) : NULL;
 
     while (watch != NULL) {
-        struct zk_watch *next = watch->next_here;
+        struct zk_watch *next = LIST_NEXT(watch, of_place);
         struct zk_watcher *watcher = watch->watcher;
         bool meant = (watch->kinds & kinds) != 0;
         if (meant && watcher->told != shot->watches->events)
@@ -361,32 +295,20 @@ static void shoot_at(const struct shot *shot, struct zk_place *place, unsigned k
     }
 }
 
-// The root is above all others, though its path is not what theirs begin with up to a slash.
-static void shoot_above(const struct shot *shot)
-{
-    const struct zk_watches *watches = shot->watches;
-    const struct zk_news *news = &shot->news;
-    uint64_t hash = watches->seed;
-
-    if (news->length > 1)
-        shoot_at(shot, find_place(watches, "/", 1), ZK_WATCH_RECURSIVE);
-    for (size_t begin = 0, end; begin < news->length; begin = end) {
-        end = name_end(news->path, begin, news->length);
-        if (end == news->length || end > watches->recursive_length)
-            return;
-        hash = hash64(news->path + begin, end - begin, hash);
-        shoot_at(shot, find_hash(watches, news->path, end, hash), ZK_WATCH_RECURSIVE);
-    }
-}
-
 static void shoot(const struct shot *shot)
 {
+    struct zk_watches *watches = shot->watches;
     const struct zk_news *news = &shot->news;
+    struct path_prefix above = {.hash = watches->seed};
 
-    shot->watches->events++;
-    shoot_at(shot, find_place(shot->watches, news->path, news->length), shot->kinds);
-    if ((shot->kinds & ZK_WATCH_RECURSIVE) != 0 && shot->watches->recursive > 0)
-        shoot_above(shot);
+    watches->events++;
+    shoot_at(shot, find_place(watches, news->path, news->length), shot->kinds);
+    if ((shot->kinds & ZK_WATCH_RECURSIVE) == 0)
+        return;
+    while (path_prefix_next(&above, news->path, news->length) && above.length < news->length &&
+           above.length <= watches->recursive_length)
+        shoot_at(shot, find_hash(watches, news->path, above.length, above.hash),
+                 ZK_WATCH_RECURSIVE);
 }
 
 void zk_watches_match(struct zk_watches *watches, const struct change *change, zk_watch_fired fired,
@@ -477,10 +399,10 @@ static enum error review(struct zk_watches *watches, struct zk_watch *watch, str
 enum error zk_watches_review(struct zk_watches *watches, struct zk_watcher *watcher,
                              struct view *view, uint64_t zxid, zk_watch_fired fired, void *context)
 {
-    struct zk_watch *watch = watcher->first;
+    struct zk_watch *watch = LIST_FIRST(&watcher->watches);
 
     while (watch != NULL) {
-        struct zk_watch *next = watch->next_own;
+        struct zk_watch *next = LIST_NEXT(watch, of_watcher);
         enum error error = review(watches, watch, view, zxid, fired, context);
         if (error != ERROR_OK)
             return error;

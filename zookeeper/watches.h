@@ -3,6 +3,8 @@
 // watches a tree: what it costs does not depend on how many watch other paths.
 #pragma once
 
+#include <sys/queue.h>
+
 #include "base/map.h"
 #include "storage/state/history.h"
 
@@ -21,15 +23,15 @@ enum zk_watch_kind {
 struct zk_watcher {
     uint64_t id; // unlike all others of this worker; not 0
     // The table's:
-    struct zk_watch *first;
+    LIST_HEAD(, zk_watch) watches;
     uint64_t told;          // the last event that it was told
     size_t bytes;           // that its watches take, about
     struct zk_payer *payer; // the user for whom they count; NULL: they are this connection's alone
 };
 
 struct zk_watches {
-    struct map places;  // hash of a path -> struct zk_place, with others of that hash behind it
-    struct map watches; // hash of a path and a watcher -> struct zk_watch, likewise
+    struct map places;  // chains of struct zk_place, by the hash of a path
+    struct map watches; // chains of struct zk_watch, by the hash of a path and a watcher
     struct map payers;  // id of a user -> struct zk_payer
     uint64_t seed;      // so that nobody can choose paths of one hash
     size_t count;

@@ -23,7 +23,7 @@ static void behaves_like_an_array(void **state)
     for (int i = 0; i < OPERATIONS; i++) {
         uint64_t key = 1 + draw(&random) % KEYS;
         if (draw(&random) % 1000 < (i / 20000 % 2 == 0 ? 600u : 300u)) {
-            map_put(&map, key, &cells[key]);
+            assert_ptr_equal(map_put(&map, key, &cells[key]), there[key] ? &cells[key] : NULL);
             count += !there[key];
             there[key] = true;
         } else {
@@ -64,11 +64,37 @@ static void visits_every_entry_once(void **state)
     map_deinit(&map);
 }
 
+// Links 0 to 3 have the hash 0, and leave from the middle, the front, the end and alone.
+static void chain_keeps_the_others_when_a_link_leaves(void **state)
+{
+    struct map_link links[5];
+    struct map map = {0};
+
+    (void)state;
+    assert_null(map_chain(&map, 0));
+    for (size_t i = 0; i < 5; i++)
+        map_link(&map, i < 4 ? 0 : 2, &links[i]);
+    map_unlink(&map, 0, &links[2]);
+    assert_ptr_equal(map_chain(&map, 0), &links[3]);
+    assert_ptr_equal(links[3].next, &links[1]);
+    map_unlink(&map, 0, &links[3]);
+    assert_ptr_equal(map_chain(&map, 0), &links[1]);
+    assert_ptr_equal(links[1].next, &links[0]);
+    map_unlink(&map, 0, &links[0]);
+    assert_null(links[1].next);
+    map_unlink(&map, 0, &links[1]);
+    assert_null(map_chain(&map, 0));
+    assert_ptr_equal(map_chain(&map, 2), &links[4]);
+    assert_int_equal(map.count, 1);
+    map_deinit(&map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(behaves_like_an_array),
         cmocka_unit_test(visits_every_entry_once),
+        cmocka_unit_test(chain_keeps_the_others_when_a_link_leaves),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,3 +46,6 @@ tests_unit_edge_test_upgrade_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/edge/test_expiry
 tests_unit_edge_test_expiry_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
+
+check_PROGRAMS += tests/unit/edge/test_path_hash
+tests_unit_edge_test_path_hash_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
