@@ -4,13 +4,21 @@
 #include "base/assert.h"
 
 #include <execinfo.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/log_queue.h"
+#include "base/line_queue.h"
 
 enum { FRAMES_MAX = 32, PATIENCE_S = 1 };
+
+static _Atomic(struct line_queue *) log_lines;
+
+void assert_drain_first(struct line_queue *log)
+{
+    log_lines = log;
+}
 
 _Noreturn void assert_failed(const char *expression, const char *file, int line,
                              const char *function)
@@ -18,7 +26,8 @@ _Noreturn void assert_failed(const char *expression, const char *file, int line,
     void *frames[FRAMES_MAX];
 
     alarm(PATIENCE_S); // ends the process when nobody reads what follows
-    log_queue_drain();
+    if (log_lines != NULL)
+        line_queue_drain(log_lines);
     fprintf(stderr, "level=fatal msg=\"assertion failed\" expression=\"%s\" at=%s:%d function=%s\n",
             expression, file, line, function);
     fflush(stderr);

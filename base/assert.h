@@ -3,6 +3,10 @@
 // disk are never asserted on: they are errors.
 #pragma once
 
+struct line_queue;
+
+// Names the queue of the log, whose lines are written before that of a failed ASSERT.
+void assert_drain_first(struct line_queue *log);
 // Ends the process after naming the broken invariant; never returns.
 _Noreturn void assert_failed(const char *expression, const char *file, int line,
                              const char *function);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Two buffers: lines are appended to one while the thread writes the other.
+// Two buffers: lines are appended to one while the thread writes the other. A failed ASSERT calls
+// this file, so it uses neither ASSERT nor base/memory.h.
 #include "base/line_queue.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
-#include "base/memory.h"
 
 enum { DRAIN_MS = 500 };
 
@@ -30,6 +30,7 @@ struct line_queue {
     struct lines written;
     bool writing;
     atomic_uint_fast64_t lost;
+    char buffers[];
 };
 
 // Requires the lock. Waits until there is something and takes it.
@@ -68,21 +69,25 @@ static void *run(void *argument)
 
 struct line_queue *line_queue_start(const char *name, size_t room, const struct line_sink *sink)
 {
-    struct line_queue *queue = memory_zalloc(sizeof *queue);
+    struct line_queue *queue = malloc(sizeof *queue + 2 * room);
     pthread_condattr_t monotonic;
     pthread_t thread;
 
+    if (queue == NULL)
+        return NULL;
     *queue = (struct line_queue){.name = name, .room = room, .sink = *sink};
-    queue->waiting.text = memory_alloc(room);
-    queue->written.text = memory_alloc(room);
+    queue->waiting.text = queue->buffers;
+    queue->written.text = queue->buffers + room;
     pthread_mutex_init(&queue->lock, NULL);
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&queue->filled, NULL);
     pthread_cond_init(&queue->idle, &monotonic);
     pthread_condattr_destroy(&monotonic);
-    int failed = pthread_create(&thread, NULL, run, queue);
-    ASSERT(failed == 0);
+    if (pthread_create(&thread, NULL, run, queue) != 0) {
+        free(queue);
+        return NULL;
+    }
     pthread_detach(thread);
     return queue;
 }

@@ -19,7 +19,7 @@ struct line_sink {
 };
 
 // Starts the thread that writes, with room for so many bytes. Both stay until the process ends. Signals should be blocked.
-// `name`: of the thread.
+// `name`: of the thread. Returns NULL if there is no memory or no thread for it.
 struct line_queue *line_queue_start(const char *name, size_t room, const struct line_sink *sink);
 // Takes a line that ends with a newline. Thread: any.
 void line_queue_put(struct line_queue *queue, const char *line, size_t length);

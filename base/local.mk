@@ -16,7 +16,6 @@ base_libbase_a_SOURCES = \
 	base/line_queue.c base/line_queue.h \
 	base/log.c base/log.h \
 	base/log_json.c base/log_json.h \
-	base/log_queue.c base/log_queue.h \
 	base/mailbox.c base/mailbox.h \
 	base/map.c base/map.h \
 	base/memory.c base/memory.h \

@@ -1,21 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-// A line is put together in one buffer and handed to log_queue.h as a whole, so lines of different threads do
-// not mix.
+// A line is put together in one buffer and written with one call, so that it does not mix with
+// lines of other threads or processes.
 #include "base/log.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
+#include "base/line_queue.h"
 #include "base/log_json.h"
-#include "base/log_queue.h"
 #include "base/timestamp.h"
+
+enum { QUEUE_BYTES = 256 << 10 };
 
 static const char *const level_names[] = {"debug", "info", "warning", "error"};
 static atomic_int lowest_level = LOG_INFO;
 static atomic_int chosen_format = LOG_LOGFMT;
+static _Atomic(struct line_queue *) queue; // NULL before log_start: callers write by themselves
 
 void log_set_level(enum log_level level)
 {
@@ -88,6 +95,24 @@ static size_t put_line(char line[LOG_LINE_MAX], enum log_level level, const char
     return length;
 }
 
+static bool write_line(const char *line, size_t length)
+{
+    struct pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT};
+
+    while (length > 0) {
+        ssize_t written = write(STDERR_FILENO, line, length);
+        if (written < 0 && errno == EAGAIN)
+            poll(&output, 1, -1);
+        else if (written <= 0 && errno != EINTR)
+            return false;
+        if (written > 0) {
+            line += written;
+            length -= (size_t)written;
+        }
+    }
+    return true;
+}
+
 void log_write(enum log_level level, const char *message, const char *pairs, ...)
 {
     char text[LOG_LINE_MAX];
@@ -99,20 +124,56 @@ void log_write(enum log_level level, const char *message, const char *pairs, ...
     va_start(arguments, pairs);
     vsnprintf(text, sizeof text, pairs, arguments);
     va_end(arguments);
-    log_queue_put(line, put_line(line, level, message, text));
+    size_t length = put_line(line, level, message, text);
+    if (queue != NULL)
+        line_queue_put(queue, line, length);
+    else
+        write_line(line, length);
 }
 
-static size_t tell_lost(char into[LOG_LINE_MAX], uint64_t lost)
+static uint64_t write_lines(void *context, const char *lines, size_t length)
 {
-    char pairs[48];
+    const char *end = lines + length;
+    uint64_t failed = 0;
 
+    (void)context;
+    for (const char *at = lines; at < end;) {
+        const char *newline = memchr(at, '\n', (size_t)(end - at));
+        size_t one = newline != NULL ? (size_t)(newline + 1 - at) : (size_t)(end - at);
+        failed += !write_line(at, one);
+        at += one;
+    }
+    return failed;
+}
+
+static bool tell_lost(void *context, uint64_t lost)
+{
+    static const char message[] = "log lines were lost because the log was not read";
+    char pairs[48], line[LOG_LINE_MAX];
+
+    (void)context;
     snprintf(pairs, sizeof pairs, "lines=%" PRIu64, lost);
-    return put_line(into, LOG_WARNING, "log lines were lost because the log was not read", pairs);
+    return write_line(line, put_line(line, LOG_WARNING, message, pairs));
 }
 
 void log_start(void)
 {
-    log_queue_start(tell_lost);
+    const struct line_sink sink = {.write = write_lines, .tell_lost = tell_lost};
+
+    queue = line_queue_start("log", QUEUE_BYTES, &sink);
+    ASSERT(queue != NULL);
+    assert_drain_first(queue);
+}
+
+void log_queue_drain(void)
+{
+    if (queue != NULL)
+        line_queue_drain(queue);
+}
+
+uint64_t log_queue_lost(void)
+{
+    return queue != NULL ? line_queue_lost(queue) : 0;
 }
 
 bool log_pace_allows(struct log_pace *pace, unsigned most, uint64_t *left_out)

@@ -10,6 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+enum { LOG_LINE_MAX = 2048 }; // bytes, with the newline
+
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERROR };
 
 // The lowest level that is written; info at first. Thread: main, before others start.
@@ -23,9 +25,13 @@ void log_set_format(enum log_format format);
 // Parses "logfmt" or "json".
 bool log_parse_format(const char *text, enum log_format *format);
 
-// From now on nobody who logs waits for whoever reads the log (base/log_queue.h); log_queue_drain must precede
-// the end of the process. Thread: main, before others start.
+// Starts the thread that writes, so that callers never wait for the reader of the log. Signals
+// should be blocked. Thread: main, before others start.
 void log_start(void);
+// Waits until all lines are written, but not for long. Call it before the process ends.
+void log_queue_drain(void);
+// How many lines were lost because they were not read or could not be written. Thread: any.
+uint64_t log_queue_lost(void);
 
 // Writes one line: time, level, msg and the caller's key=value pairs. Values that may hold spaces
 // or bytes from outside are written with %s of log_quote(). Thread: any; a line is never split.

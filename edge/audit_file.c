@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/line_queue.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -126,6 +127,7 @@ enum error audit_file_open(const char *path, struct audit_file **file, struct fa
     (*file)->fd = fd;
     const struct line_sink sink = {.context = *file, .write = write_lines, .tell_lost = tell_lost};
     (*file)->lines = line_queue_start("audit", ROOM_BYTES, &sink);
+    ASSERT((*file)->lines != NULL);
     return ERROR_OK;
 }
 

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "base/log_queue.h"
 
 _Noreturn void fatal_exit_asking(const char *what, enum error error, const char *action)
 {

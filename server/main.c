@@ -13,7 +13,6 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "base/log_queue.h"
 #include "config.h"
 #include "server/backup/check.h"
 #include "server/fatal.h"

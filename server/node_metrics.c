@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/exposition.h"
-#include "base/log_queue.h"
+#include "base/log.h"
 #include "config.h"
 
 enum { LABELS_MAX = 96 };

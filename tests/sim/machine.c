@@ -77,6 +77,10 @@ void log_event(enum log_level level, const char *message)
     log_write(level, message, "%s", "");
 }
 
+void log_queue_drain(void)
+{
+}
+
 bool log_pace_allows(struct log_pace *pace, unsigned most, uint64_t *left_out)
 {
     (void)pace;

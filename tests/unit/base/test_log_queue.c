@@ -2,17 +2,20 @@
 // A log that nobody reads: whoever logs goes on, and the reader is told what it missed when it is back.
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/log.h"
-#include "base/log_queue.h"
 #include "tests/unit/cmocka_test.h"
 
-enum { LINES = 5000, PADDING = 150 };
+enum { LINES = 5000, PADDING = 150, LAST_LINES = 200 };
 
 struct seen {
     unsigned long lost;    // as the log says, in one place or several
@@ -62,6 +65,40 @@ static void who_logs_never_waits(void **state)
     assert_true(seen.later);
 }
 
+static _Noreturn void log_and_fail(int output)
+{
+    setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+    signal(SIGABRT, SIG_DFL);
+    dup2(output, STDERR_FILENO);
+    log_start();
+    for (unsigned i = 0; i < LAST_LINES; i++)
+        log_write(LOG_INFO, "last words", "number=%u", i);
+    UNREACHABLE();
+}
+
+// Runs first, because it forks and the other cases leave a thread.
+static void failed_assert_follows_the_queued_lines(void **state)
+{
+    char line[LOG_LINE_MAX];
+    unsigned before = 0;
+    int ends[2], status;
+
+    (void)state;
+    assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
+    pid_t child = fork();
+    if (child == 0)
+        log_and_fail(ends[1]);
+    close(ends[1]);
+    FILE *log = fdopen(ends[0], "r");
+    while (fgets(line, sizeof line, log) != NULL && strstr(line, "last words") != NULL)
+        before++;
+    assert_int_equal(waitpid(child, &status, 0), child);
+    fclose(log);
+    assert_int_equal(before, LAST_LINES);
+    assert_non_null(strstr(line, "assertion failed"));
+    assert_true(WIFSIGNALED(status));
+}
+
 static void what_repeats_is_counted(void **state)
 {
     struct log_pace pace = {0};
@@ -83,6 +120,7 @@ static void what_repeats_is_counted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(failed_assert_follows_the_queued_lines),
         cmocka_unit_test(who_logs_never_waits),
         cmocka_unit_test(what_repeats_is_counted),
     };
