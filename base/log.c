@@ -53,44 +53,26 @@ void log_set_format(enum log_format format)
     atomic_store(&chosen_format, (int)format);
 }
 
-static size_t at_most(int length, size_t size)
-{
-    return length < 0 || (size_t)length < size ? (size_t)length : size - 1;
-}
-
-static size_t put_logfmt(char *line, size_t size, enum log_level level, const char *message,
-                         const char *pairs)
-{
-    char time[TIMESTAMP_MAX];
-
-    timestamp_write(time);
-    int length = snprintf(line, size, "ts=%s level=%s msg=\"%s\"%s%s", time, level_names[level],
-                          message, pairs[0] != '\0' ? " " : "", pairs);
-    return at_most(length, size);
-}
-
-static size_t put_json(char *line, size_t size, enum log_level level, const char *message,
-                       const char *pairs)
-{
-    char time[TIMESTAMP_MAX];
-
-    timestamp_write(time);
-    int head =
-        snprintf(line, size, "{\"ts\":\"%s\",\"level\":\"%s\",\"msg\":", time, level_names[level]);
-    size_t length = at_most(head, size);
-    length += log_json_string(line + length, size - length, message, strlen(message));
-    length += log_json_pairs(line + length, size - length - 1, pairs);
-    line[length++] = '}';
-    return length;
-}
-
+// Returns the length, with the newline. A line that is too long is cut; JSON loses whole pairs.
 static size_t put_line(char line[LOG_LINE_MAX], enum log_level level, const char *message,
                        const char *pairs)
 {
-    bool json = atomic_load_explicit(&chosen_format, memory_order_relaxed) == LOG_JSON;
-    size_t length = json ? put_json(line, LOG_LINE_MAX - 1, level, message, pairs)
-                         : put_logfmt(line, LOG_LINE_MAX - 1, level, message, pairs);
+    const size_t size = LOG_LINE_MAX - 1;
+    char time[TIMESTAMP_MAX];
+    size_t length;
 
+    timestamp_write(time);
+    if (chosen_format == LOG_JSON) {
+        snprintf(line, size, "{\"ts\":\"%s\",\"level\":\"%s\",\"msg\":", time, level_names[level]);
+        length = strlen(line);
+        length += log_json_string(line + length, size - length - 1, message, strlen(message));
+        length += log_json_pairs(line + length, size - length - 1, pairs);
+        line[length++] = '}';
+    } else {
+        length = (size_t)snprintf(line, size, "ts=%s level=%s msg=\"%s\"%s%s", time,
+                                  level_names[level], message, pairs[0] != '\0' ? " " : "", pairs);
+        length = length < size ? length : size - 1;
+    }
     line[length++] = '\n';
     return length;
 }

@@ -3,150 +3,102 @@
 // points of Latin-1.
 #include "base/log_json.h"
 
-#include <ctype.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/utf8.h"
 
-enum { ESCAPE_MAX = 6 }; // \u00ff
-
-struct text {
-    const char *at;
-    const char *end;
+// Like snprintf, it also counts what does not fit, so a caller checks only once.
+struct output {
+    char *text;
+    size_t size;
+    size_t length;
 };
 
-// Appends one byte of a string's contents. Returns 0 when it does not fit.
-static size_t put_byte(char *into, size_t size, unsigned char byte, bool whole)
+static void put(struct output *output, const char *bytes, size_t length)
 {
-    char escaped[ESCAPE_MAX + 1] = {(char)byte};
-    size_t length = 1;
+    if (output->length + length <= output->size)
+        memcpy(output->text + output->length, bytes, length);
+    output->length += length;
+}
 
-    if (byte == '"' || byte == '\\')
-        length = (size_t)snprintf(escaped, sizeof escaped, "\\%c", byte);
-    else if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !whole))
-        length = (size_t)snprintf(escaped, sizeof escaped, "\\u%04x", byte);
-    if (length > size)
-        return 0;
-    memcpy(into, escaped, length);
-    return length;
+static void put_string(struct output *output, const char *text, size_t length)
+{
+    bool is_utf8 = utf8_valid(text, length);
+    char escape[sizeof "\\u00ff"];
+
+    put(output, "\"", 1);
+    for (size_t i = 0; i < length; i++) {
+        unsigned char byte = (unsigned char)text[i];
+        if (byte == '"' || byte == '\\')
+            put(output, "\\", 1);
+        if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !is_utf8))
+            put(output, escape, (size_t)snprintf(escape, sizeof escape, "\\u%04x", byte));
+        else
+            put(output, &text[i], 1);
+    }
+    put(output, "\"", 1);
 }
 
 size_t log_json_string(char *into, size_t size, const char *text, size_t length)
 {
-    bool whole = utf8_valid(text, length);
-    size_t used = 0;
+    struct output output = {.text = into, .size = size};
 
-    if (size < 2)
-        return 0;
-    into[used++] = '"';
-    for (size_t i = 0; i < length; i++) {
-        size_t more = put_byte(into + used, size - used - 1, (unsigned char)text[i], whole);
-        if (more == 0)
-            return 0;
-        used += more;
-    }
-    into[used++] = '"';
-    return used;
+    put_string(&output, text, length);
+    return output.length <= size ? output.length : 0;
 }
 
-// JSON has no numbers with leading zeros.
-static bool is_number(const char *text, size_t length)
-{
-    size_t digits = 0, points = 0;
-
-    for (size_t i = 0; i < length; i++) {
-        digits += isdigit((unsigned char)text[i]) != 0;
-        points += text[i] == '.';
-    }
-    bool leading_zero = length > 1 && text[0] == '0' && text[1] != '.';
-    return digits > 0 && points <= 1 && digits + points == length && !leading_zero &&
-           text[0] != '.' && text[length - 1] != '.';
-}
-
-// The byte that an escape of log_quote stands for. `from` is behind the backslash.
-static char unescape(struct text *from)
-{
-    unsigned code;
-
-    if (*from->at == 'x' && from->end - from->at > 2 && sscanf(from->at + 1, "%2x", &code) == 1) {
-        from->at += 3;
-        return (char)code;
-    }
-    return *from->at++;
-}
-
-// Reads what log_quote wrote. `from` is behind the first quote, and then behind the last.
-static size_t unquote(struct text *from, char *into, size_t size)
-{
-    size_t used = 0;
-
-    while (from->at < from->end && *from->at != '"' && used < size) {
-        bool escaped = *from->at == '\\' && from->at + 1 < from->end;
-        from->at += escaped;
-        into[used++] = escaped ? unescape(from) : *from->at++;
-    }
-    if (from->at < from->end)
-        from->at++;
-    return used;
-}
-
-static size_t put_value(struct text *from, char *into, size_t size)
+// A value that log_quote wrote. `at` is after the opening quote. Returns where the value ends.
+static const char *put_quoted(struct output *output, const char *at)
 {
     char plain[1024];
+    size_t length = 0;
+    unsigned code;
 
-    if (from->at < from->end && *from->at == '"') {
-        from->at++;
-        size_t length = unquote(from, plain, sizeof plain);
-        return log_json_string(into, size, plain, length);
+    while (*at != '\0' && *at != '"' && length < sizeof plain) {
+        if (*at == '\\' && strnlen(at, 4) == 4 && sscanf(at, "\\x%2x", &code) == 1) {
+            plain[length++] = (char)code;
+            at += 4;
+            continue;
+        }
+        if (*at == '\\' && at[1] != '\0')
+            at++;
+        plain[length++] = *at++;
     }
-    const char *start = from->at;
-    while (from->at < from->end && *from->at != ' ')
-        from->at++;
-    size_t length = (size_t)(from->at - start);
-    if (!is_number(start, length))
-        return log_json_string(into, size, start, length);
-    if (length > size)
-        return 0;
-    memcpy(into, start, length);
-    return length;
+    put_string(output, plain, length);
+    return *at != '\0' ? at + 1 : at;
 }
 
-// Returns the length of one member, 0 when it does not fit or there is none.
-static size_t put_pair(struct text *from, char *into, size_t size)
+// A value without quotes. Returns where it ends. JSON has no numbers with leading zeros.
+static const char *put_bare(struct output *output, const char *at)
 {
-    const char *equals = memchr(from->at, '=', (size_t)(from->end - from->at));
-    size_t used = 0;
+    size_t length = strcspn(at, " ");
+    size_t whole = strspn(at, "0123456789");
+    size_t decimals = at[whole] == '.' ? strspn(at + whole + 1, "0123456789") : 0;
+    size_t number = decimals > 0 ? whole + 1 + decimals : whole;
 
-    if (equals == NULL || size < 2)
-        return 0;
-    into[used++] = ',';
-    size_t more = log_json_string(into + used, size - used, from->at, (size_t)(equals - from->at));
-    if (more == 0 || used + more + 1 > size)
-        return 0;
-    used += more;
-    into[used++] = ':';
-    from->at = equals + 1;
-    more = put_value(from, into + used, size - used);
-    return more > 0 ? used + more : 0;
+    if (whole > 0 && number == length && (at[0] != '0' || whole == 1))
+        put(output, at, length);
+    else
+        put_string(output, at, length);
+    return at + length;
 }
 
 size_t log_json_pairs(char *into, size_t size, const char *pairs)
 {
-    struct text from = {.at = pairs, .end = pairs + strlen(pairs)};
-    size_t used = 0, more;
+    struct output output = {.text = into, .size = size};
+    const char *equals;
 
-    while (from.at < from.end) {
-        if (*from.at == ' ') {
-            from.at++;
-            continue;
-        }
-        more = put_pair(&from, into + used, size - used);
-        if (more == 0)
-            break;
-        used += more;
+    while ((equals = strchr(pairs, '=')) != NULL) {
+        const char *key = pairs + strspn(pairs, " ");
+        size_t before = output.length;
+        put(&output, ",", 1);
+        put_string(&output, key, (size_t)(equals - key));
+        put(&output, ":", 1);
+        pairs = equals[1] == '"' ? put_quoted(&output, equals + 2) : put_bare(&output, equals + 1);
+        if (output.length > size)
+            return before;
     }
-    return used;
+    return output.length;
 }
