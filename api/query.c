@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "api/http/percent.h"
+#include "base/text.h"
 #include "storage/state/path.h"
 #include "storage/state/session.h"
 
@@ -93,33 +94,6 @@ static const struct parameter parameters[QUERY_COUNT] = {
                    .most = (INT64_C(1) << 53) - 1},
 };
 
-static size_t least_of(size_t a, size_t b, size_t c)
-{
-    size_t least = a < b ? a : b;
-
-    return least < c ? least : c;
-}
-
-// Levenshtein distance. Requires that both are at most NAME_MAX_BYTES long.
-static size_t edit_distance(const char *a, const char *b)
-{
-    size_t row[NAME_MAX_BYTES + 1];
-    size_t b_length = strlen(b);
-
-    for (size_t j = 0; j <= b_length; j++)
-        row[j] = j;
-    for (size_t i = 0; a[i] != '\0'; i++) {
-        size_t diagonal = row[0];
-        row[0] = i + 1;
-        for (size_t j = 0; j < b_length; j++) {
-            size_t replaced = diagonal + (a[i] != b[j]);
-            diagonal = row[j + 1];
-            row[j + 1] = least_of(replaced, row[j] + 1, diagonal + 1);
-        }
-    }
-    return row[b_length];
-}
-
 static const char *near_miss(const char *name, uint64_t allowed)
 {
     const char *nearest = NULL;
@@ -128,7 +102,7 @@ static const char *near_miss(const char *name, uint64_t allowed)
     for (unsigned i = 0; i < QUERY_COUNT; i++) {
         if ((allowed >> i & 1) == 0)
             continue;
-        size_t distance = edit_distance(name, parameters[i].name);
+        size_t distance = text_distance(name, parameters[i].name);
         if (distance < nearest_distance && distance < strlen(parameters[i].name)) {
             nearest = parameters[i].name;
             nearest_distance = distance;
@@ -231,27 +205,11 @@ static enum error parse_number(const struct parameter *parameter, const char *te
                        parameter->name, text, parameter->least, parameter->most);
 }
 
-// A whole number and a unit. Returns false for anything else, and for what does not fit.
+// A number of at most nine digits and a unit, so the result fits.
 static bool parse_duration_ms(const char *text, int64_t *value)
 {
-    static const struct {
-        const char *name;
-        int64_t factor;
-    } units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}};
-    size_t digits = strspn(text, "0123456789");
-    int64_t number = 0;
-
-    if (digits == 0 || digits > 9)
-        return false;
-    for (size_t i = 0; i < digits; i++)
-        number = number * 10 + (text[i] - '0');
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
-        if (strcmp(text + digits, units[i].name) == 0) {
-            *value = number * units[i].factor;
-            return true;
-        }
-    }
-    return false;
+    return strspn(text, "0123456789") <= 9 &&
+           text_amount(text, text_milliseconds, (uint64_t *)value);
 }
 
 static enum error parse_duration(const struct parameter *parameter, const char *text,

@@ -22,6 +22,7 @@ base_libbase_a_SOURCES = \
 	base/metrics.c base/metrics.h \
 	base/random.c base/random.h \
 	base/secret_file.c base/secret_file.h \
+	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/tls.c base/tls.h \
 	base/utf8.c base/utf8.h

@@ -2,7 +2,6 @@
 // getopt_long does the parsing; this makes its tables.
 #include "cli/arguments.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
@@ -11,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "cli/words/words.h"
 
 enum { ROWS_MAX = 24, NUMBERED = 256, HELP_COLUMN = 26, LETTER_HELP = 'h' };
@@ -81,21 +81,14 @@ static void print_names(const struct table *table)
 
 int64_t duration_parse(const char *text)
 {
-    static const struct {
-        const char *name;
-        int64_t ms;
-    } units[] = {{"", 1000}, {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {"d", 86400000}};
-    char *end;
+    static const struct text_unit units[] = {{"", 1000},   {"ms", 1},      {"s", 1000},
+                                             {"m", 60000}, {"h", 3600000}, {"d", 86400000},
+                                             {NULL, 0}};
+    uint64_t ms;
 
-    if (!isdigit((unsigned char)text[0]))
+    if (!text_amount(text, units, &ms) || strtoll(text, NULL, 10) > INT64_MAX / 86400000)
         return -1;
-    errno = 0;
-    long long number = strtoll(text, &end, 10);
-    for (size_t i = 0; i < sizeof units / sizeof units[0] && errno == 0; i++) {
-        if (strcmp(units[i].name, end) == 0 && number <= INT64_MAX / 86400000)
-            return number * units[i].ms;
-    }
-    return -1;
+    return (int64_t)ms;
 }
 
 static bool number_parse(const char *text, int64_t *number)

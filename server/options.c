@@ -4,7 +4,6 @@
 #include "server/options.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/text.h"
 #include "edge/listen_address.h"
 #include "server/names.h"
 #include "server/members/peer_list.h"
@@ -195,31 +195,6 @@ static const struct option_row *find_row(const char *name, size_t length)
     return NULL;
 }
 
-static size_t minimum_of(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
-// Levenshtein distance, for the near miss; both texts are cut at NAME_MAX_BYTES.
-static size_t edit_distance(const char *a, const char *b)
-{
-    size_t row[NAME_MAX_BYTES + 1];
-    size_t a_length = strnlen(a, NAME_MAX_BYTES), b_length = strnlen(b, NAME_MAX_BYTES);
-
-    for (size_t j = 0; j <= b_length; j++)
-        row[j] = j;
-    for (size_t i = 1; i <= a_length; i++) {
-        size_t diagonal = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= b_length; j++) {
-            size_t replaced = diagonal + (a[i - 1] != b[j - 1]);
-            diagonal = row[j];
-            row[j] = minimum_of(replaced, minimum_of(row[j], row[j - 1]) + 1);
-        }
-    }
-    return row[b_length];
-}
-
 // The option whose name is meant by this one, in the spelling of the command line; NULL when none is
 // near.
 static const struct option_row *nearest_row(const char *name)
@@ -227,10 +202,10 @@ static const struct option_row *nearest_row(const char *name)
     const struct option_row *nearest = &rows[0];
 
     for (size_t i = 1; i < ROW_COUNT; i++) {
-        if (edit_distance(name, rows[i].name) < edit_distance(name, nearest->name))
+        if (text_distance(name, rows[i].name) < text_distance(name, nearest->name))
             nearest = &rows[i];
     }
-    return edit_distance(name, nearest->name) > 1 + strlen(nearest->name) / 3 ? NULL : nearest;
+    return text_distance(name, nearest->name) > 1 + strlen(nearest->name) / 3 ? NULL : nearest;
 }
 
 static enum error unknown_option(const char *argument, struct failure *failure)
@@ -246,41 +221,16 @@ static enum error unknown_option(const char *argument, struct failure *failure)
                        nearest->name);
 }
 
-struct unit {
-    const char *name;
-    uint64_t factor;
-};
-static const struct unit byte_units[] = {
+static const struct text_unit byte_units[] = {
     {"", 1},    {"B", 1},     {"K", 1024},       {"KiB", 1024},       {"M", MIB}, {"MiB", MIB},
     {"G", GIB}, {"GiB", GIB}, {"T", 1024 * GIB}, {"TiB", 1024 * GIB}, {NULL, 0}};
-static const struct unit duration_units[] = {
-    {"ms", 1}, {"s", 1000}, {"m", 60000}, {"h", 3600000}, {NULL, 0}};
-static const struct unit count_units[] = {{"", 1}, {NULL, 0}};
+static const struct text_unit count_units[] = {{"", 1}, {NULL, 0}};
 
-static const struct unit *units_of(enum option_type type)
+static const struct text_unit *units_of(enum option_type type)
 {
     if (type == OPTION_BYTES)
         return byte_units;
-    return type == OPTION_DURATION ? duration_units : count_units;
-}
-
-static bool parse_number(const char *text, const struct unit *units, uint64_t *number)
-{
-    char *end;
-
-    if (!isdigit((unsigned char)text[0]))
-        return false;
-    errno = 0;
-    unsigned long long digits = strtoull(text, &end, 10);
-    if (errno != 0)
-        return false;
-    for (; units->name != NULL; units++) {
-        if (strcmp(units->name, end) == 0 && digits <= UINT64_MAX / units->factor) {
-            *number = digits * units->factor;
-            return true;
-        }
-    }
-    return false;
+    return type == OPTION_DURATION ? text_milliseconds : count_units;
 }
 
 static const char *example_of(enum option_type type)
@@ -295,7 +245,7 @@ static enum error set_number(const struct option_row *row, const char *source, c
 {
     uint64_t number;
 
-    if (!parse_number(text, units_of(row->type), &number))
+    if (!text_amount(text, units_of(row->type), &number))
         return failure_set(failure, ERROR_USAGE, "%s is \"%s\"; it must be %s", source, text,
                            example_of(row->type));
     if (number < row->minimum || number > row->maximum)

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// UTF-8 validation, the error table, hashes and quoting.
+// UTF-8 validation, the error table, hashes, quoting, amounts and near misses.
 #include <stdio.h>
 #include <string.h>
 
 #include "base/errors.h"
 #include "base/hash.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -113,6 +114,43 @@ static void quoting_escapes_and_cuts(void **state)
     assert_true(strlen(log_quote(into, longer)) < LOG_QUOTED_MAX);
 }
 
+static void amount_is_digits_and_a_unit(void **state)
+{
+    static const char *const bad[] = {"",
+                                      "s",
+                                      "5",
+                                      "5d",
+                                      "5 s",
+                                      " 5s",
+                                      "+5s",
+                                      "-5s",
+                                      "1.5s",
+                                      "0x5s",
+                                      "18446744073709551616ms",
+                                      "18446744073709552s"};
+    uint64_t ms;
+
+    (void)state;
+    assert_true(text_amount("010m", text_milliseconds, &ms));
+    assert_int_equal(ms, 600000);
+    assert_true(text_amount("18446744073709551615ms", text_milliseconds, &ms));
+    assert_int_equal(ms, UINT64_MAX);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+        assert_false(text_amount(bad[i], text_milliseconds, &ms));
+}
+
+static void distance_counts_edits(void **state)
+{
+    char longer[200] = {0};
+
+    (void)state;
+    assert_int_equal(text_distance("listen", "listen"), 0);
+    assert_int_equal(text_distance("kitten", "sitting"), 3);
+    assert_int_equal(text_distance("", "raw"), 3);
+    memset(longer, 'x', sizeof longer - 1);
+    assert_int_equal(text_distance("x", longer), 63);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -124,6 +162,8 @@ int main(void)
         cmocka_unit_test(errors_carry_zookeepers_codes),
         cmocka_unit_test(digest_does_not_depend_on_order_and_can_be_undone),
         cmocka_unit_test(quoting_escapes_and_cuts),
+        cmocka_unit_test(amount_is_digits_and_a_unit),
+        cmocka_unit_test(distance_counts_edits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
