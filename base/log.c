@@ -21,7 +21,7 @@ enum { QUEUE_BYTES = 256 << 10 };
 
 static const char *const level_names[] = {"debug", "info", "warning", "error"};
 static atomic_int lowest_level = LOG_INFO;
-static atomic_int chosen_format = LOG_LOGFMT;
+static atomic_bool as_json;
 static _Atomic(struct line_queue *) queue; // NULL before log_start: callers write by themselves
 
 void log_set_level(enum log_level level)
@@ -40,17 +40,9 @@ bool log_parse_level(const char *text, enum log_level *level)
     return false;
 }
 
-bool log_parse_format(const char *text, enum log_format *format)
+void log_set_json(bool json)
 {
-    bool json = strcmp(text, "json") == 0;
-
-    *format = json ? LOG_JSON : LOG_LOGFMT;
-    return json || strcmp(text, "logfmt") == 0;
-}
-
-void log_set_format(enum log_format format)
-{
-    atomic_store(&chosen_format, (int)format);
+    as_json = json;
 }
 
 // Returns the length, with the newline. A line that is too long is cut; JSON loses whole pairs.
@@ -62,7 +54,7 @@ static size_t put_line(char line[LOG_LINE_MAX], enum log_level level, const char
     size_t length;
 
     timestamp_write(time);
-    if (chosen_format == LOG_JSON) {
+    if (as_json) {
         snprintf(line, size, "{\"ts\":\"%s\",\"level\":\"%s\",\"msg\":", time, level_names[level]);
         length = strlen(line);
         length += log_json_string(line + length, size - length - 1, message, strlen(message));

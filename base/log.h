@@ -19,11 +19,8 @@ void log_set_level(enum log_level level);
 // Parses "debug", "info", "warning" or "error".
 bool log_parse_level(const char *text, enum log_level *level);
 
-enum log_format { LOG_LOGFMT, LOG_JSON };
-// Thread: main, before others start.
-void log_set_format(enum log_format format);
-// Parses "logfmt" or "json".
-bool log_parse_format(const char *text, enum log_format *format);
+// Whether lines are JSON objects; logfmt at first. Thread: main, before others start.
+void log_set_json(bool json);
 
 // Starts the thread that writes, so that callers never wait for the reader of the log. Signals
 // should be blocked. Thread: main, before others start.

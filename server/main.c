@@ -108,13 +108,11 @@ static int run(struct options *options)
     static struct signals signals;
     struct failure failure = {0};
     enum log_level level;
-    enum log_format format;
 
     if (log_parse_level(options->log_level, &level))
         log_set_level(level);
     tune_resolving();
-    if (log_parse_format(options->log_format, &format))
-        log_set_format(format);
+    log_set_json(strcmp(options->log_format, "json") == 0);
     signals_start(&signals);
     log_start();
     log_write(LOG_INFO, "starting", "version=%s pid=%d", PACKAGE_VERSION, getpid());

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "base/bytes.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "edge/listen_address.h"
 #include "server/names.h"
@@ -226,43 +226,28 @@ static const struct text_unit byte_units[] = {
     {"G", GIB}, {"GiB", GIB}, {"T", 1024 * GIB}, {"TiB", 1024 * GIB}, {NULL, 0}};
 static const struct text_unit count_units[] = {{"", 1}, {NULL, 0}};
 
-static const struct text_unit *units_of(enum option_type type)
-{
-    if (type == OPTION_BYTES)
-        return byte_units;
-    return type == OPTION_DURATION ? text_milliseconds : count_units;
-}
-
-static const char *example_of(enum option_type type)
-{
-    if (type == OPTION_BYTES)
-        return "a size such as 64MiB";
-    return type == OPTION_DURATION ? "a duration such as 500ms, 10s, 5m or 1h" : "a number";
-}
+static const struct {
+    const struct text_unit *units;
+    const char *example;
+} numbers[] = {
+    [OPTION_COUNT] = {count_units, "a number"},
+    [OPTION_BYTES] = {byte_units, "a size such as 64MiB"},
+    [OPTION_DURATION] = {text_milliseconds, "a duration such as 500ms, 10s, 5m or 1h"},
+};
 
 static enum error set_number(const struct option_row *row, const char *source, const char *text,
                              uint64_t *field, struct failure *failure)
 {
     uint64_t number;
 
-    if (!text_amount(text, units_of(row->type), &number))
+    if (!text_amount(text, numbers[row->type].units, &number))
         return failure_set(failure, ERROR_USAGE, "%s is \"%s\"; it must be %s", source, text,
-                           example_of(row->type));
+                           numbers[row->type].example);
     if (number < row->minimum || number > row->maximum)
         return failure_set(
             failure, ERROR_USAGE, "%s is \"%s\"; it must be between %" PRIu64 " and %" PRIu64 "%s",
             source, text, row->minimum, row->maximum, row->type == OPTION_DURATION ? " ms" : "");
     *field = number;
-    return ERROR_OK;
-}
-
-static enum error add_value(struct option_list *list, const char *source, const char *text,
-                            struct failure *failure)
-{
-    if (list->count == OPTION_VALUES_MAX)
-        return failure_set(failure, ERROR_USAGE, "%s may be given %d times", source,
-                           OPTION_VALUES_MAX);
-    list->values[list->count++] = text;
     return ERROR_OK;
 }
 
@@ -282,44 +267,46 @@ static enum error add_values(struct option_list *list, const char *source, const
 {
     char *copy = list->text + list->text_length;
     size_t room = sizeof list->text - list->text_length;
-    enum error error = ERROR_OK;
-    char *rest = NULL;
 
     if (strlen(text) >= room)
         return failure_set(failure, ERROR_USAGE, "%s is longer than %zu bytes", source,
                            sizeof list->text - 1);
     memcpy(copy, text, strlen(text) + 1);
     list->text_length += strlen(text) + 1;
-    for (char *value = strtok_r(copy, ",", &rest); value != NULL && error == ERROR_OK;
-         value = strtok_r(NULL, ",", &rest)) {
-        value = trim(value);
-        error = value[0] != '\0' ? add_value(list, source, value, failure) : ERROR_OK;
+    while (copy != NULL) {
+        const char *value = trim(strsep(&copy, ","));
+        if (value[0] == '\0')
+            continue;
+        if (list->count == OPTION_VALUES_MAX)
+            return failure_set(failure, ERROR_USAGE, "%s may be given %d times", source,
+                               OPTION_VALUES_MAX);
+        list->values[list->count++] = value;
     }
-    return error;
+    return ERROR_OK;
 }
 
-static void forget_environment(struct option_list *list)
-{
-    if (list->from_environment)
-        *list = (struct option_list){0};
-}
-
+// `name` is the option or its variable, for errors.
 static enum error set_value(struct options *options, const struct option_row *row,
-                            const char *source, const char *text, struct failure *failure)
+                            enum option_source source, const char *name, const char *text,
+                            struct failure *failure)
 {
     void *field = (char *)options + row->offset;
+    bool overrides = source != options->sources[row - rows];
 
+    options->sources[row - rows] = source;
+    options->texts[row - rows] = text;
     switch (row->type) {
     case OPTION_TEXT:
         *(const char **)field = text;
         return ERROR_OK;
     case OPTION_LIST:
-        forget_environment(field);
-        return add_values(field, source, text, failure);
+        if (overrides)
+            *(struct option_list *)field = (struct option_list){0};
+        return add_values(field, name, text, failure);
     case OPTION_COUNT:
     case OPTION_BYTES:
     case OPTION_DURATION:
-        return set_number(row, source, text, field, failure);
+        return set_number(row, name, text, field, failure);
     case OPTION_FLAG:
         *(bool *)field = true;
         return ERROR_OK;
@@ -334,43 +321,19 @@ static void environment_name(const struct option_row *row, char into[NAME_MAX_BY
         *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
 }
 
-static enum error set_presets(struct options *options, struct failure *failure)
-{
-    for (size_t i = 0; i < ROW_COUNT; i++) {
-        if (rows[i].preset == NULL)
-            continue;
-        enum error error = set_value(options, &rows[i], rows[i].name, rows[i].preset, failure);
-        if (error != ERROR_OK)
-            return error;
-    }
-    return ERROR_OK;
-}
-
-static void note_source(struct options *options, const struct option_row *row,
-                        enum option_source source, const char *text)
-{
-    options->sources[row - rows] = source;
-    options->texts[row - rows] = text;
-}
-
-static enum error set_from_environment(struct options *options, struct failure *failure)
+// Gives an option its default, and then the value of its variable.
+static enum error set_from_environment(struct options *options, const struct option_row *row,
+                                       struct failure *failure)
 {
     char name[NAME_MAX_BYTES];
 
-    for (size_t i = 0; i < ROW_COUNT; i++) {
-        environment_name(&rows[i], name);
-        const char *text = rows[i].type == OPTION_FLAG ? NULL : getenv(name);
-        if (text == NULL || text[0] == '\0')
-            continue;
-        enum error error = set_value(options, &rows[i], name, text, failure);
-        if (error != ERROR_OK)
-            return error;
-        void *field = (char *)options + rows[i].offset;
-        if (rows[i].type == OPTION_LIST)
-            ((struct option_list *)field)->from_environment = true;
-        note_source(options, &rows[i], OPTION_ENVIRONMENT, text);
-    }
-    return ERROR_OK;
+    environment_name(row, name);
+    if (row->preset != NULL)
+        ASSERT(set_value(options, row, OPTION_PRESET, name, row->preset, failure) == ERROR_OK);
+    const char *text = row->type == OPTION_FLAG ? NULL : getenv(name);
+    if (text == NULL || text[0] == '\0')
+        return ERROR_OK;
+    return set_value(options, row, OPTION_ENVIRONMENT, name, text, failure);
 }
 
 // "--name value" or "--name=value"; returns how many arguments it took in *taken.
@@ -392,13 +355,12 @@ static enum error set_from_argument(struct options *options, char **arguments, i
     if (row->type == OPTION_FLAG && name[length] == '=')
         return failure_set(failure, ERROR_USAGE, "%s takes no value", source);
     if (row->type == OPTION_FLAG)
-        return set_value(options, row, source, NULL, failure);
+        return set_value(options, row, OPTION_COMMAND_LINE, source, "", failure);
     const char *text = name[length] == '=' ? name + length + 1 : arguments[1];
     if (text == NULL)
         return failure_set(failure, ERROR_USAGE, "%s needs a value: %s", source, row->value);
     *taken = name[length] == '=' ? 1 : 2;
-    note_source(options, row, OPTION_COMMAND_LINE, text);
-    return set_value(options, row, source, text, failure);
+    return set_value(options, row, OPTION_COMMAND_LINE, source, text, failure);
 }
 
 static enum error check_client_address(const char *name, const char *text, struct failure *failure)
@@ -428,23 +390,16 @@ static enum error check_peer_address(const struct options *options, struct failu
     return ERROR_OK;
 }
 
-static const char *const console_modes[] = {
-    [CONSOLE_ON] = "on", [CONSOLE_OFF] = "off", [CONSOLE_READ_ONLY] = "read-only"};
-enum { CONSOLE_MODE_COUNT = sizeof console_modes / sizeof console_modes[0] };
-
-// CONSOLE_MODE_COUNT when it is none of them.
 enum console_mode options_console(const struct options *options)
 {
-    unsigned mode = 0;
-
-    while (mode < CONSOLE_MODE_COUNT && strcmp(console_modes[mode], options->console) != 0)
-        mode++;
-    return (enum console_mode)mode;
+    if (strcmp(options->console, "read-only") == 0)
+        return CONSOLE_READ_ONLY;
+    return strcmp(options->console, "on") == 0 ? CONSOLE_ON : CONSOLE_OFF;
 }
 
 static enum error check_console(const struct options *options, struct failure *failure)
 {
-    if ((unsigned)options_console(options) < CONSOLE_MODE_COUNT)
+    if (options_console(options) != CONSOLE_OFF || strcmp(options->console, "off") == 0)
         return ERROR_OK;
     return failure_set(failure, ERROR_USAGE, "--console is \"%s\"; it must be on, off or read-only",
                        options->console);
@@ -492,21 +447,21 @@ static enum error check_access(const struct options *options, struct failure *fa
 enum error options_parse(int argc, char **argv, struct options *options, struct failure *failure)
 {
     enum log_level level;
-    enum log_format format;
     struct peer_list list;
+    enum error error = ERROR_OK;
     int taken;
 
     *options = (struct options){0};
-    enum error error = set_presets(options, failure);
-    ASSERT(error == ERROR_OK);
-    error = set_from_environment(options, failure);
+    for (size_t i = 0; i < ROW_COUNT && error == ERROR_OK; i++)
+        error = set_from_environment(options, &rows[i], failure);
     for (int i = 1; i < argc && error == ERROR_OK; i += taken)
         error = set_from_argument(options, &argv[i], &taken, failure);
     if (error == ERROR_OK && !log_parse_level(options->log_level, &level))
         error = failure_set(failure, ERROR_USAGE,
                             "--log-level is \"%s\"; it must be debug, info, warning or error",
                             options->log_level);
-    if (error == ERROR_OK && !log_parse_format(options->log_format, &format))
+    if (error == ERROR_OK && strcmp(options->log_format, "logfmt") != 0 &&
+        strcmp(options->log_format, "json") != 0)
         error =
             failure_set(failure, ERROR_USAGE, "--log-format is \"%s\"; it must be logfmt or json",
                         options->log_format);
@@ -530,24 +485,17 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
 
 bool options_is_given(const struct options *options, const char *name)
 {
-    size_t i = 0;
+    const struct option_row *row = find_row(name, strlen(name));
 
-    while (i < ROW_COUNT && strcmp(rows[i].name, name) != 0)
-        i++;
-    ASSERT(i < ROW_COUNT);
-    return options->sources[i] != OPTION_PRESET;
+    ASSERT(row != NULL);
+    return options->sources[row - rows] != OPTION_PRESET;
 }
 
 char *options_live_dir(const struct options *options)
 {
-    struct buffer directory = {0};
-
     if (options->live_dir[0] != '\0')
-        buffer_text(&directory, options->live_dir);
-    else
-        buffer_printf(&directory, "%s/live", options->data_dir);
-    buffer_u8(&directory, 0);
-    return (char *)directory.data;
+        return memory_string(options->live_dir);
+    return memory_format("%s/live", options->data_dir);
 }
 
 // Prints words from HELP_COLUMN on, broken so that a line fits into HELP_WIDTH.
@@ -646,18 +594,6 @@ static void log_row(const struct options *options, const struct option_row *row)
               source == OPTION_ENVIRONMENT ? variable : "command-line");
 }
 
-static bool is_option_variable(const char *variable)
-{
-    char name[NAME_MAX_BYTES];
-
-    for (size_t i = 0; i < ROW_COUNT; i++) {
-        environment_name(&rows[i], name);
-        if (strcmp(name, variable) == 0)
-            return true;
-    }
-    return false;
-}
-
 // The command `curlew` reads these, and often shares an environment with the daemon.
 static bool is_client_variable(const char *variable)
 {
@@ -684,11 +620,12 @@ static void warn_of_variable(const char *assignment)
     for (char *at = name; *at != '\0'; at++)
         *at = *at == '_' ? '-' : (char)tolower((unsigned char)*at);
     const struct option_row *nearest = nearest_row(name);
-    if (nearest == NULL || is_option_variable(variable) || is_client_variable(variable))
+    if (nearest == NULL || is_client_variable(variable))
         return;
     environment_name(nearest, name);
-    log_write(LOG_WARNING, "a variable of the environment is no option", "variable=%s nearest=%s",
-              log_quote(quoted, variable), name);
+    if (strcmp(name, variable) != 0)
+        log_write(LOG_WARNING, "a variable of the environment is no option",
+                  "variable=%s nearest=%s", log_quote(quoted, variable), name);
 }
 
 void options_log(const struct options *options)

@@ -23,7 +23,6 @@ struct option_list {
     size_t count;
     char text[OPTION_TEXT_MAX];
     size_t text_length;
-    bool from_environment;
 };
 
 struct options {
@@ -80,7 +79,7 @@ struct options {
     const char *log_level;
     bool help;
     bool version;
-    // For options_log; by row of the table:
+    // By row of the table:
     enum option_source sources[OPTIONS_MAX];
     const char *texts[OPTIONS_MAX]; // as given; of a repeatable option the last one
 };
