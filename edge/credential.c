@@ -2,20 +2,14 @@
 // There is one way to write a credential, so that two that differ are two.
 #include "edge/credential.h"
 
-#include <gnutls/crypto.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/random.h"
+#include "edge/token.h"
 
 static const char digits[] = "0123456789abcdef";
-
-static void prove(const char *secret, size_t length, uint8_t proof[SESSION_PROOF_BYTES])
-{
-    ASSERT(gnutls_hash_fast(GNUTLS_DIG_SHA256, secret, length, proof) == 0);
-}
 
 static void spell(const uint8_t bytes[SECRET_BYTES], char secret[SECRET_TEXT_MAX])
 {
@@ -32,7 +26,7 @@ void credential_make(char secret[SECRET_TEXT_MAX], uint8_t proof[SESSION_PROOF_B
 
     random_bytes(bytes, sizeof bytes);
     spell(bytes, secret);
-    prove(secret, SECRET_TEXT_MAX - 1, proof);
+    token_hash(secret, SECRET_TEXT_MAX - 1, proof);
 }
 
 void credential_prove(const uint8_t bytes[SECRET_BYTES], uint8_t proof[SESSION_PROOF_BYTES])
@@ -40,7 +34,7 @@ void credential_prove(const uint8_t bytes[SECRET_BYTES], uint8_t proof[SESSION_P
     char secret[SECRET_TEXT_MAX];
 
     spell(bytes, secret);
-    prove(secret, SECRET_TEXT_MAX - 1, proof);
+    token_hash(secret, SECRET_TEXT_MAX - 1, proof);
 }
 
 void session_id_write(char into[SESSION_ID_MAX], uint64_t id)
@@ -50,10 +44,7 @@ void session_id_write(char into[SESSION_ID_MAX], uint64_t id)
 
 void credential_write(char into[CREDENTIAL_MAX], uint64_t id, const char *secret)
 {
-    char name[SESSION_ID_MAX];
-
-    session_id_write(name, id);
-    snprintf(into, CREDENTIAL_MAX, "%s.%s", name, secret);
+    snprintf(into, CREDENTIAL_MAX, "0x%" PRIx64 ".%s", id, secret);
 }
 
 bool session_id_parse(const char *text, size_t length, uint64_t *id)
@@ -79,7 +70,7 @@ bool credential_parse(const char *text, struct credential *credential)
                  session_id_parse(text, length, &credential->id);
 
     if (whole)
-        prove(secret, SECRET_TEXT_MAX - 1, credential->proof);
+        token_hash(secret, SECRET_TEXT_MAX - 1, credential->proof);
     else
         credential->id = 0;
     return whole;

@@ -254,17 +254,13 @@ static void note(struct hub *hub, struct hub_wait *wait, uint64_t first, uint64_
         wake(hub, wait, HUB_CHANGED);
 }
 
-// Of what is matched.
-struct match {
-    struct hub *hub;
-    uint64_t zxid;
-};
-
+// A session's change has no zxid.
 static void note_found(void *context, struct hub_wait *wait)
 {
-    const struct match *match = context;
+    struct hub *hub = context;
+    uint64_t zxid = is_for_session(wait) ? 1 : hub->matched;
 
-    note(match->hub, wait, match->zxid, match->zxid);
+    note(hub, wait, zxid, zxid);
 }
 
 // There can be many rows, and deadlines do not wait for the last. By these the clients of streams are heard, so each
@@ -272,12 +268,11 @@ static void note_found(void *context, struct hub_wait *wait)
 static bool visit(void *context, const struct change *change)
 {
     struct hub *hub = context;
-    struct match match = {.hub = hub, .zxid = change->zxid};
 
     pthread_mutex_lock(&hub->lock);
     ASSERT(change->zxid >= hub->matched); // else ranges of a wait would not be in order
     hub->matched = change->zxid;
-    hub_keys_match(&hub->keys, change, note_found, &match);
+    hub_keys_match(&hub->keys, change, note_found, hub);
     expire(hub, clock_monotonic_ns());
     pthread_mutex_unlock(&hub->lock);
     turn_begin(hub->turn);
@@ -287,9 +282,8 @@ static bool visit(void *context, const struct change *change)
 static void match_session(void *context, uint64_t id)
 {
     struct hub *hub = context;
-    struct match match = {.hub = hub, .zxid = 1};
 
-    hub_keys_find(&hub->keys, HUB_SESSION, (const char *)&id, sizeof id, note_found, &match);
+    hub_keys_find(&hub->keys, HUB_SESSION, (const char *)&id, sizeof id, note_found, hub);
 }
 
 static void note_all_sessions(struct hub *hub)

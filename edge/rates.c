@@ -23,7 +23,6 @@ static void forget_all(struct rates *rates)
     for (size_t at = 0; map_next(&rates->users, &at, &user, &rate);)
         free(rate);
     map_deinit(&rates->users);
-    rates->users = (struct map){0};
 }
 
 void rates_init(struct rates *rates)

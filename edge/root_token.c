@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
 #include "base/host_port.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -122,21 +121,6 @@ static const char *parse(struct text *text)
     return "it must be one line of 32 to 200 letters, digits and -._~+/=, ten of them different";
 }
 
-static enum error read_given(struct root_token *token, struct text *text, struct failure *failure)
-{
-    const char *problem =
-        secret_file_read(token->path, text->bytes, sizeof text->bytes, &text->length);
-
-    if (problem == NULL)
-        problem = parse(text);
-    if (problem == NULL)
-        return ERROR_OK;
-    return failure_set(
-        failure, ERROR_IO,
-        "the root token in %s cannot be used by this process, which runs as user %u: %s",
-        token->path, (unsigned)geteuid(), problem);
-}
-
 static bool is_same_file(const struct stat *a, const struct stat *b)
 {
     return a->st_ino == b->st_ino && a->st_size == b->st_size && a->st_mode == b->st_mode &&
@@ -148,9 +132,12 @@ static enum error take_given(struct root_token *token, const struct stat *status
                              struct failure *failure)
 {
     struct text text = {.length = 0};
+    const char *problem =
+        secret_file_read(token->path, text.bytes, sizeof text.bytes, &text.length);
 
-    enum error error = read_given(token, &text, failure);
-    if (error == ERROR_OK) {
+    if (problem == NULL)
+        problem = parse(&text);
+    if (problem == NULL) {
         pthread_mutex_lock(&token->lock);
         token->given = text;
         pthread_mutex_unlock(&token->lock);
@@ -158,7 +145,12 @@ static enum error take_given(struct root_token *token, const struct stat *status
         atomic_fetch_add(&token->generation, 1);
     }
     gnutls_memset(&text, 0, sizeof text);
-    return error;
+    if (problem == NULL)
+        return ERROR_OK;
+    return failure_set(
+        failure, ERROR_IO,
+        "the root token in %s cannot be used by this process, which runs as user %u: %s",
+        token->path, (unsigned)geteuid(), problem);
 }
 
 void root_token_refresh(struct root_token *token)
@@ -183,15 +175,6 @@ void root_token_refresh(struct root_token *token)
 }
 
 // ---- The file of this start --------------------------------------------------------------------
-
-static char *path_in(const char *directory)
-{
-    struct buffer path = {0};
-
-    buffer_printf(&path, "%s/%s", directory, ROOT_TOKEN_FILE);
-    buffer_u8(&path, 0);
-    return (char *)path.data;
-}
 
 static enum error write_text(struct root_token *token, const char *path, struct failure *failure)
 {
@@ -218,7 +201,7 @@ static enum error write_own(struct root_token *token, const char *directory,
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
         return failure_set(failure, ERROR_IO, "cannot make the live directory \"%s\": %s",
                            directory, strerror(errno));
-    char *path = path_in(directory);
+    char *path = memory_format("%s/" ROOT_TOKEN_FILE, directory);
     enum error error = write_text(token, path, failure);
     free(path);
     return error;
@@ -267,7 +250,7 @@ static bool is_held(int file)
 enum error root_token_read(const char *directory, char into[TOKEN_TEXT_MAX + 1],
                            struct failure *failure)
 {
-    char *path = path_in(directory);
+    char *path = memory_format("%s/" ROOT_TOKEN_FILE, directory);
     int file = open(path, O_RDONLY | O_CLOEXEC);
     int saved = errno;
     enum error error = ERROR_OK;
