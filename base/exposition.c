@@ -27,17 +27,17 @@ static const char *seconds(char into[SECONDS_MAX], uint64_t ns)
     return into;
 }
 
-static void sample(struct buffer *text, const char *name, const char *labels)
+static void sample(struct buffer *text, const char *name, const char *suffix, const char *labels)
 {
     if (labels != NULL)
-        buffer_printf(text, "%s{%s} ", name, labels);
+        buffer_printf(text, "%s%s{%s} ", name, suffix, labels);
     else
-        buffer_printf(text, "%s ", name);
+        buffer_printf(text, "%s%s ", name, suffix);
 }
 
 void exposition_number(struct buffer *text, const char *name, const char *labels, uint64_t value)
 {
-    sample(text, name, labels);
+    sample(text, name, "", labels);
     buffer_printf(text, "%" PRIu64 "\n", value);
 }
 
@@ -45,7 +45,7 @@ void exposition_seconds(struct buffer *text, const char *name, const char *label
 {
     char value[SECONDS_MAX];
 
-    sample(text, name, labels);
+    sample(text, name, "", labels);
     buffer_printf(text, "%s\n", seconds(value, ns));
 }
 
@@ -54,14 +54,6 @@ static void bucket(struct buffer *text, const char *name, const char *labels, co
 {
     buffer_printf(text, "%s_bucket{%s%sle=\"%s\"} %" PRIu64 "\n", name,
                   labels != NULL ? labels : "", labels != NULL ? "," : "", bound, count);
-}
-
-static void total(struct buffer *text, const char *name, const char *suffix, const char *labels)
-{
-    if (labels != NULL)
-        buffer_printf(text, "%s%s{%s} ", name, suffix, labels);
-    else
-        buffer_printf(text, "%s%s ", name, suffix);
 }
 
 void exposition_histogram(struct buffer *text, const char *name, const char *labels,
@@ -76,9 +68,9 @@ void exposition_histogram(struct buffer *text, const char *name, const char *lab
         bucket(text, name, labels,
                i < HISTOGRAM_BOUNDS ? seconds(value, histogram_bound_ns(i)) : "+Inf", count);
     }
-    total(text, name, "_sum", labels);
+    sample(text, name, "_sum", labels);
     buffer_printf(text, "%s\n", seconds(value, sum_ns));
-    total(text, name, "_count", labels);
+    sample(text, name, "_count", labels);
     buffer_printf(text, "%" PRIu64 "\n", count);
 }
 

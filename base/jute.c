@@ -2,29 +2,14 @@
 // The reader of base/bytes.h with the other byte order.
 #include "base/jute.h"
 
-static uint32_t get_u32(const uint8_t *at)
-{
-    return (uint32_t)at[0] << 24 | (uint32_t)at[1] << 16 | (uint32_t)at[2] << 8 | at[3];
-}
-
-static void put_u32(uint8_t *at, uint32_t value)
-{
-    for (unsigned i = 0; i < 4; i++)
-        at[i] = (uint8_t)(value >> (24 - 8 * i));
-}
-
 int32_t jute_int(struct reader *reader)
 {
-    const uint8_t *at = reader_bytes(reader, 4);
-
-    return at != NULL ? (int32_t)get_u32(at) : 0;
+    return (int32_t)__builtin_bswap32(reader_u32(reader));
 }
 
 int64_t jute_long(struct reader *reader)
 {
-    const uint8_t *at = reader_bytes(reader, 8);
-
-    return at != NULL ? (int64_t)bytes_get_u64_be(at) : 0;
+    return (int64_t)__builtin_bswap64(reader_u64(reader));
 }
 
 bool jute_bool(struct reader *reader)
@@ -57,14 +42,12 @@ size_t jute_count(struct reader *reader, size_t least)
 
 void jute_put_int(struct buffer *into, int32_t value)
 {
-    put_u32(buffer_reserve(into, 4), (uint32_t)value);
-    into->length += 4;
+    buffer_u32(into, __builtin_bswap32((uint32_t)value));
 }
 
 void jute_put_long(struct buffer *into, int64_t value)
 {
-    bytes_put_u64_be(buffer_reserve(into, 8), (uint64_t)value);
-    into->length += 8;
+    buffer_u64(into, __builtin_bswap64((uint64_t)value));
 }
 
 void jute_put_bool(struct buffer *into, bool value)
@@ -85,5 +68,5 @@ void jute_put_null(struct buffer *into)
 
 void jute_set_int(struct buffer *into, size_t at, int32_t value)
 {
-    put_u32(into->data + at, (uint32_t)value);
+    bytes_put_u32(into->data + at, __builtin_bswap32((uint32_t)value));
 }

@@ -10,15 +10,9 @@ enum { GETRANDOM_WHOLE_MAX = 256 };
 
 void random_bytes(void *into, size_t length)
 {
-    uint8_t *at = into;
-
-    while (length > 0) {
-        size_t part = length < GETRANDOM_WHOLE_MAX ? length : GETRANDOM_WHOLE_MAX;
-        ssize_t got = getrandom(at, part, 0);
-        ASSERT(got > 0);
-        at += got;
-        length -= (size_t)got;
-    }
+    ASSERT(length <= GETRANDOM_WHOLE_MAX);
+    ssize_t got = getrandom(into, length, 0);
+    ASSERT(got == (ssize_t)length);
 }
 
 uint64_t random_u64(void)

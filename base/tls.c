@@ -28,7 +28,7 @@ enum file { CERTIFICATE, KEY, AUTHORITY, APART };
 static const char for_this_program[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
 static const char for_anybody[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
 
-// By what a file is known to be the one that was read.
+// Identifies the version of a file that was read. Stamps are zeroed first, and compared as bytes.
 struct stamp {
     struct timespec changed;
     ino_t inode;
@@ -88,17 +88,6 @@ static void take_stamps(const struct tls_context *context, struct stamp stamps[F
         stamps[i].inode = status.st_ino;
         stamps[i].size = status.st_size;
     }
-}
-
-static bool stamps_equal(const struct stamp *a, const struct stamp *b)
-{
-    for (int i = 0; i < FILES; i++) {
-        if (a[i].inode != b[i].inode || a[i].size != b[i].size ||
-            a[i].changed.tv_sec != b[i].changed.tv_sec ||
-            a[i].changed.tv_nsec != b[i].changed.tv_nsec)
-            return false;
-    }
-    return true;
 }
 
 static uint64_t end_of(gnutls_x509_crt_t certificate)
@@ -247,7 +236,7 @@ void tls_context_refresh(struct tls_context *context)
     char quoted[LOG_QUOTED_MAX];
 
     take_stamps(context, stamps);
-    if (stamps_equal(stamps, context->stamps))
+    if (memcmp(stamps, context->stamps, sizeof stamps) == 0)
         return;
     if (read_files(context, &failure) == ERROR_OK) {
         memcpy(context->stamps, stamps, sizeof stamps);

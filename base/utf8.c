@@ -5,46 +5,28 @@
 
 #include <string.h>
 
-static bool lead_byte(uint8_t lead, int *more, uint32_t *bits, uint32_t *smallest)
-{
-    if (lead >= 0xc2 && lead <= 0xdf) {
-        *more = 1;
-        *bits = lead & 0x1fu;
-        *smallest = 0x80;
-    } else if (lead >= 0xe0 && lead <= 0xef) {
-        *more = 2;
-        *bits = lead & 0x0fu;
-        *smallest = 0x800;
-    } else if (lead >= 0xf0 && lead <= 0xf4) {
-        *more = 3;
-        *bits = lead & 0x07u;
-        *smallest = 0x10000;
-    } else {
-        return false;
-    }
-    return true;
-}
+static const uint32_t smallest[] = {0, 0x80, 0x800, 0x10000}; // by the bytes after the lead byte
 
 bool utf8_next(const uint8_t **at, const uint8_t *end, uint32_t *code_point)
 {
     const uint8_t *next = *at;
     uint8_t lead = *next++;
-    uint32_t bits, smallest;
-    int more;
 
     if (lead < 0x80) {
         *at = next;
         *code_point = lead;
         return true;
     }
-    if (!lead_byte(lead, &more, &bits, &smallest) || end - next < more)
+    int more = lead >= 0xf0 ? 3 : lead >= 0xe0 ? 2 : 1;
+    if (lead < 0xc2 || lead > 0xf4 || end - next < more)
         return false;
-    for (; more > 0; more--, next++) {
+    uint32_t bits = lead & (0x3fu >> more);
+    for (int i = 0; i < more; i++, next++) {
         if ((*next & 0xc0) != 0x80)
             return false;
         bits = bits << 6 | (*next & 0x3fu);
     }
-    if (bits < smallest || bits > 0x10ffff || (bits >= 0xd800 && bits <= 0xdfff))
+    if (bits < smallest[more] || bits > 0x10ffff || (bits >= 0xd800 && bits <= 0xdfff))
         return false;
     *at = next;
     *code_point = bits;
