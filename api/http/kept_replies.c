@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// A table of stacks by the hash of a shape. Reads are sent, and their replies given back, one by one;
-// of writes that were parked a whole group is under way at once.
+// Replies are chained by their length. Several can have the same shape, because a whole group of
+// writes is answered at the same time.
 #include "api/http/kept_replies.h"
 
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/fifo.h"
 #include "base/memory.h"
 
-enum {
-    PLACES = 64,
-    KEPT_MAX = 128, // replies; some 2 KiB each
-};
+enum { KEPT_MAX = 128 }; // replies; some 2 KiB each
 
 struct kept_replies {
-    struct kept_reply *places[PLACES]; // the top of each stack
-    size_t count;                      // in all stacks
-    size_t hand;                       // the place that makes room next
+    struct map chains;
+    size_t count;
 };
 
 struct kept_replies *kept_replies_new(void)
@@ -24,32 +21,33 @@ struct kept_replies *kept_replies_new(void)
     return memory_zalloc(sizeof(struct kept_replies));
 }
 
-static void empty_place(struct kept_replies *kept, size_t place)
+static struct kept_reply *reply_of(struct map_link *link)
 {
-    struct kept_reply *reply;
+    return CONTAINER_OF(link, struct kept_reply, link);
+}
 
-    while ((reply = kept->places[place]) != NULL) {
-        kept->places[place] = reply->next;
-        kept->count--;
-        MHD_destroy_response(reply->response);
-        free(reply);
+static void drop_all(struct kept_replies *kept)
+{
+    uint64_t hash;
+    void *first;
+
+    for (size_t at = 0; map_next(&kept->chains, &at, &hash, &first);) {
+        for (struct map_link *link = first; link != NULL;) {
+            struct kept_reply *reply = reply_of(link);
+            link = link->next;
+            MHD_destroy_response(reply->response);
+            free(reply);
+        }
     }
+    map_deinit(&kept->chains);
+    kept->count = 0;
 }
 
 void kept_replies_free(struct kept_replies *kept)
 {
-    if (kept == NULL)
-        return;
-    for (size_t place = 0; place < PLACES; place++)
-        empty_place(kept, place);
+    if (kept != NULL)
+        drop_all(kept);
     free(kept);
-}
-
-static struct kept_reply **place_of(struct kept_replies *kept, const struct reply_shape *shape)
-{
-    size_t kind = (size_t)shape->raw * 16 + (size_t)shape->local * 8 + (size_t)shape->etag * 4;
-
-    return &kept->places[(shape->length + kind) % PLACES];
 }
 
 static bool same_shape(const struct reply_shape *a, const struct reply_shape *b)
@@ -75,27 +73,23 @@ static struct kept_reply *reply_new(const struct reply_shape *shape)
 struct kept_reply *kept_replies_take(struct kept_replies *kept, const struct reply_shape *shape,
                                      bool *fresh)
 {
-    struct kept_reply **link = place_of(kept, shape);
+    struct map_link *link = map_chain(&kept->chains, shape->length);
 
     ASSERT(shape->length <= KEPT_REPLY_BYTES_MAX);
-    while (*link != NULL && !same_shape(&(*link)->shape, shape))
-        link = &(*link)->next;
-    struct kept_reply *reply = *link;
-    *fresh = reply == NULL;
+    while (link != NULL && !same_shape(&reply_of(link)->shape, shape))
+        link = link->next;
+    *fresh = link == NULL;
     if (*fresh)
         return reply_new(shape);
-    *link = reply->next;
+    map_unlink(&kept->chains, shape->length, link);
     kept->count--;
-    return reply;
+    return reply_of(link);
 }
 
 void kept_replies_give(struct kept_replies *kept, struct kept_reply *reply)
 {
-    struct kept_reply **place = place_of(kept, &reply->shape);
-
-    while (kept->count >= KEPT_MAX)
-        empty_place(kept, kept->hand++ % PLACES);
-    reply->next = *place;
-    *place = reply;
+    if (kept->count == KEPT_MAX)
+        drop_all(kept);
+    map_link(&kept->chains, reply->shape.length, &reply->link);
     kept->count++;
 }

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/map.h"
+
 // What a response cannot change: its length and which headers it has.
 struct reply_shape {
     size_t length;
@@ -22,7 +24,7 @@ struct reply_shape {
 };
 
 struct kept_reply {
-    struct kept_reply *next; // while it is kept
+    struct map_link link; // while it is kept
     struct reply_shape shape;
     struct MHD_Response *response;
     uint8_t body[]; // shape.length bytes, for the response alone
