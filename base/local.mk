@@ -16,13 +16,13 @@ base_libbase_a_SOURCES = \
 	base/line_queue.c base/line_queue.h \
 	base/log.c base/log.h \
 	base/log_json.c base/log_json.h \
-	base/log_queue.c base/log_queue.h \
 	base/mailbox.c base/mailbox.h \
 	base/map.c base/map.h \
 	base/memory.c base/memory.h \
 	base/metrics.c base/metrics.h \
 	base/random.c base/random.h \
 	base/secret_file.c base/secret_file.h \
+	base/text.c base/text.h \
 	base/timestamp.c base/timestamp.h \
 	base/tls.c base/tls.h \
 	base/utf8.c base/utf8.h

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/timestamp.h"
@@ -124,5 +125,6 @@ enum error audit_file_open(const char *path, struct line_queue **lines, struct f
     file->fd = fd;
     const struct line_sink sink = {.context = file, .write = write_lines, .tell_lost = tell_lost};
     *lines = line_queue_start("audit", ROOM_BYTES, &sink);
+    ASSERT(*lines != NULL);
     return ERROR_OK;
 }

@@ -21,6 +21,7 @@ edge_libedge_a_SOURCES = \
 	edge/listener.c edge/listener.h \
 	edge/lobby.c edge/lobby.h \
 	edge/monitor.c edge/monitor.h \
+	edge/path_hash.c edge/path_hash.h \
 	edge/protocol.h \
 	edge/rates.c edge/rates.h \
 	edge/root_token.c edge/root_token.h \
