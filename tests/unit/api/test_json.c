@@ -139,6 +139,26 @@ static void writer_places_commas(void **state)
     buffer_deinit(&buffer);
 }
 
+static void writer_writes_whole_members(void **state)
+{
+    const char *expected =
+        "\"t\":\"a\",\"s\":\"\",\"n\":1,\"i\":-1,\"b\":false,\"k\":\"x\",\"u\":null";
+    struct buffer buffer = {0};
+    struct json_writer json = {.into = &buffer};
+
+    (void)state;
+    json_member_text(&json, "t", "ab", 1);
+    json_member_string(&json, "s", "");
+    json_member_number(&json, "n", 1);
+    json_member_integer(&json, "i", -1);
+    json_member_boolean(&json, "b", false);
+    json_known_string(&json, "k", "x");
+    json_known_string(&json, "u", "");
+    assert_int_equal(buffer.length, strlen(expected));
+    assert_memory_equal(buffer.data, expected, buffer.length);
+    buffer_deinit(&buffer);
+}
+
 static enum error parse(const char *text, size_t length)
 {
     struct json_document *document;
@@ -313,6 +333,9 @@ static void reader_tells_null_from_absent_and_keeps_nul(void **state)
     assert_int_equal(json_get_string(root, "s", true, "it", &value, &presence, &problem), ERROR_OK);
     assert_int_equal(value.length, 3);
     assert_memory_equal(value.text, "a\0b", 3);
+    assert_false(json_string_is(&value, "a"));
+    value.length = 1;
+    assert_true(json_string_is(&value, "a"));
     json_free(document);
 }
 
@@ -324,6 +347,7 @@ int main(void)
         cmocka_unit_test(control_characters_are_not_much_dearer_than_text),
         cmocka_unit_test(writer_replaces_what_is_not_utf8),
         cmocka_unit_test(writer_places_commas),
+        cmocka_unit_test(writer_writes_whole_members),
         cmocka_unit_test(reader_takes_json),
         cmocka_unit_test(reader_refuses_what_is_not_json),
         cmocka_unit_test(reader_limits_the_depth),

@@ -33,6 +33,9 @@ static void etag_list_compares_weakly_and_whole(void **state)
     (void)state;
     assert_true(etag_list_has("\"1\"", "\"1\""));
     assert_true(etag_list_has("*", "\"1\""));
+    assert_true(etag_is_star(" *\t"));
+    assert_false(etag_is_star("* *"));
+    assert_false(etag_is_star(""));
     assert_true(etag_list_has("\"a,b\" , W/\"1\"", "\"1\""));
     assert_false(etag_list_has("\"1.2.3\"", "\"1\""));
     assert_false(etag_list_has("\"11\"", "\"1\""));

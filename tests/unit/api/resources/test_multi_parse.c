@@ -56,6 +56,8 @@ static void multi_takes_reads(void **state)
     assert_true(multi.reads);
     assert_int_equal(multi.ops[1].type, MULTI_CHILDREN);
     multi_free(&multi);
+    assert_int_equal(multi.count, 0);
+    multi_free(&multi);
 }
 
 static void multi_tells_no_data_from_empty_data(void **state)
