@@ -15,7 +15,8 @@
 #include "api/routes.h"
 
 static const request_step handlers[] = {
-#define HANDLER_ROW(method_, pattern_, operation_, handler_, queries_, body_, needs_) handler_,
+#define HANDLER_ROW(method_, pattern_, operation_, handler_, queries_, body_, needs_, kind_)       \
+    handler_,
     ROUTE_TABLE(HANDLER_ROW)
 #undef HANDLER_ROW
 };

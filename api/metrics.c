@@ -1,82 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The kind of a request is that of its handler, so that a new handler does not compile without one.
+// A request is counted under the kind of its route (routes.h).
 #include "api/metrics.h"
 
 #include <stdio.h>
 
 #include "api/resources/handlers.h"
-#include "api/routes.h"
-
-enum {
-    KIND_OF_znode_get = KIND_READ,
-    KIND_OF_znode_put = KIND_WRITE,
-    KIND_OF_znode_post = KIND_WRITE,
-    KIND_OF_znode_patch = KIND_WRITE,
-    KIND_OF_znode_delete = KIND_DELETE,
-    KIND_OF_multi_post = KIND_MULTI,
-    KIND_OF_watch_get = KIND_WATCH,
-    KIND_OF_acl_get = KIND_READ,
-    KIND_OF_acl_put = KIND_WRITE,
-    KIND_OF_lock_get = KIND_READ,
-    KIND_OF_lock_post = KIND_WATCH,
-    KIND_OF_lock_put = KIND_WRITE,
-    KIND_OF_lock_delete = KIND_DELETE,
-    KIND_OF_locks_get = KIND_READ,
-    KIND_OF_group_get = KIND_READ,
-    KIND_OF_history_get = KIND_READ,
-    KIND_OF_history_put = KIND_WRITE,
-    KIND_OF_history_post = KIND_MULTI,
-    KIND_OF_root_history_post = KIND_MULTI,
-    KIND_OF_history_delete = KIND_DELETE,
-    KIND_OF_old_delete = KIND_DELETE,
-    KIND_OF_quotas_get = KIND_READ,
-    KIND_OF_quota_get = KIND_READ,
-    KIND_OF_quota_put = KIND_WRITE,
-    KIND_OF_quota_delete = KIND_DELETE,
-    KIND_OF_sessions_get = KIND_SESSION,
-    KIND_OF_sessions_post = KIND_SESSION,
-    KIND_OF_session_get = KIND_SESSION,
-    KIND_OF_session_put = KIND_SESSION,
-    KIND_OF_session_stream_get = KIND_WATCH,
-    KIND_OF_session_delete = KIND_SESSION,
-    KIND_OF_snapshot_get = KIND_WATCH,
-    KIND_OF_cluster_get = KIND_SERVICE,
-    KIND_OF_format_get = KIND_SERVICE,
-    KIND_OF_format_put = KIND_SERVICE,
-    KIND_OF_leader_put = KIND_SERVICE,
-    KIND_OF_members_get = KIND_SERVICE,
-    KIND_OF_members_post = KIND_SERVICE,
-    KIND_OF_member_get = KIND_SERVICE,
-    KIND_OF_member_put = KIND_SERVICE,
-    KIND_OF_member_delete = KIND_SERVICE,
-    KIND_OF_whoami_get = KIND_SERVICE,
-    KIND_OF_login_post = KIND_SERVICE,
-    KIND_OF_login_delete = KIND_SERVICE,
-    KIND_OF_users_get = KIND_SERVICE,
-    KIND_OF_user_get = KIND_SERVICE,
-    KIND_OF_user_put = KIND_SERVICE,
-    KIND_OF_user_delete = KIND_SERVICE,
-    KIND_OF_tokens_get = KIND_SERVICE,
-    KIND_OF_tokens_post = KIND_SERVICE,
-    KIND_OF_token_delete = KIND_SERVICE,
-    KIND_OF_livez_get = KIND_SERVICE,
-    KIND_OF_readyz_get = KIND_SERVICE,
-    KIND_OF_metrics_get = KIND_SERVICE,
-    KIND_OF_command_get = KIND_SERVICE,
-    KIND_OF_openapi_get = KIND_SERVICE,
-    KIND_OF_console_get = KIND_SERVICE,
-    KIND_OF_console_page_get = KIND_SERVICE,
-    KIND_OF_console_file_get = KIND_SERVICE,
-    KIND_OF_problem_get = KIND_SERVICE,
-    KIND_OF_root_get = KIND_SERVICE,
-};
-
-static const uint8_t kinds[] = {
-#define KIND_ROW(method_, pattern_, operation_, handler_, queries_, body_, needs_)                 \
-    KIND_OF_##handler_,
-    ROUTE_TABLE(KIND_ROW)
-#undef KIND_ROW
-};
 
 static const char *const kind_names[KIND_COUNT] = {"read",  "write",   "delete", "multi",
                                                    "watch", "session", "service"};
@@ -88,7 +16,7 @@ static enum request_kind kind_of(const struct request *request)
         return KIND_SERVICE;
     if (query_has(&request->query, QUERY_WAIT))
         return KIND_WATCH;
-    return kinds[request->route - route_at(0)];
+    return request->route->kind;
 }
 
 static enum request_result result_of(int status)

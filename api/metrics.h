@@ -4,21 +4,10 @@
 #pragma once
 
 #include "api/problem.h"
+#include "api/route.h"
 #include "base/exposition.h"
 
 struct request;
-
-// What requests are told apart by.
-enum request_kind {
-    KIND_READ,    // of znodes
-    KIND_WRITE,   // create and set
-    KIND_DELETE,  // also recursive
-    KIND_MULTI,   //
-    KIND_WATCH,   // long polls; streams and backups until their first byte
-    KIND_SESSION, // open, renew, show, list, close
-    KIND_SERVICE, // health, cluster, metrics, and what no resource was found for
-    KIND_COUNT
-};
 
 enum request_result {
     RESULT_DONE,    // status below 400

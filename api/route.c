@@ -9,13 +9,14 @@
 #include "base/assert.h"
 
 static const struct route routes[] = {
-#define ROUTE_ROW(method_name_, pattern_, operation_, handler_, queries_, body_, needs_)           \
+#define ROUTE_ROW(method_name_, pattern_, operation_, handler_, queries_, body_, needs_, kind_)    \
     {.method = METHOD_##method_name_,                                                              \
      .pattern = pattern_,                                                                          \
      .operation = operation_,                                                                      \
      .queries = queries_,                                                                          \
      .body = body_,                                                                                \
-     .needs = NEEDS_##needs_},
+     .needs = NEEDS_##needs_,                                                                      \
+     .kind = KIND_##kind_},
     ROUTE_TABLE(ROUTE_ROW)
 #undef ROUTE_ROW
 };

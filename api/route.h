@@ -31,6 +31,18 @@ enum need {
     NEEDS_OPERATOR, // the same, or no credential at an open node
 };
 
+// The label under which the metrics count a request.
+enum request_kind {
+    KIND_READ,    // of znodes
+    KIND_WRITE,   // create and set
+    KIND_DELETE,  // also recursive
+    KIND_MULTI,   //
+    KIND_WATCH,   // long polls; streams and backups until their first byte
+    KIND_SESSION, // open, renew, show, list, close
+    KIND_SERVICE, // health, cluster, metrics, and what no resource was found for
+    KIND_COUNT
+};
+
 struct route {
     enum method method;
     const char *pattern;
@@ -38,6 +50,7 @@ struct route {
     uint64_t queries;      // QUERY_BITs
     bool body;             // a request body has a meaning
     enum need needs;
+    enum request_kind kind;
 };
 
 struct route_match {

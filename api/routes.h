@@ -35,93 +35,112 @@
     (QUERY_BIT(RAW) | QUERY_BIT(TOKEN) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE) |                      \
      QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
 
-// X(method, pattern, operation id, handler, query parameters, takes a body, needs)
-// The last says what the route needs of who asks: enum need, in route.h.
+// X(method, pattern, operation id, handler, query parameters, takes a body, needs, kind)
+// The last two are enum need and enum request_kind, in route.h.
 // A pattern can have a variable: {path}, at its end, takes the rest of the target, slashes included;
 // any other takes one segment.
 #define ROUTE_TABLE(X)                                                                             \
-    X(GET, "/v1/znodes/{path}", "znode_get", znode_get, QUERIES_POLL, false, READ)                 \
-    X(HEAD, "/v1/znodes/{path}", "znode_head", znode_get, QUERIES_READ, false, READ)               \
-    X(PUT, "/v1/znodes/{path}", "znode_put", znode_put, QUERIES_PUT, true, WRITE)                  \
-    X(POST, "/v1/znodes/{path}", "znode_post", znode_post, QUERIES_POST, true, WRITE)              \
-    X(PATCH, "/v1/znodes/{path}", "znode_patch", znode_patch, QUERIES_PATCH, true, WRITE)          \
-    X(DELETE, "/v1/znodes/{path}", "znode_delete", znode_delete, QUERIES_DELETE, false, WRITE)     \
-    X(GET, "/v1/znodes", "root_znode_get", znode_get, QUERIES_POLL, false, READ)                   \
-    X(HEAD, "/v1/znodes", "root_znode_head", znode_get, QUERIES_READ, false, READ)                 \
-    X(PUT, "/v1/znodes", "root_znode_put", znode_put, QUERIES_PUT, true, WRITE)                    \
-    X(POST, "/v1/znodes", "root_znode_post", znode_post, QUERIES_POST, true, WRITE)                \
-    X(PATCH, "/v1/znodes", "root_znode_patch", znode_patch, QUERIES_PATCH, true, WRITE)            \
-    X(DELETE, "/v1/znodes", "root_znode_delete", znode_delete, QUERIES_DELETE, false, WRITE)       \
-    X(POST, "/v1/multi", "multi_post", multi_post, QUERIES_NONE, true, USER)                       \
-    X(GET, "/v1/watch/{path}", "watch_get", watch_get, QUERIES_WATCH, false, READ)                 \
+    X(GET, "/v1/znodes/{path}", "znode_get", znode_get, QUERIES_POLL, false, READ, READ)           \
+    X(HEAD, "/v1/znodes/{path}", "znode_head", znode_get, QUERIES_READ, false, READ, READ)         \
+    X(PUT, "/v1/znodes/{path}", "znode_put", znode_put, QUERIES_PUT, true, WRITE, WRITE)           \
+    X(POST, "/v1/znodes/{path}", "znode_post", znode_post, QUERIES_POST, true, WRITE, WRITE)       \
+    X(PATCH, "/v1/znodes/{path}", "znode_patch", znode_patch, QUERIES_PATCH, true, WRITE, WRITE)   \
+    X(DELETE, "/v1/znodes/{path}", "znode_delete", znode_delete, QUERIES_DELETE, false, WRITE,     \
+      DELETE)                                                                                      \
+    X(GET, "/v1/znodes", "root_znode_get", znode_get, QUERIES_POLL, false, READ, READ)             \
+    X(HEAD, "/v1/znodes", "root_znode_head", znode_get, QUERIES_READ, false, READ, READ)           \
+    X(PUT, "/v1/znodes", "root_znode_put", znode_put, QUERIES_PUT, true, WRITE, WRITE)             \
+    X(POST, "/v1/znodes", "root_znode_post", znode_post, QUERIES_POST, true, WRITE, WRITE)         \
+    X(PATCH, "/v1/znodes", "root_znode_patch", znode_patch, QUERIES_PATCH, true, WRITE, WRITE)     \
+    X(DELETE, "/v1/znodes", "root_znode_delete", znode_delete, QUERIES_DELETE, false, WRITE,       \
+      DELETE)                                                                                      \
+    X(POST, "/v1/multi", "multi_post", multi_post, QUERIES_NONE, true, USER, MULTI)                \
+    X(GET, "/v1/watch/{path}", "watch_get", watch_get, QUERIES_WATCH, false, READ, WATCH)          \
     X(GET, "/v1/watch", "watch_paths_get", watch_get, QUERIES_WATCH | QUERY_BIT(PATH), false,      \
-      READ)                                                                                        \
-    X(GET, "/v1/locks/{path}", "lock_get", lock_get, QUERIES_LINE, false, READ)                    \
-    X(POST, "/v1/locks/{path}", "lock_post", lock_post, QUERIES_LOCK, true, WRITE)                 \
-    X(PUT, "/v1/locks/{path}", "lock_put", lock_put, QUERY_BIT(TOKEN), true, WRITE)                \
-    X(DELETE, "/v1/locks/{path}", "lock_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE)      \
-    X(GET, "/v1/locks", "locks_get", locks_get, QUERIES_LIST, false, USER)                         \
+      READ, WATCH)                                                                                 \
+    X(GET, "/v1/locks/{path}", "lock_get", lock_get, QUERIES_LINE, false, READ, READ)              \
+    X(POST, "/v1/locks/{path}", "lock_post", lock_post, QUERIES_LOCK, true, WRITE, WATCH)          \
+    X(PUT, "/v1/locks/{path}", "lock_put", lock_put, QUERY_BIT(TOKEN), true, WRITE, WRITE)         \
+    X(DELETE, "/v1/locks/{path}", "lock_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE,      \
+      DELETE)                                                                                      \
+    X(GET, "/v1/locks", "locks_get", locks_get, QUERIES_LIST, false, USER, READ)                   \
     X(GET, "/v1/groups/{path}", "group_get", group_get, QUERIES_LINE | QUERY_BIT(GROUP_VIEW),      \
-      false, READ)                                                                                 \
+      false, READ, READ)                                                                           \
     X(POST, "/v1/groups/{path}", "group_post", lock_post,                                          \
-      QUERY_BIT(TIMEOUT) | QUERY_BIT(GRACE) | QUERY_BIT(TTL), true, WRITE)                         \
-    X(PUT, "/v1/groups/{path}", "group_put", lock_put, QUERY_BIT(TOKEN), true, WRITE)              \
-    X(DELETE, "/v1/groups/{path}", "group_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE)    \
-    X(GET, "/v1/history/{path}", "history_get", history_get, QUERIES_HISTORY, false, READ)         \
-    X(PUT, "/v1/history/{path}", "history_put", history_put, QUERIES_NONE, false, OPERATOR)        \
-    X(POST, "/v1/history/{path}", "history_post", history_post, QUERIES_REVERT, false, WRITE)      \
+      QUERY_BIT(TIMEOUT) | QUERY_BIT(GRACE) | QUERY_BIT(TTL), true, WRITE, WATCH)                  \
+    X(PUT, "/v1/groups/{path}", "group_put", lock_put, QUERY_BIT(TOKEN), true, WRITE, WRITE)       \
+    X(DELETE, "/v1/groups/{path}", "group_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE,    \
+      DELETE)                                                                                      \
+    X(GET, "/v1/history/{path}", "history_get", history_get, QUERIES_HISTORY, false, READ, READ)   \
+    X(PUT, "/v1/history/{path}", "history_put", history_put, QUERIES_NONE, false, OPERATOR, WRITE) \
+    X(POST, "/v1/history/{path}", "history_post", history_post, QUERIES_REVERT, false, WRITE,      \
+      MULTI)                                                                                       \
     X(DELETE, "/v1/history/{path}", "history_delete", history_delete, QUERIES_NONE, false,         \
-      OPERATOR)                                                                                    \
-    X(GET, "/v1/history", "root_history_get", history_get, QUERIES_HISTORY, false, READ)           \
-    X(POST, "/v1/history", "root_history_post", history_post, QUERIES_REVERT, false, WRITE)        \
+      OPERATOR, DELETE)                                                                            \
+    X(GET, "/v1/history", "root_history_get", history_get, QUERIES_HISTORY, false, READ, READ)     \
+    X(POST, "/v1/history", "root_history_post", history_post, QUERIES_REVERT, false, WRITE, MULTI) \
     X(DELETE, "/v1/old-values/{path}", "old_values_delete", old_delete, QUERIES_NONE, false,       \
-      OPERATOR)                                                                                    \
-    X(DELETE, "/v1/old-changes", "old_changes_delete", old_delete, QUERIES_NONE, false, OPERATOR)  \
-    X(GET, "/v1/acl/{path}", "acl_get", acl_get, QUERIES_STATE, false, READ)                       \
-    X(PUT, "/v1/acl/{path}", "acl_put", acl_put, QUERY_BIT(VERSION), true, WRITE)                  \
-    X(GET, "/v1/acl", "root_acl_get", acl_get, QUERIES_STATE, false, READ)                         \
-    X(PUT, "/v1/acl", "root_acl_put", acl_put, QUERY_BIT(VERSION), true, WRITE)                    \
-    X(GET, "/v1/quotas", "quotas_get", quotas_get, QUERIES_LIST, false, USER)                      \
-    X(GET, "/v1/quotas/{path}", "quota_get", quota_get, QUERIES_STATE, false, READ)                \
-    X(PUT, "/v1/quotas/{path}", "quota_put", quota_put, QUERIES_NONE, true, OPERATOR)              \
-    X(DELETE, "/v1/quotas/{path}", "quota_delete", quota_delete, QUERIES_NONE, false, OPERATOR)    \
-    X(GET, "/v1/sessions", "sessions_get", sessions_get, QUERIES_LIST, false, USER)                \
-    X(POST, "/v1/sessions", "sessions_post", sessions_post, QUERIES_NONE, true, WRITER)            \
+      OPERATOR, DELETE)                                                                            \
+    X(DELETE, "/v1/old-changes", "old_changes_delete", old_delete, QUERIES_NONE, false, OPERATOR,  \
+      DELETE)                                                                                      \
+    X(GET, "/v1/acl/{path}", "acl_get", acl_get, QUERIES_STATE, false, READ, READ)                 \
+    X(PUT, "/v1/acl/{path}", "acl_put", acl_put, QUERY_BIT(VERSION), true, WRITE, WRITE)           \
+    X(GET, "/v1/acl", "root_acl_get", acl_get, QUERIES_STATE, false, READ, READ)                   \
+    X(PUT, "/v1/acl", "root_acl_put", acl_put, QUERY_BIT(VERSION), true, WRITE, WRITE)             \
+    X(GET, "/v1/quotas", "quotas_get", quotas_get, QUERIES_LIST, false, USER, READ)                \
+    X(GET, "/v1/quotas/{path}", "quota_get", quota_get, QUERIES_STATE, false, READ, READ)          \
+    X(PUT, "/v1/quotas/{path}", "quota_put", quota_put, QUERIES_NONE, true, OPERATOR, WRITE)       \
+    X(DELETE, "/v1/quotas/{path}", "quota_delete", quota_delete, QUERIES_NONE, false, OPERATOR,    \
+      DELETE)                                                                                      \
+    X(GET, "/v1/sessions", "sessions_get", sessions_get, QUERIES_LIST, false, USER, SESSION)       \
+    X(POST, "/v1/sessions", "sessions_post", sessions_post, QUERIES_NONE, true, WRITER, SESSION)   \
     X(GET, "/v1/sessions/{id}", "session_get", session_get, QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR),  \
-      false, USER)                                                                                 \
-    X(PUT, "/v1/sessions/{id}", "session_put", session_put, QUERIES_NONE, false, USER)             \
-    X(DELETE, "/v1/sessions/{id}", "session_delete", session_delete, QUERIES_NONE, false, USER)    \
+      false, USER, SESSION)                                                                        \
+    X(PUT, "/v1/sessions/{id}", "session_put", session_put, QUERIES_NONE, false, USER, SESSION)    \
+    X(DELETE, "/v1/sessions/{id}", "session_delete", session_delete, QUERIES_NONE, false, USER,    \
+      SESSION)                                                                                     \
     X(GET, "/v1/sessions/{id}/stream", "session_stream_get", session_stream_get, QUERY_BIT(GRACE), \
-      false, USER)                                                                                 \
-    X(GET, "/v1/snapshot", "snapshot_get", snapshot_get, QUERY_BIT(CONSISTENCY), false, OPERATOR)  \
-    X(GET, "/v1/cluster", "cluster_get", cluster_get, QUERIES_NONE, false, USER)                   \
-    X(PUT, "/v1/cluster/leader", "leader_put", leader_put, QUERIES_NONE, true, OPERATOR)           \
-    X(GET, "/v1/cluster/format", "format_get", format_get, QUERIES_STATE, false, USER)             \
-    X(PUT, "/v1/cluster/format", "format_put", format_put, QUERY_BIT(DRY), true, OPERATOR)         \
-    X(GET, "/v1/cluster/members", "members_get", members_get, QUERIES_STATE, false, OPERATOR)      \
-    X(POST, "/v1/cluster/members", "members_post", members_post, QUERIES_NONE, true, OPERATOR)     \
-    X(GET, "/v1/cluster/members/{name}", "member_get", member_get, QUERIES_STATE, false, OPERATOR) \
-    X(PUT, "/v1/cluster/members/{name}", "member_put", member_put, QUERIES_NONE, true, OPERATOR)   \
+      false, USER, WATCH)                                                                          \
+    X(GET, "/v1/snapshot", "snapshot_get", snapshot_get, QUERY_BIT(CONSISTENCY), false, OPERATOR,  \
+      WATCH)                                                                                       \
+    X(GET, "/v1/cluster", "cluster_get", cluster_get, QUERIES_NONE, false, USER, SERVICE)          \
+    X(PUT, "/v1/cluster/leader", "leader_put", leader_put, QUERIES_NONE, true, OPERATOR, SERVICE)  \
+    X(GET, "/v1/cluster/format", "format_get", format_get, QUERIES_STATE, false, USER, SERVICE)    \
+    X(PUT, "/v1/cluster/format", "format_put", format_put, QUERY_BIT(DRY), true, OPERATOR,         \
+      SERVICE)                                                                                     \
+    X(GET, "/v1/cluster/members", "members_get", members_get, QUERIES_STATE, false, OPERATOR,      \
+      SERVICE)                                                                                     \
+    X(POST, "/v1/cluster/members", "members_post", members_post, QUERIES_NONE, true, OPERATOR,     \
+      SERVICE)                                                                                     \
+    X(GET, "/v1/cluster/members/{name}", "member_get", member_get, QUERIES_STATE, false, OPERATOR, \
+      SERVICE)                                                                                     \
+    X(PUT, "/v1/cluster/members/{name}", "member_put", member_put, QUERIES_NONE, true, OPERATOR,   \
+      SERVICE)                                                                                     \
     X(DELETE, "/v1/cluster/members/{name}", "member_delete", member_delete, QUERIES_NONE, false,   \
-      OPERATOR)                                                                                    \
+      OPERATOR, SERVICE)                                                                           \
     X(GET, "/v1/whoami", "whoami_get", whoami_get,                                                 \
-      QUERIES_STATE | QUERY_BIT(PATH) | QUERY_BIT(USER), false, ANYBODY)                           \
-    X(POST, "/v1/login", "login_post", login_post, QUERIES_NONE, false, ANYBODY)                   \
-    X(DELETE, "/v1/login", "login_delete", login_delete, QUERIES_NONE, false, ANYBODY)             \
-    X(GET, "/v1/users", "users_get", users_get, QUERIES_LIST, false, ADMIN)                        \
-    X(GET, "/v1/users/{name}", "user_get", user_get, QUERIES_STATE, false, USER)                   \
-    X(PUT, "/v1/users/{name}", "user_put", user_put, QUERIES_NONE, true, ADMIN)                    \
-    X(DELETE, "/v1/users/{name}", "user_delete", user_delete, QUERIES_NONE, false, ADMIN)          \
-    X(GET, "/v1/tokens", "tokens_get", tokens_get, QUERIES_STATE | QUERY_BIT(USER), false, USER)   \
-    X(POST, "/v1/tokens", "tokens_post", tokens_post, QUERIES_NONE, true, USER)                    \
-    X(DELETE, "/v1/tokens/{id}", "token_delete", token_delete, QUERY_BIT(USER), false, USER)       \
-    X(GET, "/livez", "livez_get", livez_get, QUERIES_NONE, false, NOTHING)                         \
-    X(GET, "/readyz", "readyz_get", readyz_get, QUERY_BIT(VERBOSE), false, NOTHING)                \
-    X(GET, "/metrics", "metrics_get", metrics_get, QUERIES_NONE, false, USER)                      \
-    X(GET, "/commands/{command}", "command_get", command_get, QUERIES_NONE, false, NOTHING)        \
-    X(GET, "/openapi.yaml", "openapi_get", openapi_get, QUERIES_NONE, false, NOTHING)              \
-    X(GET, "/console/", "console_page_get", console_page_get, QUERIES_NONE, false, NOTHING)        \
-    X(GET, "/console/{file}", "console_file_get", console_file_get, QUERIES_NONE, false, NOTHING)  \
-    X(GET, "/console", "console_get", console_get, QUERIES_NONE, false, NOTHING)                   \
-    X(GET, "/problems/{slug}", "problem_get", problem_get, QUERIES_NONE, false, NOTHING)           \
-    X(GET, "/", "root_get", root_get, QUERIES_NONE, false, NOTHING)
+      QUERIES_STATE | QUERY_BIT(PATH) | QUERY_BIT(USER), false, ANYBODY, SERVICE)                  \
+    X(POST, "/v1/login", "login_post", login_post, QUERIES_NONE, false, ANYBODY, SERVICE)          \
+    X(DELETE, "/v1/login", "login_delete", login_delete, QUERIES_NONE, false, ANYBODY, SERVICE)    \
+    X(GET, "/v1/users", "users_get", users_get, QUERIES_LIST, false, ADMIN, SERVICE)               \
+    X(GET, "/v1/users/{name}", "user_get", user_get, QUERIES_STATE, false, USER, SERVICE)          \
+    X(PUT, "/v1/users/{name}", "user_put", user_put, QUERIES_NONE, true, ADMIN, SERVICE)           \
+    X(DELETE, "/v1/users/{name}", "user_delete", user_delete, QUERIES_NONE, false, ADMIN, SERVICE) \
+    X(GET, "/v1/tokens", "tokens_get", tokens_get, QUERIES_STATE | QUERY_BIT(USER), false, USER,   \
+      SERVICE)                                                                                     \
+    X(POST, "/v1/tokens", "tokens_post", tokens_post, QUERIES_NONE, true, USER, SERVICE)           \
+    X(DELETE, "/v1/tokens/{id}", "token_delete", token_delete, QUERY_BIT(USER), false, USER,       \
+      SERVICE)                                                                                     \
+    X(GET, "/livez", "livez_get", livez_get, QUERIES_NONE, false, NOTHING, SERVICE)                \
+    X(GET, "/readyz", "readyz_get", readyz_get, QUERY_BIT(VERBOSE), false, NOTHING, SERVICE)       \
+    X(GET, "/metrics", "metrics_get", metrics_get, QUERIES_NONE, false, USER, SERVICE)             \
+    X(GET, "/commands/{command}", "command_get", command_get, QUERIES_NONE, false, NOTHING,        \
+      SERVICE)                                                                                     \
+    X(GET, "/openapi.yaml", "openapi_get", openapi_get, QUERIES_NONE, false, NOTHING, SERVICE)     \
+    X(GET, "/console/", "console_page_get", console_page_get, QUERIES_NONE, false, NOTHING,        \
+      SERVICE)                                                                                     \
+    X(GET, "/console/{file}", "console_file_get", console_file_get, QUERIES_NONE, false, NOTHING,  \
+      SERVICE)                                                                                     \
+    X(GET, "/console", "console_get", console_get, QUERIES_NONE, false, NOTHING, SERVICE)          \
+    X(GET, "/problems/{slug}", "problem_get", problem_get, QUERIES_NONE, false, NOTHING, SERVICE)  \
+    X(GET, "/", "root_get", root_get, QUERIES_NONE, false, NOTHING, SERVICE)
