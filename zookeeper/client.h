@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One connection: its session, and the order of what is said on it. Its socket is the worker's (worker.h).
-//
-// Requests are handled in their order, and replies leave in it. Changes are sent on their way one behind the other; a read
-// waits until those before it were answered, and so does whatever comes behind a read that waits: it stays unread in `in`.
+// One connection: its session and its buffers. Its socket belongs to the worker (worker.h).
 #pragma once
 
 #include "base/fifo.h"
@@ -55,9 +52,9 @@ struct zk_ports {
     uint64_t piece_ns; // of a request that takes several turns
     // Sends a submission on its way, behind those before it.
     void (*submit)(void *context, struct submission *submission);
-    // Hands a completed submission back to the worker, which calls zk_client_settle. Thread: any.
+    // Hands a completed submission back to the worker, which calls zk_queue_settle. Thread: any.
     void (*completed)(void *context, struct zk_pending *pending);
-    // Likewise for the barrier of a client, and zk_client_pass.
+    // Likewise for the barrier of a client, and zk_conversation_pass.
     void (*passed)(void *context, struct zk_client *client);
     // It is in a session from now on.
     void (*joined)(void *context, struct zk_client *client);
@@ -119,11 +116,14 @@ enum zk_progress {
     ZK_GOES_ON, // there is more, and others come first
 };
 
-// Handles what was said, as far as that goes without waiting. view NULL: there is none now.
-enum zk_progress zk_client_run(struct zk_client *client, struct view *view);
-// A submission has come back. Frees it, in its turn.
-void zk_client_settle(struct zk_client *client, struct zk_pending *pending);
-void zk_client_pass(struct zk_client *client);
+// Bytes of output that the socket has not taken yet.
+static inline size_t zk_client_unread(const struct zk_client *client)
+{
+    return client->out.length - client->sent;
+}
+
+// The zxid for the next reply or event: this one, or a higher one that the client has seen.
+uint64_t zk_client_tell_zxid(struct zk_client *client, uint64_t zxid);
 // Says that something has happened to a path that is watched.
 void zk_client_tell(struct zk_client *client, const struct zk_news *news);
 // Counts the reply to a request that had arrived at this time.
@@ -132,13 +132,7 @@ void zk_client_count_reply(const struct zk_client *client, uint64_t heard_ns);
 bool zk_client_hear(struct zk_client *client, uint64_t now_ns);
 // Whether its session is still in the hands of this connection.
 bool zk_client_has_session(const struct zk_client *client, struct view *view);
-// Whether there is room for more of what it says.
-bool zk_client_hears(const struct zk_client *client);
 // Brings the account up to date with what it holds. False: there is no room for that.
 bool zk_client_account(struct zk_client *client);
-// A session was opened for it when it had gone already: nobody will ever know its password, so it ends.
-void zk_client_disown(struct zk_client *client, uint64_t session);
-// Its connection ends. What a guest has opened ends with it, so that strangers cannot fill the state with sessions; and what he
-// has taken over, if he had time to say who he is: else one whose user is gone could keep his locks by coming back.
-void zk_client_leave(struct zk_client *client);
+// Requires that nothing is under way.
 void zk_client_deinit(struct zk_client *client);

@@ -14,7 +14,6 @@
 #include "edge/credential.h"
 #include "edge/monitor.h"
 #include "storage/state/session.h"
-#include "zookeeper/queue.h"
 
 enum { PATIENCE_LEAST_MS = 1000, PATIENCE_MOST_MS = 2000 }; // for a session, without a majority
 
@@ -57,20 +56,9 @@ static uint32_t clamp(const struct zookeeper_settings *settings, int32_t wanted_
                                                            : (uint32_t)wanted_ms;
 }
 
-static void submit(struct zk_client *client, const struct command *command, const struct op *op)
-{
-    struct buffer encoded = {0};
-
-    client->phase = ZK_JOINS;
-    command_encode_begin(&encoded, command);
-    command_encode_op(&encoded, op);
-    zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), &encoded, true);
-    buffer_deinit(&encoded);
-}
-
 // On a closed node as a guest, whatever `anonymous` may do: who may only read needs a session as well, if only to say who he
 // is.
-static void open_session(struct zk_client *client)
+static void open_session(struct zk_client *client, struct buffer *into)
 {
     bool open = client->identity.principal.who.kind == WHO_OPEN;
     char address[INET6_ADDRSTRLEN];
@@ -83,10 +71,12 @@ static void open_session(struct zk_client *client)
     op.session.address_length = strlen(address);
     random_bytes(client->password, sizeof client->password);
     credential_prove(client->password, client->proof);
-    submit(client, &command, &op);
+    command_encode_begin(into, &command);
+    command_encode_op(into, &op);
 }
 
-static void take_session(struct zk_client *client, const struct zk_hello *hello)
+static void take_session(struct zk_client *client, const struct zk_hello *hello,
+                         struct buffer *into)
 {
     const struct backend *backend = &client->ports->service->backend;
 
@@ -105,7 +95,8 @@ static void take_session(struct zk_client *client, const struct zk_hello *hello)
                               .who = client->identity.principal.who};
     struct op op = {.type = OP_SESSION_BIND,
                     .session = {.id = client->session, .binding = client->binding}};
-    submit(client, &command, &op);
+    command_encode_begin(into, &command);
+    command_encode_op(into, &op);
 }
 
 // A session's password and a token must not cross the network unencrypted.
@@ -142,7 +133,8 @@ static bool is_admitted(struct zk_client *client, struct view *view)
     return zk_join_count(client);
 }
 
-void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view)
+void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view,
+             struct buffer *command)
 {
     const struct zk_service *service = client->ports->service;
     struct zk_hello hello;
@@ -155,10 +147,11 @@ void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, stru
     client->has_read_only = hello.has_read_only;
     client->last_zxid = hello.last_zxid;
     client->timeout_ms = clamp(&service->settings, hello.timeout_ms);
+    client->phase = ZK_JOINS;
     if (hello.session == 0)
-        open_session(client);
+        open_session(client, command);
     else
-        take_session(client, &hello);
+        take_session(client, &hello, command);
 }
 
 // Waiting is right during an election, and in a slow cluster. But a node that hears nothing may be the

@@ -4,8 +4,10 @@
 
 #include "zookeeper/client.h"
 
-// Handles the first frame of a connection. view NULL: there is no state yet.
-void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view);
+// Handles the first frame of a connection. view NULL: there is no state yet. If the phase is
+// ZK_JOINS afterwards, the caller must submit `command`.
+void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view,
+             struct buffer *command);
 // Whether it has waited too long for its session, and should try another node.
 bool zk_join_is_late(const struct zk_client *client, uint64_t now_ns);
 // What was submitted for it has come back.

@@ -4,6 +4,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/auditing.c zookeeper/auditing.h \
 	zookeeper/call.c zookeeper/call.h \
 	zookeeper/client.c zookeeper/client.h \
+	zookeeper/conversation.c zookeeper/conversation.h \
 	zookeeper/identity.c zookeeper/identity.h \
 	zookeeper/joining.c zookeeper/joining.h \
 	zookeeper/jute.c zookeeper/jute.h \

@@ -4,10 +4,12 @@
 
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/memory.h"
 #include "zookeeper/auditing.h"
 #include "zookeeper/joining.h"
+
+// A connection whose queue has reached one of these limits is not read.
+enum { QUEUE_MAX = 1000, QUEUE_BYTES_MAX = 4 << 20 };
 
 struct zk_pending *zk_queue_new(struct zk_client *client, int32_t xid, int32_t type)
 {
@@ -30,7 +32,7 @@ static void free_pending(struct zk_pending *pending)
 
 bool zk_queue_is_full(const struct zk_client *client)
 {
-    return client->waiting_count >= ZK_QUEUE_MAX || client->waiting_bytes >= ZK_QUEUE_BYTES_MAX;
+    return client->waiting_count >= QUEUE_MAX || client->waiting_bytes >= QUEUE_BYTES_MAX;
 }
 
 static void push(struct zk_client *client, struct zk_pending *pending, size_t bytes)
@@ -90,7 +92,10 @@ static void finish(struct zk_client *client, struct zk_pending *pending)
         if (pending->last)
             client->phase = ZK_PARTS;
     } else if (has_opened(client, pending)) {
-        zk_client_disown(client, pending->result.zxid);
+        // The client has left without the password, so the session is of no use.
+        client->session = pending->result.zxid;
+        client->tenure = 1;
+        zk_queue_close_session(client, 0);
     }
 }
 
@@ -113,15 +118,6 @@ void zk_queue_add_done(struct zk_client *client, struct zk_pending *pending)
     pending->done = true;
     push(client, pending, 0);
     finish_done(client);
-}
-
-void zk_queue_deinit(struct zk_client *client)
-{
-    struct fifo_link *link;
-
-    ASSERT(client->under_way == 0);
-    while ((link = fifo_pop(&client->waiting)) != NULL)
-        free_pending(CONTAINER_OF(link, struct zk_pending, link));
 }
 
 // ---- Submissions -------------------------------------------------------------------------------
@@ -155,7 +151,24 @@ void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
     ports->submit(ports->context, &pending->submission);
 }
 
-void zk_client_settle(struct zk_client *client, struct zk_pending *pending)
+void zk_queue_close_session(struct zk_client *client, int32_t xid)
+{
+    struct zk_pending *pending = zk_queue_new(client, xid, ZK_CLOSE_SESSION);
+    const struct zk_writer writer = {.asker = &client->identity.principal,
+                                     .session = client->session,
+                                     .tenure = client->tenure,
+                                     .proof = client->proof};
+    const struct op op = {.type = OP_SESSION_CLOSE, .session.id = client->session};
+    struct buffer command = {0};
+
+    zk_write_op(&writer, &op, &command);
+    pending->last = client->is_deaf = true;
+    client->is_new = false; // there is nothing more to end
+    zk_queue_submit(client, pending, &command, true);
+    buffer_deinit(&command);
+}
+
+void zk_queue_settle(struct zk_client *client, struct zk_pending *pending)
 {
     client->under_way--;
     atomic_fetch_sub(&client->ports->service->waiting, 1);

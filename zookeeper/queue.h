@@ -4,11 +4,6 @@
 
 #include "zookeeper/client.h"
 
-enum {
-    ZK_QUEUE_MAX = 1000,
-    ZK_QUEUE_BYTES_MAX = 4 << 20
-}; // of one connection; above, it is not read
-
 // Of a kind whose reply has a body if it is above 0.
 struct zk_pending *zk_queue_new(struct zk_client *client, int32_t xid, int32_t type);
 // Sends a command on its way, and the request into the queue. shrinks: see struct submission.
@@ -17,5 +12,7 @@ void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
 // Puts a request in that needs no command any more. It is answered at once when nothing is before it.
 void zk_queue_add_done(struct zk_client *client, struct zk_pending *pending);
 bool zk_queue_is_full(const struct zk_client *client);
-// Frees what is left. Requires that nothing is under way.
-void zk_queue_deinit(struct zk_client *client);
+// Submits the end of the session. No later request of the connection is handled.
+void zk_queue_close_session(struct zk_client *client, int32_t xid);
+// A submission has come back. Frees it, in its turn.
+void zk_queue_settle(struct zk_client *client, struct zk_pending *pending);

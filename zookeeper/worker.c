@@ -21,7 +21,9 @@
 #include "edge/admission.h"
 #include "edge/monitor.h"
 #include "edge/session_changes.h"
+#include "zookeeper/conversation.h"
 #include "zookeeper/joining.h"
+#include "zookeeper/queue.h"
 
 enum {
     EVENTS = 4096,             // in a turn; what clients say keeps their sessions
@@ -180,6 +182,13 @@ static void touch(struct zk_worker *worker, struct zk_client *client)
     fifo_push(&worker->touched, &client->touched);
 }
 
+// The connection is closed at the end of this turn.
+static void lose(struct zk_worker *worker, struct zk_client *client)
+{
+    client->phase = ZK_LOST;
+    touch(worker, client);
+}
+
 static void set_deadline(struct zk_worker *worker, struct zk_client *client, uint64_t at_ns)
 {
     deadlines_remove(&worker->deadlines, &client->deadline);
@@ -207,10 +216,8 @@ static void add_client(struct zk_worker *worker, const struct guest *guest)
     atomic_fetch_add(&worker->service->connections, 1);
     session_changes_want(&worker->changes);
     set_deadline(worker, client, clock_monotonic_ns() + GREETING_MS * NS_PER_MS);
-    if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->fd, &event) != 0) {
-        client->phase = ZK_LOST;
-        touch(worker, client);
-    }
+    if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->fd, &event) != 0)
+        lose(worker, client);
 }
 
 // Frees a closed one when nobody points at it any more.
@@ -236,7 +243,7 @@ static void unlink_client(struct zk_worker *worker, struct zk_client *client)
 // The session lives on. What is under way comes back to a client without a socket.
 static void close_client(struct zk_worker *worker, struct zk_client *client)
 {
-    zk_client_leave(client);
+    zk_conversation_leave(client);
     zk_long_read_end(&worker->long_read, client, atomic_load(&worker->service->live));
     if (map_get(&worker->sessions, client->session | (client->session == 0)) == client)
         map_remove(&worker->sessions, client->session);
@@ -340,7 +347,7 @@ static void poll_for(struct zk_worker *worker, struct zk_client *client)
 {
     struct epoll_event event = {.events = EPOLLRDHUP, .data.ptr = client};
 
-    if (zk_client_hears(client))
+    if (zk_conversation_hears(client))
         event.events = EPOLLIN;
 
     if (client->out.length > client->sent)
@@ -410,7 +417,7 @@ static void take_inbox(struct zk_worker *worker, bool view_is_open)
     fifo_append(&worker->arrived, &results);
     while ((link = fifo_pop(&came)) != NULL) {
         struct zk_client *client = CONTAINER_OF(link, struct zk_client, arrival);
-        zk_client_pass(client);
+        zk_conversation_pass(client);
         meet(worker, client);
     }
 }
@@ -424,7 +431,7 @@ static void settle_until(struct zk_worker *worker, uint64_t zxid)
         if (pending->result.zxid > zxid)
             return;
         fifo_pop(&worker->arrived);
-        zk_client_settle(client, pending);
+        zk_queue_settle(client, pending);
         meet(worker, client);
     }
 }
@@ -460,10 +467,8 @@ static void review_all(struct zk_worker *worker, struct view *view)
     for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
         view_read_for(view, &client->identity.principal);
         if (zk_watches_review(&worker->watches, &client->watcher, view, worker->seen, fire,
-                              worker) == ERROR_OK)
-            continue;
-        client->phase = ZK_LOST;
-        touch(worker, client);
+                              worker) != ERROR_OK)
+            lose(worker, client);
     }
 }
 
@@ -505,10 +510,8 @@ static void check_sessions(struct zk_worker *worker, struct view *view)
             continue;
         worker->doubted--;
         client->is_doubted = false;
-        if (client->phase != ZK_SERVED || zk_client_has_session(client, view))
-            continue;
-        client->phase = ZK_LOST;
-        touch(worker, client);
+        if (client->phase == ZK_SERVED && !zk_client_has_session(client, view))
+            lose(worker, client);
     }
 }
 
@@ -530,8 +533,7 @@ static void renew_identities(struct zk_worker *worker, struct view *view)
         if (client->phase == ZK_GREETS ||
             (zk_identity_renew(&client->identity, view) == ERROR_OK && !is_forgotten(client)))
             continue;
-        client->phase = ZK_LOST;
-        touch(worker, client);
+        lose(worker, client);
     }
 }
 
@@ -560,7 +562,7 @@ static void run_due(struct zk_worker *worker, struct view *view)
             release(worker, client);
             continue;
         }
-        enum zk_progress progress = worker->ends ? part(client) : zk_client_run(client, view);
+        enum zk_progress progress = worker->ends ? part(client) : zk_conversation_run(client, view);
         if (progress != ZK_WAITS)
             make_due(worker, client);
         touch(worker, client);
@@ -637,9 +639,8 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
             set_deadline(worker, client, silent_ns);
             continue;
         }
-        client->is_new |= client->phase == ZK_SERVED; // if a guest: see zk_client_leave
-        client->phase = ZK_LOST;
-        touch(worker, client);
+        client->is_new |= client->phase == ZK_SERVED; // if a guest: see zk_conversation_leave
+        lose(worker, client);
         set_deadline(worker, client, UINT64_MAX);
     }
 }
@@ -655,19 +656,15 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
     uint64_t thirds = age_ms > 0 && monitor_is_cut_off(backend) ? 1 : 2; // of a session's timeout
 
     for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
-        if (zk_join_is_late(client, now_ns)) {
-            client->phase = ZK_LOST;
-            touch(worker, client);
-        }
+        if (zk_join_is_late(client, now_ns))
+            lose(worker, client);
         if (client->phase != ZK_SERVED)
             continue;
         if ((client->polled & EPOLLIN) == 0) // it may be talking: nobody listens
             zk_client_hear(client, now_ns);
         if (age_ms > client->timeout_ms * thirds / 3 ||
-            zk_identity_is_over(&client->identity, worker->service)) {
-            client->phase = ZK_LOST;
-            touch(worker, client);
-        }
+            zk_identity_is_over(&client->identity, worker->service))
+            lose(worker, client);
     }
     worker->checks = worker->first != NULL; // who only pings must not outlive his token
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;

@@ -9,7 +9,8 @@
 #include <string.h>
 
 #include "tests/unit/storage/fixture.h"
-#include "zookeeper/client.h"
+#include "zookeeper/conversation.h"
+#include "zookeeper/queue.h"
 #include "zookeeper/jute.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -99,13 +100,13 @@ static void get_status(void *context, struct node_status *status)
 static void completed(void *context, struct zk_pending *pending)
 {
     (void)context;
-    zk_client_settle(pending->client, pending);
+    zk_queue_settle(pending->client, pending);
 }
 
 static void passed(void *context, struct zk_client *client)
 {
     (void)context;
-    zk_client_pass(client);
+    zk_conversation_pass(client);
 }
 
 static void joined(void *context, struct zk_client *client)
@@ -152,10 +153,10 @@ static void go_on(struct harness *harness)
         return;
     do {
         turn_begin(&harness->turn);
-        progress = zk_client_run(&harness->client, NULL);
+        progress = zk_conversation_run(&harness->client, NULL);
         if (progress == ZK_LOOKS) {
             ASSERT(live_acquire(live, &view) == ERROR_OK);
-            progress = zk_client_run(&harness->client, view.view);
+            progress = zk_conversation_run(&harness->client, view.view);
             if (!zk_long_read_keep(&harness->long_read, &view))
                 live_release(live, &view);
         }
@@ -342,7 +343,7 @@ static void end(struct harness *harness)
 {
     void *fixture = harness->fixture;
 
-    zk_client_leave(&harness->client);
+    zk_conversation_leave(&harness->client);
     zk_long_read_end(&harness->long_read, &harness->client, atomic_load(&harness->service.live));
     while (!fifo_empty(&harness->submitted))
         complete(harness, LOST);

@@ -1,0 +1,511 @@
+// SPDX-License-Identifier: Apache-2.0
+// A request that cannot be handled yet stays where it is, and is read again when that has changed.
+#include "zookeeper/conversation.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "edge/admission.h"
+#include "edge/client_address.h"
+#include "storage/state/acl.h"
+#include "zookeeper/auditing.h"
+#include "zookeeper/joining.h"
+#include "zookeeper/queue.h"
+#include "zookeeper/quotas.h"
+#include "zookeeper/read.h"
+#include "zookeeper/watching.h"
+#include "zookeeper/words.h"
+
+enum {
+    REQUESTS_PER_TURN = 64,    // of one connection; then others come first
+    UNREAD_ENOUGH = 256 << 10, // bytes that a client has to take before it is read on
+    GREETING_MAX = 1024,       // bytes of the first frame
+    INPUT_MAX = 64 << 10,      // bytes that wait to be handled, unless one frame has more
+    HEADER_BYTES = 8,          // of a request
+};
+
+// ---- Frames ------------------------------------------------------------------------------------
+
+struct frame {
+    const uint8_t *data;
+    size_t length;
+};
+
+static int32_t announced(const struct zk_client *client)
+{
+    struct reader reader;
+
+    reader_init(&reader, client->in.data + client->taken, 4);
+    return jute_int(&reader);
+}
+
+// The next one that is there whole. One of a length that nobody may have ends the connection.
+static bool next_frame(struct zk_client *client, struct frame *frame)
+{
+    size_t there = client->in.length - client->taken;
+    int32_t most = client->phase == ZK_GREETS ? GREETING_MAX : ZK_FRAME_MAX;
+
+    if (there < 4)
+        return false;
+    int32_t length = announced(client);
+    if (length < 0 || length > most) {
+        client->phase = ZK_LOST;
+        return false;
+    }
+    *frame = (struct frame){.data = client->in.data + client->taken + 4, .length = (size_t)length};
+    return there - 4 >= frame->length;
+}
+
+// Keeps what was not handled, and no memory for a connection that is silent.
+static void drop_taken(struct zk_client *client)
+{
+    size_t left = client->in.length - client->taken;
+
+    if (left == 0)
+        buffer_deinit(&client->in);
+    else if (client->taken > 0)
+        memmove(client->in.data, client->in.data + client->taken, left);
+    client->in.length = left;
+    client->taken = 0;
+}
+
+// ---- Requests that need no command -------------------------------------------------------------
+
+static enum zk_progress answer(struct zk_client *client, const struct zk_call *call,
+                               enum zk_error error, bool last)
+{
+    if (zk_queue_is_full(client))
+        return ZK_WAITS;
+    struct zk_pending *pending = zk_queue_new(client, call->xid, 0);
+    pending->error = error;
+    pending->last = last;
+    client->is_deaf = last;
+    zk_queue_add_done(client, pending);
+    return ZK_GOES_ON;
+}
+
+// ---- Barriers ----------------------------------------------------------------------------------
+
+static void pass(struct read_wait *wait, enum error error)
+{
+    struct zk_client *client = CONTAINER_OF(wait, struct zk_client, read);
+
+    client->read_outcome = error;
+    client->ports->passed(client->ports->context, client);
+}
+
+void zk_conversation_pass(struct zk_client *client)
+{
+    atomic_fetch_sub(&client->ports->service->syncs, 1);
+    client->under_way--;
+    client->asks = false;
+    client->asked = true;
+    if (client->read_outcome != ERROR_OK)
+        client->phase = ZK_LOST;
+}
+
+// Whether everything that was acknowledged before this request is visible here. If not, that is on its way.
+static bool has_caught_up(struct zk_client *client)
+{
+    const struct backend *backend = &client->ports->service->backend;
+
+    if (!fifo_empty(&client->waiting) || client->asks)
+        return false;
+    if (client->asked || backend->read_at_once(backend->context))
+        return true;
+    client->read = (struct read_wait){.barrier = true,
+                                      .deadline_ns = clock_monotonic_ns() +
+                                                     (uint64_t)client->timeout_ms * 1000000,
+                                      .complete = pass};
+    client->asks = true;
+    client->under_way++;
+    atomic_fetch_add(&client->ports->service->syncs, 1);
+    backend->read(backend->context, &client->read);
+    return false;
+}
+
+// ---- Who it is ----------------------------------------------------------------------------------
+
+// A credential that nobody knows is taken all the same: so it is with ZooKeeper, whose clients have passwords for access
+// lists. One that was made a moment ago has to work, so the node looks whether it has missed something.
+static enum zk_progress authenticate(struct zk_client *client, struct zk_call *call,
+                                     struct view *view)
+{
+    const struct zk_service *service = client->ports->service;
+
+    jute_int(&call->rest); // a type, which is always 0
+    struct jute_bytes scheme = jute_bytes(&call->rest), credential = jute_bytes(&call->rest);
+    if (scheme.length != 6 || memcmp(scheme.data, "digest", 6) != 0)
+        return answer(client, call, ZK_AUTH_FAILED, true);
+    if (client->identity.closed && !has_caught_up(client))
+        return ZK_WAITS;
+    if (view == NULL)
+        return ZK_LOOKS;
+    enum error error = zk_identity_show(&client->identity, service, view,
+                                        (const char *)credential.data, credential.length);
+    if (error == ERROR_ACCESS_FULL)
+        return answer(client, call, ZK_AUTH_FAILED, true);
+    if (error != ERROR_OK) {
+        client->phase = ZK_LOST;
+        return ZK_WAITS;
+    }
+    if (!zk_join_count(client)) {
+        client->phase = ZK_LOST;
+        return ZK_WAITS;
+    }
+    return answer(client, call, ZK_OK, false);
+}
+
+static void put_identity(struct buffer *into, const char *scheme, const char *name, size_t length)
+{
+    jute_put_bytes(into, scheme, strlen(scheme));
+    jute_put_bytes(into, name, length);
+}
+
+// Of a digest the name, which stands before the colon.
+static enum zk_error introduce(struct zk_client *client)
+{
+    const struct principal *principal = &client->identity.principal;
+    size_t start = client->out.length;
+    char address[INET6_ADDRSTRLEN];
+    struct acl shown = {0};
+    struct acl_entry entry;
+    int32_t count = 1;
+
+    client_address_write(&client->address, address);
+    jute_put_int(&client->out, 0);
+    put_identity(&client->out, "ip", address, strlen(address));
+    struct buffer list = {0};
+    acl_add_asker(&list, PERMISSIONS_ALL, principal);
+    shown = (struct acl){list.data, list.length};
+    for (; acl_next(&shown, &entry); count++) {
+        const char *colon = entry.scheme == SCHEME_DIGEST ? memchr(entry.id, ':', entry.id_length)
+                                                          : entry.id + entry.id_length;
+        put_identity(&client->out, acl_scheme_name((enum acl_scheme)entry.scheme), entry.id,
+                     (size_t)(colon - entry.id));
+    }
+    buffer_deinit(&list);
+    jute_set_int(&client->out, start, count);
+    return ZK_OK;
+}
+
+// What is read and what is watched from then on are of one view. A long read that has to wait for
+// another one begins again.
+static enum zk_error answer_from(struct zk_client *client, struct zk_call *call, struct view *view,
+                                 struct zk_reading *reading)
+{
+    switch (call->type) {
+    case ZK_ADD_WATCH:
+    case ZK_CHECK_WATCHES:
+    case ZK_REMOVE_WATCHES:
+        return zk_watching_change(client, call);
+    case ZK_GET_EPHEMERALS:
+        return zk_read_ephemerals(view, client->session, call, &client->out);
+    case ZK_WHO_AM_I:
+        return introduce(client);
+    default:
+        break;
+    }
+    reading->start = client->out.length;
+    reading->until_ns = clock_monotonic_ns() + client->ports->piece_ns;
+    enum zk_error error = zk_read(view, &client->identity, call, &client->out, reading);
+    if (!reading->more || client->ports->long_read->client == NULL)
+        zk_watching_begin(client, call, error);
+    return error;
+}
+
+static enum zk_progress end_reply(struct zk_client *client, const struct zk_call *call,
+                                  const struct jute_reply *reply, enum zk_error error)
+{
+    if (error == ZK_SYSTEM_ERROR) {
+        client->phase = ZK_LOST;
+        return ZK_WAITS;
+    }
+    if (error == ZK_NO_AUTH)
+        zk_audit_refusal(client, call);
+    if (error != ZK_OK)
+        jute_reply_fail(reply, error);
+    jute_reply_end(reply);
+    zk_client_count_reply(client, client->asked_ns);
+    return ZK_GOES_ON;
+}
+
+static enum zk_progress begin_long_read(struct zk_client *client, const struct jute_reply *reply,
+                                        const struct zk_reading *reading)
+{
+    struct zk_long_read *read = client->ports->long_read;
+
+    client->reads_long = true;
+    if (read->client == NULL)
+        zk_long_read_begin(read, client, reply, reading);
+    else
+        client->out.length = reply->start;
+    return ZK_LOOKS;
+}
+
+static enum zk_progress go_on_reading(struct zk_client *client, const struct zk_call *call)
+{
+    const struct zk_ports *ports = client->ports;
+    struct zk_long_read *read = ports->long_read;
+
+    if (read->view.view == NULL)
+        return ZK_LOOKS;
+    view_read_for(read->view.view, &client->identity.principal);
+    read->reading.until_ns = clock_monotonic_ns() + ports->piece_ns;
+    enum zk_error error =
+        zk_read(read->view.view, &client->identity, call, &read->answer, &read->reading);
+    if (error == ZK_OK && read->reading.more)
+        return ZK_LOOKS;
+    enum zk_progress progress = end_reply(client, call, &read->reply, error);
+    if (progress == ZK_GOES_ON)
+        zk_long_read_deliver(read, &client->out);
+    zk_long_read_end(read, client, atomic_load(&ports->service->live));
+    return progress;
+}
+
+static enum zk_progress look(struct zk_client *client, struct zk_call *call, struct view *view)
+{
+    const struct zk_long_read *read = client->ports->long_read;
+    struct zk_reading reading = {.empty_directory = &client->empty_directory};
+
+    if (!fifo_empty(&client->waiting))
+        return ZK_WAITS;
+    if (read->client == client)
+        return go_on_reading(client, call);
+    if (view == NULL || (client->reads_long && read->client != NULL))
+        return ZK_LOOKS;
+    struct jute_reply reply = jute_reply_begin(
+        &client->out, call->xid, zk_client_tell_zxid(client, view_position(view)->zxid), ZK_OK);
+    enum zk_error error = zk_watching_admit(client, call);
+    if (error == ZK_OK)
+        error = answer_from(client, call, view, &reading);
+    if (error == ZK_OK && reading.more)
+        return begin_long_read(client, &reply, &reading);
+    return end_reply(client, call, &reply, error);
+}
+
+static enum zk_progress renew_watches(struct zk_client *client, struct zk_call *call,
+                                      struct view *view)
+{
+    if (!fifo_empty(&client->waiting))
+        return ZK_WAITS;
+    if (view == NULL)
+        return ZK_LOOKS;
+    enum zk_error error = zk_watching_admit(client, call);
+    enum zk_progress progress = error == ZK_OK ? zk_watching_renew(client, call, view) : ZK_WAITS;
+    if (progress == ZK_LOOKS)
+        return progress;
+    if (error == ZK_NO_AUTH || progress == ZK_GOES_ON)
+        return answer(client, call, error, false);
+    client->phase = ZK_LOST; // clients do not look at the error, and would wait for events in vain
+    return ZK_WAITS;
+}
+
+// ---- Sync ---------------------------------------------------------------------------------------
+
+static enum zk_progress sync_path(struct zk_client *client, const struct zk_call *call)
+{
+    if (!has_caught_up(client))
+        return ZK_WAITS;
+    struct jute_reply reply = jute_reply_begin(&client->out, call->xid, client->zxid, ZK_OK);
+    jute_put_bytes(&client->out, call->path.data, call->path.length);
+    jute_reply_end(&reply);
+    zk_client_count_reply(client, client->asked_ns);
+    return ZK_GOES_ON;
+}
+
+// ---- Changes -----------------------------------------------------------------------------------
+
+// What does not decode would end every node that finds it in the log.
+static bool is_sound(const struct buffer *encoded)
+{
+    struct command command;
+
+    return command_decode(encoded->data, encoded->length, &command) == ERROR_OK;
+}
+
+static enum zk_progress refuse_change(struct zk_client *client, const struct zk_call *call)
+{
+    zk_audit_refusal(client, call);
+    return answer(client, call, ZK_NO_AUTH, false);
+}
+
+// `view` is needed only for a change of a quota.
+static enum zk_progress change(struct zk_client *client, struct zk_call *call, struct view *view)
+{
+    const struct zookeeper_settings *settings = &client->ports->service->settings;
+    struct zk_writer writer = {.asker = &client->identity.principal,
+                               .session = client->session,
+                               .tenure = client->tenure,
+                               .proof = client->proof,
+                               .work_max = settings->work_max,
+                               .container_ms = settings->container_ms};
+    struct buffer command = {0};
+
+    if (zk_queue_is_full(client))
+        return ZK_WAITS;
+    if (zk_identity_is_guest(&client->identity)) // nothing of a stranger's is replicated
+        return refuse_change(client, call);
+    if (call->type == ZK_SET_ACL)
+        writer.format = live_format(atomic_load(&client->ports->service->live));
+    struct zk_pending *pending = zk_queue_new(client, call->xid, call->type);
+    pending->error = zk_quotas_own(call->path)
+                         ? zk_quotas_write(view, &writer, &client->empty_directory, call, &command,
+                                           &pending->written)
+                         : zk_write(call, &writer, &command, &pending->written);
+    if (pending->error == ZK_OK && command.length > 0 && !is_sound(&command))
+        pending->error = ZK_BAD_ARGUMENTS;
+    if (pending->error != ZK_OK || command.length == 0) // an empty multi, or see quotas.h
+        zk_queue_add_done(client, pending);
+    else
+        zk_queue_submit(client, pending, &command, call->type == ZK_DELETE);
+    buffer_deinit(&command);
+    return ZK_GOES_ON;
+}
+
+// The command depends on the current quota, so the request waits like a sync and then like a read.
+static enum zk_progress change_quota(struct zk_client *client, struct zk_call *call,
+                                     struct view *view)
+{
+    if (!zk_identity_is_guest(&client->identity) && !has_caught_up(client))
+        return ZK_WAITS;
+    if (view == NULL)
+        return ZK_LOOKS;
+    if (principal_operates(&client->identity.principal))
+        return change(client, call, view);
+    return zk_queue_is_full(client) ? ZK_WAITS : refuse_change(client, call);
+}
+
+// ---- All requests ------------------------------------------------------------------------------
+
+// What keeps the session, or ends it, is never one too many.
+static bool is_too_fast(struct zk_client *client, int32_t type)
+{
+    const struct principal *principal = &client->identity.principal;
+    struct rates *rates = &client->ports->service->lobby->rates;
+
+    if (principal->requests_per_s == 0 || type == ZK_PING || type == ZK_AUTH ||
+        type == ZK_CLOSE_SESSION || type == ZK_SET_WATCHES || type == ZK_SET_WATCHES2)
+        return false;
+    if (!client->paced)
+        client->is_too_fast = !rates_take(rates, principal->who.user, principal->requests_per_s);
+    client->paced = true;
+    return client->is_too_fast;
+}
+
+static enum zk_progress handle(struct zk_client *client, const struct frame *frame,
+                               struct view *view)
+{
+    struct zk_call call;
+
+    if (frame->length < HEADER_BYTES) {
+        client->phase = ZK_LOST;
+        return ZK_WAITS;
+    }
+    enum zk_error error = zk_call_read(frame->data, frame->length, &call);
+    if (error == ZK_OK && is_too_fast(client, call.type))
+        error = ZK_THROTTLED_OP;
+    if (error != ZK_OK) // as ZooKeeper does, which takes what it does not know for another protocol
+        return answer(client, &call, error, error == ZK_UNIMPLEMENTED);
+    if (view != NULL)
+        view_read_for(view, &client->identity.principal);
+    switch (call.type) {
+    case ZK_PING:
+        return answer(client, &call, ZK_OK, false);
+    case ZK_AUTH:
+        return authenticate(client, &call, view);
+    case ZK_SASL:
+        return answer(client, &call, ZK_AUTH_FAILED, true);
+    case ZK_CLOSE_SESSION:
+        zk_queue_close_session(client, call.xid);
+        return ZK_GOES_ON;
+    case ZK_SYNC:
+        return sync_path(client, &call);
+    case ZK_SET_WATCHES:
+    case ZK_SET_WATCHES2:
+        return renew_watches(client, &call, view);
+    case ZK_RECONFIG:
+        return answer(client, &call, ZK_RECONFIG_DISABLED, false);
+    default:
+        if (!zk_write_is(call.type))
+            return look(client, &call, view);
+        return zk_quotas_own(call.path) ? change_quota(client, &call, view)
+                                        : change(client, &call, NULL);
+    }
+}
+
+static enum zk_progress greet(struct zk_client *client, const struct frame *frame,
+                              struct view *view)
+{
+    struct buffer command = {0};
+
+    if (view == NULL && atomic_load(&client->ports->service->live) != NULL)
+        return ZK_LOOKS;
+    zk_join(client, frame->data, frame->length, view, &command);
+    if (client->phase == ZK_JOINS)
+        zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), &command, true);
+    buffer_deinit(&command);
+    return client->phase == ZK_LOST ? ZK_WAITS : ZK_GOES_ON;
+}
+
+static enum zk_progress step(struct zk_client *client, struct view *view)
+{
+    struct frame frame;
+
+    if (client->phase == ZK_CLAIMS && view != NULL)
+        zk_join_claim(client, view);
+    if (client->phase == ZK_CLAIMS)
+        return ZK_LOOKS;
+    if ((client->phase != ZK_GREETS && client->phase != ZK_SERVED) || client->is_deaf ||
+        zk_client_unread(client) > UNREAD_ENOUGH)
+        return ZK_WAITS;
+    if (client->phase == ZK_GREETS && zk_words_take(client))
+        return ZK_WAITS;
+    if (!next_frame(client, &frame))
+        return ZK_WAITS;
+    if (client->asked_ns == 0)
+        client->asked_ns = client->heard_ns;
+    enum zk_progress progress =
+        client->phase == ZK_GREETS ? greet(client, &frame, view) : handle(client, &frame, view);
+    if (progress == ZK_GOES_ON) {
+        client->asked = client->paced = client->reads_long = false;
+        client->renewed = 0;
+        client->asked_ns = 0;
+        client->taken += 4 + frame.length;
+        counter_add(&client->ports->service->received, 1);
+        counter_add(&client->ports->service->received_bytes, 4 + frame.length);
+    }
+    return progress;
+}
+
+enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view)
+{
+    enum zk_progress progress = ZK_GOES_ON;
+
+    for (unsigned i = 0; i < REQUESTS_PER_TURN && progress == ZK_GOES_ON; i++) {
+        progress = step(client, view);
+        if (turn_ns(client->ports->turn) >= ZK_LATE_NS)
+            break;
+    }
+    drop_taken(client);
+    return progress;
+}
+
+bool zk_conversation_hears(const struct zk_client *client)
+{
+    size_t there = client->in.length;
+
+    // What is announced was not looked at yet, and may be more than anybody may say.
+    return there < INPUT_MAX || (there < 4 + ZK_FRAME_MAX && there < 4 + (size_t)announced(client));
+}
+
+void zk_conversation_leave(struct zk_client *client)
+{
+    if (client->session != 0 && !client->is_deaf)
+        counter_add(&client->ports->service->dropped, 1);
+    if (client->is_guest && client->is_new && client->session != 0)
+        zk_queue_close_session(client, 0);
+    if (client->is_guest)
+        admission_leave(client->ports->service->guests, &client->address.any);
+    client->is_guest = false;
+}
