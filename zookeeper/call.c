@@ -2,6 +2,8 @@
 // One function per shape of body. What stands behind a body is ignored, as ZooKeeper does: newer clients may say more.
 #include "zookeeper/call.h"
 
+#include "storage/state/path.h"
+
 enum { ACL_ENTRY_LEAST = 12 };
 
 size_t zk_acl_begin(struct reader *acl)
@@ -159,6 +161,18 @@ bool zk_call_next(struct reader *rest, int32_t multi, struct zk_call *op, enum z
     if (rest->failed)
         *error = ZK_MARSHALLING_ERROR;
     return !rest->failed;
+}
+
+bool zk_call_within_quotas(const struct zk_call *call)
+{
+    return call->path.length >= ZK_QUOTAS_LENGTH &&
+           path_is_within((const char *)call->path.data, call->path.length, ZK_QUOTAS,
+                          ZK_QUOTAS_LENGTH);
+}
+
+bool zk_call_below_quotas(const struct zk_call *call)
+{
+    return call->path.length > ZK_QUOTAS_LENGTH && zk_call_within_quotas(call);
 }
 
 bool zk_hello_read(const uint8_t *frame, size_t length, struct zk_hello *hello)

@@ -26,6 +26,13 @@ enum zk_error zk_call_read(const uint8_t *frame, size_t length, struct zk_call *
 // cannot be read.
 bool zk_call_next(struct reader *rest, int32_t multi, struct zk_call *op, enum zk_error *error);
 
+#define ZK_QUOTAS "/zookeeper/quota" // see quotas.h
+enum { ZK_QUOTAS_LENGTH = sizeof ZK_QUOTAS - 1 };
+// Whether the path of the call is ZK_QUOTAS or below it.
+bool zk_call_within_quotas(const struct zk_call *call);
+// The same without ZK_QUOTAS itself, which no client can change.
+bool zk_call_below_quotas(const struct zk_call *call);
+
 struct zk_acl_entry {
     int32_t permissions;
     struct jute_bytes scheme;

@@ -349,7 +349,7 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
     if (call->type == ZK_SET_ACL)
         writer.format = live_format(atomic_load(&client->ports->service->live));
     struct zk_pending *pending = zk_queue_new(client, call->xid, call->type);
-    pending->error = zk_quotas_own(call->path)
+    pending->error = zk_call_below_quotas(call)
                          ? zk_quotas_write(view, &writer, &client->empty_directory, call, &command,
                                            &pending->written)
                          : zk_write(call, &writer, &command, &pending->written);
@@ -429,8 +429,8 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
     default:
         if (!zk_write_is(call.type))
             return look(client, &call, view);
-        return zk_quotas_own(call.path) ? change_quota(client, &call, view)
-                                        : change(client, &call, NULL);
+        return zk_call_below_quotas(&call) ? change_quota(client, &call, view)
+                                           : change(client, &call, NULL);
     }
 }
 

@@ -7,30 +7,17 @@
 #include "storage/state/path.h"
 #include "zookeeper/quota_text.h"
 
-#define TOP    "/zookeeper/quota"
 #define LIMITS "zookeeper_limits"
 #define USAGE  "zookeeper_stats"
 
-enum { TOP_LENGTH = sizeof TOP - 1 };
 enum kind { KIND_DIRECTORY, KIND_LIMITS, KIND_USAGE };
 
-// What a path below TOP stands for.
+// What a path below ZK_QUOTAS stands for.
 struct target {
     enum kind kind;
-    const char *path; // of the subtree, without TOP and the name of the kind; empty for TOP
+    const char *path; // of the subtree, without ZK_QUOTAS and the name of the kind; may be empty
     size_t length;
 };
-
-bool zk_quotas_cover(struct jute_bytes path)
-{
-    return path.length >= TOP_LENGTH &&
-           path_is_within((const char *)path.data, path.length, TOP, TOP_LENGTH);
-}
-
-bool zk_quotas_own(struct jute_bytes path)
-{
-    return path.length > TOP_LENGTH && zk_quotas_cover(path);
-}
 
 // ---- Paths -------------------------------------------------------------------------------------
 
@@ -47,8 +34,8 @@ static bool cut_name(struct target *target, const char *name)
 
 static struct target directory_of(struct jute_bytes path)
 {
-    return (struct target){KIND_DIRECTORY, (const char *)path.data + TOP_LENGTH,
-                           path.length - TOP_LENGTH};
+    return (struct target){KIND_DIRECTORY, (const char *)path.data + ZK_QUOTAS_LENGTH,
+                           path.length - ZK_QUOTAS_LENGTH};
 }
 
 static struct target target_of(struct jute_bytes path)

@@ -11,17 +11,12 @@
 #include "zookeeper/identity.h"
 #include "zookeeper/write.h"
 
-// Whether the path is /zookeeper/quota or begins with that and a slash.
-bool zk_quotas_cover(struct jute_bytes path);
-// The same without /zookeeper/quota itself, which no client can change.
-bool zk_quotas_own(struct jute_bytes path);
-
-// Like zk_read, for one path that zk_quotas_cover accepts.
+// Like zk_read, for one path that zk_call_within_quotas accepts.
 enum zk_error zk_quotas_read(struct view *view, const struct zk_identity *identity,
                              const struct buffer *empty, const struct zk_call *call,
                              struct buffer *body);
-// Like zk_write, for a path that zk_quotas_own accepts. A change that needs no command writes none.
-// Requires a client that may change quotas, and a view with all its earlier changes.
+// Like zk_write, for a path that zk_call_below_quotas accepts. A change that needs no command
+// writes none. Requires a client that may change quotas, and a view with all its earlier changes.
 enum zk_error zk_quotas_write(struct view *view, const struct zk_writer *writer,
                               struct buffer *empty, const struct zk_call *call,
                               struct buffer *command, struct zk_written *written);

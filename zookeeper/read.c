@@ -240,7 +240,7 @@ static enum zk_error read_one(struct view *view, const struct zk_identity *ident
 {
     if (!zk_identity_reads(identity, (const char *)call->path.data, call->path.length))
         return ZK_NO_AUTH;
-    if (zk_quotas_cover(call->path))
+    if (zk_call_within_quotas(call))
         return zk_quotas_read(view, identity, reading->empty_directory, call, body);
     switch (call->type) {
     case ZK_EXISTS:

@@ -7,7 +7,6 @@
 #include "base/assert.h"
 #include "storage/state/acl.h"
 #include "storage/state/path.h"
-#include "zookeeper/quotas.h"
 
 static const struct jute_bytes root = {.data = (const uint8_t *)"/", .length = 1};
 
@@ -133,7 +132,7 @@ static enum zk_error make_op(const struct zk_call *call, const struct zk_writer 
                              struct buffer *list, struct op *op)
 {
     *op = (struct op){.version = -1};
-    if (zk_quotas_own(call->path)) // a quota command cannot be part of a multi
+    if (zk_call_below_quotas(call)) // a quota command cannot be part of a multi
         return ZK_BAD_ARGUMENTS;
     if (is_create(call->type)) {
         op->type = OP_CREATE;
