@@ -2,6 +2,8 @@
 // One connection: its session and its buffers. Its socket belongs to the worker (worker.h).
 #pragma once
 
+#include <sys/queue.h>
+
 #include "base/fifo.h"
 #include "edge/deadlines.h"
 #include "zookeeper/identity.h"
@@ -66,8 +68,8 @@ struct zk_client {
     struct client_address address;
     struct fifo_link due, touched, arrival;
     bool is_due, is_touched, is_doubted;
-    struct zk_client *next, *previous;
-    uint32_t polled; // for which events
+    LIST_ENTRY(zk_client) link; // among those with a socket
+    uint32_t polled;            // for which events
     struct deadline deadline;
     uint64_t heard_ns;
     // Its own:

@@ -72,7 +72,7 @@ struct zk_worker {
     struct fifo submitted; // in this turn, and not handed over yet
     struct map sessions;   // id -> struct zk_client
     size_t doubted;        // clients whose sessions may be over
-    struct zk_client *first;
+    LIST_HEAD(, zk_client) clients;
     size_t away; // closed ones that are not free yet
     struct deadlines deadlines;
     uint64_t last_id;
@@ -209,10 +209,7 @@ static void add_client(struct zk_worker *worker, const struct guest *guest)
     client->ports = &worker->ports;
     client->watcher.id = ++worker->last_id;
     client->polled = event.events;
-    client->next = worker->first;
-    if (client->next != NULL)
-        client->next->previous = client;
-    worker->first = client;
+    LIST_INSERT_HEAD(&worker->clients, client, link);
     atomic_fetch_add(&worker->service->connections, 1);
     session_changes_want(&worker->changes);
     set_deadline(worker, client, clock_monotonic_ns() + GREETING_MS * NS_PER_MS);
@@ -230,16 +227,6 @@ static void release(struct zk_worker *worker, struct zk_client *client)
     free(client);
 }
 
-static void unlink_client(struct zk_worker *worker, struct zk_client *client)
-{
-    if (client->next != NULL)
-        client->next->previous = client->previous;
-    if (client->previous != NULL)
-        client->previous->next = client->next;
-    else
-        worker->first = client->next;
-}
-
 // The session lives on. What is under way comes back to a client without a socket.
 static void close_client(struct zk_worker *worker, struct zk_client *client)
 {
@@ -251,7 +238,7 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     zk_watches_leave(&worker->watches, &client->watcher);
     deadlines_remove(&worker->deadlines, &client->deadline);
     session_changes_unwant(&worker->changes);
-    unlink_client(worker, client);
+    LIST_REMOVE(client, link);
     close(client->fd);
     admission_leave(worker->service->lobby->admission, &client->address.any);
     atomic_fetch_sub(&worker->service->connections, 1);
@@ -464,7 +451,9 @@ static bool follow(void *context, const struct change *change)
 // at once.
 static void review_all(struct zk_worker *worker, struct view *view)
 {
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    struct zk_client *client;
+
+    LIST_FOREACH (client, &worker->clients, link) {
         view_read_for(view, &client->identity.principal);
         if (zk_watches_review(&worker->watches, &client->watcher, view, worker->seen, fire,
                               worker) != ERROR_OK)
@@ -495,17 +484,20 @@ static void doubt_session(void *context, uint64_t id)
 
 static void take_changes(struct zk_worker *worker)
 {
-    if (worker->first == NULL || session_changes_take(&worker->changes, doubt_session, worker))
+    struct zk_client *client;
+
+    if (LIST_EMPTY(&worker->clients) ||
+        session_changes_take(&worker->changes, doubt_session, worker))
         return;
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next)
+    LIST_FOREACH (client, &worker->clients, link)
         doubt(worker, client);
 }
 
 // Behind the results: the last changes of a session are answered before it is over for its client.
 static void check_sessions(struct zk_worker *worker, struct view *view)
 {
-    for (struct zk_client *client = worker->first; client != NULL && worker->doubted > 0;
-         client = client->next) {
+    for (struct zk_client *client = LIST_FIRST(&worker->clients);
+         client != NULL && worker->doubted > 0; client = LIST_NEXT(client, link)) {
         if (!client->is_doubted)
             continue;
         worker->doubted--;
@@ -525,11 +517,12 @@ static bool is_forgotten(const struct zk_client *client)
 static void renew_identities(struct zk_worker *worker, struct view *view)
 {
     uint64_t changed = view_position(view)->access_zxid;
+    struct zk_client *client;
 
     if (worker->access_zxid == changed)
         return;
     worker->access_zxid = changed;
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    LIST_FOREACH (client, &worker->clients, link) {
         if (client->phase == ZK_GREETS ||
             (zk_identity_renew(&client->identity, view) == ERROR_OK && !is_forgotten(client)))
             continue;
@@ -650,12 +643,13 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
 static void tick(struct zk_worker *worker, uint64_t now_ns)
 {
     const struct backend *backend = &worker->service->backend;
-    uint64_t age_ms = worker->first != NULL && atomic_load(&worker->service->live) != NULL
+    uint64_t age_ms = !LIST_EMPTY(&worker->clients) && atomic_load(&worker->service->live) != NULL
                           ? backend->staleness_ms(backend->context)
                           : 0;
     uint64_t thirds = age_ms > 0 && monitor_is_cut_off(backend) ? 1 : 2; // of a session's timeout
+    struct zk_client *client;
 
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    LIST_FOREACH (client, &worker->clients, link) {
         if (zk_join_is_late(client, now_ns))
             lose(worker, client);
         if (client->phase != ZK_SERVED)
@@ -666,7 +660,7 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
             zk_identity_is_over(&client->identity, worker->service))
             lose(worker, client);
     }
-    worker->checks = worker->first != NULL; // who only pings must not outlive his token
+    worker->checks = !LIST_EMPTY(&worker->clients); // who only pings must not outlive his token
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;
 }
 
@@ -708,9 +702,11 @@ static void take_event(struct zk_worker *worker, const struct epoll_event *event
 
 static void part_from_all(struct zk_worker *worker, uint64_t now_ns)
 {
+    struct zk_client *client;
+
     if (worker->ends_ns == 0)
         worker->ends_ns = now_ns + ENDING_MS * NS_PER_MS;
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    LIST_FOREACH (client, &worker->clients, link) {
         if (now_ns >= worker->ends_ns)
             client->phase = ZK_LOST;
         make_due(worker, client);
@@ -723,7 +719,7 @@ static void *run(void *argument)
     struct epoll_event events[EVENTS];
 
     pthread_setname_np(pthread_self(), "zookeeper");
-    while (!worker->ends || worker->first != NULL || worker->away > 0) {
+    while (!worker->ends || !LIST_EMPTY(&worker->clients) || worker->away > 0) {
         uint64_t now_ns = clock_monotonic_ns();
         int count = epoll_wait(worker->epoll, events, EVENTS, patience_ms(worker, now_ns));
         turn_begin(worker->turn);
