@@ -13,7 +13,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/quota_text.c zookeeper/quota_text.h \
 	zookeeper/quotas.c zookeeper/quotas.h \
 	zookeeper/read.c zookeeper/read.h \
-	zookeeper/service.h \
+	zookeeper/service.h zookeeper/settings.h \
 	zookeeper/watching.c zookeeper/watching.h \
 	zookeeper/watches.c zookeeper/watches.h \
 	zookeeper/wire.h \

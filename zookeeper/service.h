@@ -5,7 +5,10 @@
 #include <stdatomic.h>
 
 #include "base/metrics.h"
-#include "zookeeper/zookeeper.h"
+#include "edge/backend.h"
+#include "edge/lobby.h"
+#include "storage/state/live.h"
+#include "zookeeper/settings.h"
 
 struct zk_service {
     struct zookeeper_settings settings;

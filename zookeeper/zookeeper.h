@@ -4,22 +4,12 @@
 #pragma once
 
 #include "edge/backend.h"
-#include "edge/entry.h"
 #include "edge/lobby.h"
 #include "edge/protocol.h"
 #include "storage/state/live.h"
+#include "zookeeper/settings.h"
 
 struct zookeeper;
-
-struct zookeeper_settings {
-    uint32_t workers;          // threads, >= 1
-    uint32_t work_max;         // see struct command
-    uint64_t container_ms;     // how long a container stays without children
-    uint32_t timeout_least_ms; // of sessions; what a client asks for is moved between the two
-    uint32_t timeout_most_ms;
-    bool needs_tls;                   // for a session from another machine
-    const struct entry_policy *entry; // who comes in without a credential; borrowed
-};
 
 // Starts the threads. Backend and lobby must outlive it. Clients are sent away until zookeeper_open.
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+// The settings for ZooKeeper's clients.
+#pragma once
+
+#include "edge/entry.h"
+
+struct zookeeper_settings {
+    uint32_t workers;          // threads, >= 1
+    uint32_t work_max;         // see struct command
+    uint64_t container_ms;     // how long a container stays without children
+    uint32_t timeout_least_ms; // of sessions; what a client asks for is moved between the two
+    uint32_t timeout_most_ms;
+    bool needs_tls;                   // for a session from another machine
+    const struct entry_policy *entry; // who comes in without a credential; borrowed
+};
