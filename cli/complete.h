@@ -2,7 +2,7 @@
 // What can follow on a command line, for the completion of shells.
 #pragma once
 
-#include "cli/problem.h"
+#include "cli/notify.h"
 
 #define COMPLETE "__complete"
 

@@ -11,8 +11,8 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "cli/notify.h"
 #include "cli/output.h"
-#include "cli/problem.h"
 #include "cli/source.h"
 
 enum { LINKS_MAX = 40, BESIDE_MAX = PATH_MAX + 32, ATTRIBUTE_MAX = 64 << 10 };

@@ -23,6 +23,7 @@ curlew_SOURCES = \
 	cli/lines.h \
 	cli/main.c \
 	cli/merge.c cli/merge.h cli/merge_cluster.c cli/merge_ensemble.c \
+	cli/notify.c cli/notify.h \
 	cli/outage.c cli/outage.h \
 	cli/output.c cli/output.h \
 	cli/pages.c cli/pages.h \

@@ -2,20 +2,14 @@
 // See the header. A slug is looked up in the service's own table; one that this program does not know goes by its HTTP status.
 #include "cli/problem.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/errors.h"
-#include "base/utf8.h"
 #include "cli/json.h"
-#include "cli/output.h"
-
-enum { SENTENCE_MAX = 8192, BRIEF_HEAD = 80, BRIEF_TAIL = 60 }; // bytes
 
 struct problem_slug problem_slug(const struct reply *reply)
 {
@@ -64,64 +58,11 @@ enum status problem_status(const struct client *client, const struct request *re
 
 // ---- Sentences -----------------------------------------------------------------------------------
 
-void notify(const char *format, ...)
-{
-    char text[SENTENCE_MAX];
-    struct buffer shown = {0};
-    va_list arguments;
-
-    va_start(arguments, format);
-    vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    const uint8_t *at = (const uint8_t *)text, *end = at + strlen(text);
-    while (at < end) {
-        const uint8_t *next = at;
-        if (utf8_next(&next, end, &(uint32_t){0}) &&
-            output_is_plain((const char *)at, (size_t)(next - at))) {
-            buffer_append(&shown, at, (size_t)(next - at));
-            at = next;
-        } else {
-            buffer_printf(&shown, "\\x%02x", *at++);
-        }
-    }
-    fprintf(stderr, "curlew: %.*s\n", (int)shown.length, (const char *)shown.data);
-    buffer_deinit(&shown);
-}
-
-// Moves a cut forward to the start of a character of UTF-8.
-static const char *skip_continuation(const char *cut)
-{
-    for (int i = 0; i < 3 && (*cut & 0xc0) == 0x80; i++)
-        cut++;
-    return cut;
-}
-
-struct brief brief(const char *path)
-{
-    struct brief shown;
-    size_t length = strlen(path);
-
-    if (length < sizeof shown.text)
-        memcpy(shown.text, path, length + 1);
-    else
-        snprintf(shown.text, sizeof shown.text, "%.*s...%s",
-                 (int)(skip_continuation(path + BRIEF_HEAD) - path), path,
-                 skip_continuation(path + length - BRIEF_TAIL));
-    return shown;
-}
-
 void problem_name_undo(int64_t first_zxid, const char *path)
 {
     if (isatty(STDERR_FILENO) == 1)
         notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
                first_zxid - 1, path[0] != '\0' ? brief(path).text : "/");
-}
-
-enum status complain_of_file(const char *name)
-{
-    const char *reason = strerror(errno);
-
-    return complain(STATUS_OUTPUT, "%s: %s", brief(name).text, reason);
 }
 
 // `end` finishes the sentence.

@@ -2,7 +2,7 @@
 // The words of the command line. To add one: a function here and a row in the table of words.c.
 #pragma once
 
-#include "cli/problem.h"
+#include "cli/notify.h"
 
 struct call;
 struct json_object;
