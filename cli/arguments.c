@@ -11,7 +11,6 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "cli/words/words.h"
 
 enum { ROWS_MAX = 24, NUMBERED = 256, HELP_COLUMN = 26, LETTER_HELP = 'h' };
 
@@ -238,9 +237,9 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
 // `api` has a value only where it writes a znode.
 static bool lacks_value(const struct word *word, char *const *operands, int count)
 {
-    if (word->run == word_put)
+    if (strcmp(word->name, "put") == 0)
         return count == 1;
-    return word->run == word_api && count == 2 && operands[0][0] == 'P' &&
+    return strcmp(word->name, "api") == 0 && count == 2 && operands[0][0] == 'P' &&
            strncmp(operands[1], "/v1/znodes", strlen("/v1/znodes")) == 0;
 }
 

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cli/notify.h"
+
 enum argument_type {
     ARGUMENT_FLAG,   // bool
     ARGUMENT_TEXT,   // const char *
@@ -22,7 +24,16 @@ struct argument {
     const char *help;
 };
 
-struct word;
+struct call;
+
+// A subcommand. cli/words/words.c has the table of all.
+struct word {
+    const char *name;
+    const char *operands; // as the usage shows them
+    const char *about;    // one line without a full stop
+    const char *details;  // whole lines of at most 80 columns; NULL: none
+    enum status (*run)(struct call *call);
+};
 
 // As the only argument: prints the names of all options, for the completion of shells.
 #define ARGUMENTS_LIST "__options"

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/words/words.h"
 
 enum { WAIT_MS = 10000, LINE_BYTES = 4096, LOOK_US = 50000, RERUN_MS = 1000, RERUN_MAX_MS = 30000 };
 #define MS_NS 1000000ull

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/call.h"
 #include "cli/source.h"
 #include "cli/words/words.h"
 

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/call.h"
 #include "cli/words/words.h"
 
 enum { NAME_MAX_BYTES = 4096, SILENCE_MS = 60000 }; // a checkpoint may have to be written first

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/call.h"
 #include "cli/foreground.h"
 #include "cli/guarded.h"
 #include "cli/json.h"

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/call.h"
 #include "cli/json.h"
 #include "cli/target.h"
 #include "cli/words/words.h"

@@ -2,7 +2,6 @@
 // curlew whoami: as whom one is known, and what one may do.
 #include <stdio.h>
 
-#include "cli/call.h"
 #include "cli/grants.h"
 #include "cli/target.h"
 #include "cli/words/words.h"

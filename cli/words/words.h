@@ -2,18 +2,9 @@
 // The words of the command line. To add one: a function here and a row in the table of words.c.
 #pragma once
 
-#include "cli/notify.h"
+#include "cli/call.h"
 
-struct call;
 struct json_object;
-
-struct word {
-    const char *name;
-    const char *operands; // as the usage shows them
-    const char *about;    // one line without a full stop
-    const char *details;  // whole lines of at most 80 columns; NULL: none
-    enum status (*run)(struct call *call);
-};
 
 extern const struct word words[]; // ended by one without a name
 
