@@ -184,7 +184,7 @@ static uint32_t ask_format(struct merge *merge, uint32_t unknown)
 static enum status check_items(struct merge *merge)
 {
     // The cluster is not asked until a path needs it. A failure shows again in the next request.
-    uint32_t format = merge->target == &merge_cluster ? 0 : FORMAT_NEWEST;
+    uint32_t format = merge->ensemble == NULL ? 0 : FORMAT_NEWEST;
     size_t wrong = 0;
 
     for (size_t i = 0; i < merge->wanted.count && wrong < COPY_SHOWN_MAX; i++) {
@@ -310,7 +310,7 @@ static enum status compare(struct merge *merge)
     if (status != STATUS_DONE)
         return status;
     copy_add_parents(wanted);
-    if (merge->target == &merge_ensemble)
+    if (merge->ensemble != NULL)
         spare_misfits(merge);
     merge->plan = plan_make(wanted, &merge->there, merge->deletes);
     return STATUS_DONE;

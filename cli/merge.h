@@ -29,7 +29,7 @@ struct merge {
     const char *top; // of the target; see copy_top
     bool deletes, drops_lists, all_files;
     bool checks;               // reads both sides again at the end, and compares them
-    struct ensemble *ensemble; // for a ZooKeeper; not connected at first
+    struct ensemble *ensemble; // not connected at first; NULL: the target is the cluster
     // The caller zeroes the rest.
     struct copy wanted, there;
     struct plan plan;
