@@ -4,7 +4,8 @@
 
 #include <sys/socket.h>
 
-#include "paxos/net/peers.h"
+#include "base/failure.h"
+#include "paxos/net/types.h"
 
 enum { ADDRESS_TEXT_MAX = 64 }; // bytes of an address and port as text, with NUL
 

@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "paxos/net/table.h"
 
 // ---- Strangers ---------------------------------------------------------------------------------
 

@@ -3,26 +3,7 @@
 // from then on the way in which one channel of another node arrives.
 #pragma once
 
-#include "paxos/net/address.h"
-#include "paxos/net/connection.h"
-
-struct peer;
-struct peers;
-
-struct guest {
-    struct peers *peers;
-    struct guest *next, *previous; // among the strangers, oldest first
-    struct connection *connection;
-    struct peer *peer; // NULL until it has introduced itself
-    enum peer_channel channel;
-    uint64_t number; // in the order of arrival
-    uint16_t node;   // as it has introduced itself
-    uint64_t run;    // of the other node
-    uint64_t serial; // of this attempt within that run
-    uint64_t token;  // the owner is asked about it; 0: it is not
-    bool stranger;
-    char address[ADDRESS_TEXT_MAX]; // where it came from
-};
+#include "paxos/net/table.h"
 
 // Takes fd.
 void guest_arrived(struct peers *peers, int fd);

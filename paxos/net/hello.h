@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/bytes.h"
-#include "paxos/net/peers.h"
+#include "paxos/net/types.h"
 
 enum {
     SENTENCE_MAX = 256, // bytes of a sentence for the operator, with its NUL

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "paxos/net/table.h"
 
 enum { WORKED_MS = 1000 }; // a link that was up for so long is dialled again at once
 

@@ -5,25 +5,7 @@
 //   any but dialling --lost or refused--> dialling
 #pragma once
 
-#include "paxos/net/connection.h"
-#include "paxos/net/dialler.h"
-
-struct peer;
-
-struct link {
-    struct peer *peer;
-    enum peer_channel channel;
-    struct dialler dialler;
-    struct connection *connection; // NULL: dialling
-    uint64_t token;                // the owner is asked about the other node; 0: it is not
-    bool accepted;                 // the owner has said yes
-    bool up;
-    uint64_t up_since_ms;
-    uint64_t complained_ms; // when it was last logged that the node cannot be reached, 0: not since
-    unsigned silent_ends;   // of connections since it was up, before the other node said who it is
-    uint64_t dropped;       // frames for which there was no room since that was last logged
-    uint64_t dropped_logged_ms;
-};
+#include "paxos/net/table.h"
 
 void link_init(struct link *link, struct peer *peer, enum peer_channel channel);
 // Dials, now.

@@ -4,7 +4,8 @@
 
 #include <uv.h>
 
-#include "paxos/net/peers.h"
+#include "base/failure.h"
+#include "paxos/net/types.h"
 
 struct listener {
     uv_poll_t poll;

@@ -11,6 +11,8 @@ paxos_net_libpeers_a_SOURCES = \
 	paxos/net/link.c paxos/net/link.h \
 	paxos/net/listener.c paxos/net/listener.h \
 	paxos/net/outbox.c paxos/net/outbox.h \
-	paxos/net/peers.c paxos/net/peers.h paxos/net/table.h \
+	paxos/net/peers.c paxos/net/peers.h \
 	paxos/net/secret.c paxos/net/secret.h \
-	paxos/net/session.c paxos/net/session.h
+	paxos/net/session.c paxos/net/session.h \
+	paxos/net/table.c paxos/net/table.h \
+	paxos/net/types.h

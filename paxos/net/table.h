@@ -2,8 +2,8 @@
 // Who is who: what the links, the guests and the public functions share.
 #pragma once
 
-#include "paxos/net/guest.h"
-#include "paxos/net/link.h"
+#include "paxos/net/connection.h"
+#include "paxos/net/dialler.h"
 #include "paxos/net/listener.h"
 
 enum {
@@ -19,6 +19,38 @@ struct refusal {
     char sentence[SENTENCE_MAX]; // empty: it does
     uint64_t repeated_ms;        // when that was last said
     uint64_t logged_ms;
+};
+
+// A connection that this node dials: link.h.
+struct link {
+    struct peer *peer;
+    enum peer_channel channel;
+    struct dialler dialler;
+    struct connection *connection; // NULL: dialling
+    uint64_t token;                // the owner is asked about the other node; 0: it is not
+    bool accepted;                 // the owner has said yes
+    bool up;
+    uint64_t up_since_ms;
+    uint64_t complained_ms; // when it was last logged that the node cannot be reached, 0: not since
+    unsigned silent_ends;   // of connections since it was up, before the other node said who it is
+    uint64_t dropped;       // frames for which there was no room since that was last logged
+    uint64_t dropped_logged_ms;
+};
+
+// A connection that another node has dialled: guest.h.
+struct guest {
+    struct peers *peers;
+    struct guest *next, *previous; // among the strangers, oldest first
+    struct connection *connection;
+    struct peer *peer; // NULL until it has introduced itself
+    enum peer_channel channel;
+    uint64_t number; // in the order of arrival
+    uint16_t node;   // as it has introduced itself
+    uint64_t run;    // of the other node
+    uint64_t serial; // of this attempt within that run
+    uint64_t token;  // the owner is asked about it; 0: it is not
+    bool stranger;
+    char address[ADDRESS_TEXT_MAX]; // where it came from
 };
 
 // Another node of the cluster.
