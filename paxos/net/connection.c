@@ -25,7 +25,7 @@ enum state { OPEN, ENDING, CLOSED };
 
 struct connection {
     struct connections *set;
-    struct connection *next, *previous; // in the set
+    LIST_ENTRY(connection) link; // in the set
     uv_poll_t poll;
     uv_timer_t deadline;
     unsigned handles; // of these two, not yet closed
@@ -50,26 +50,6 @@ struct connection {
 static void on_poll(uv_poll_t *poll, int status, int events);
 
 // ---- Birth and death ---------------------------------------------------------------------------
-
-static void link_in(struct connection *connection)
-{
-    struct connections *set = connection->set;
-
-    connection->next = set->first;
-    if (set->first != NULL)
-        set->first->previous = connection;
-    set->first = connection;
-}
-
-static void unlink_from(struct connection *connection)
-{
-    if (connection->next != NULL)
-        connection->next->previous = connection->previous;
-    if (connection->previous != NULL)
-        connection->previous->next = connection->next;
-    else
-        connection->set->first = connection->next;
-}
 
 static void watch(struct connection *connection, int events)
 {
@@ -98,7 +78,7 @@ struct connection *connection_new(struct connections *set, int fd, struct tls *t
     int wrong = uv_poll_init(set->loop, &connection->poll, fd);
     ASSERT(wrong == 0);
     connection->poll.data = connection->deadline.data = connection;
-    link_in(connection);
+    LIST_INSERT_HEAD(&set->all, connection, link);
     // A handshake begins on the side that has dialled, as soon as it can write.
     watch(connection, tls != NULL ? UV_READABLE | UV_WRITABLE : UV_READABLE);
     return connection;
@@ -124,7 +104,7 @@ void connection_close(struct connection *connection)
         connection->set->ending--;
     connection->state = CLOSED;
     session_mute(connection->session);
-    unlink_from(connection);
+    LIST_REMOVE(connection, link);
     uv_close((uv_handle_t *)&connection->poll, on_handle_closed);
     uv_close((uv_handle_t *)&connection->deadline, on_handle_closed);
     close(connection->fd);
@@ -174,8 +154,8 @@ void connections_close_ending(struct connections *set)
 {
     struct connection *connection, *next;
 
-    for (connection = set->first; connection != NULL; connection = next) {
-        next = connection->next;
+    for (connection = LIST_FIRST(&set->all); connection != NULL; connection = next) {
+        next = LIST_NEXT(connection, link);
         if (connection->state == ENDING)
             connection_close(connection);
     }

@@ -9,6 +9,7 @@
 // or connection_close.
 #pragma once
 
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "paxos/net/session.h"
@@ -37,7 +38,7 @@ struct connection;
 // All connections of one owner. Zeroed but for `loop`: none.
 struct connections {
     uv_loop_t *loop;
-    struct connection *first;
+    LIST_HEAD(, connection) all;
     unsigned ending;  // of them
     uint8_t *scratch; // CONNECTION_SCRATCH_BYTES, for bytes just received
 };

@@ -11,35 +11,11 @@
 
 // ---- Strangers ---------------------------------------------------------------------------------
 
-static void add_stranger(struct guest *guest)
-{
-    struct peers *peers = guest->peers;
-
-    guest->stranger = true;
-    guest->previous = peers->newest;
-    if (peers->newest != NULL)
-        peers->newest->next = guest;
-    else
-        peers->oldest = guest;
-    peers->newest = guest;
-    peers->strangers++;
-}
-
 static void remove_stranger(struct guest *guest)
 {
-    struct peers *peers = guest->peers;
-
-    if (guest->previous != NULL)
-        guest->previous->next = guest->next;
-    else
-        peers->oldest = guest->next;
-    if (guest->next != NULL)
-        guest->next->previous = guest->previous;
-    else
-        peers->newest = guest->previous;
-    guest->next = guest->previous = NULL;
+    TAILQ_REMOVE(&guest->peers->strangers, guest, link);
+    guest->peers->stranger_count--;
     guest->stranger = false;
-    peers->strangers--;
 }
 
 // Strangers are anybody: at most one line in a while.
@@ -128,8 +104,8 @@ static void end_all(struct guest *guest, bool goodbye, uint64_t linger_ms)
 
 void guests_end(struct peers *peers, bool goodbye, uint64_t linger_ms)
 {
-    while (peers->oldest != NULL)
-        end_all(peers->oldest, goodbye, linger_ms);
+    while (!TAILQ_EMPTY(&peers->strangers))
+        end_all(TAILQ_FIRST(&peers->strangers), goodbye, linger_ms);
     for (size_t i = 0; i < peers->count; i++) {
         for (int channel = 0; channel < PEER_CHANNELS; channel++)
             end_all(peers->table[i]->guests[channel], goodbye, linger_ms);
@@ -139,10 +115,10 @@ void guests_end(struct peers *peers, bool goodbye, uint64_t linger_ms)
 void guests_end_of(struct peers *peers, uint16_t node)
 {
     const struct peer *peer = table_peer(peers, node);
-    struct guest *guest = peers->oldest;
+    struct guest *guest = TAILQ_FIRST(&peers->strangers);
 
     while (guest != NULL) {
-        struct guest *next = guest->next;
+        struct guest *next = TAILQ_NEXT(guest, link);
         if (guest->token != 0 && guest->node == node)
             end_all(guest, true, LINGER_MS);
         guest = next;
@@ -303,9 +279,11 @@ void guest_arrived(struct peers *peers, int fd)
     guest->connection = connection_new(&peers->connections, fd, tls_new(peers->tls, fd, NULL),
                                        session, &connection_events, guest);
     connection_set_deadline(guest->connection, INTRODUCE_MS);
-    add_stranger(guest);
-    if (peers->strangers > STRANGERS_MAX) {
-        log_trouble(peers->oldest, "too many connections wait to be introduced");
-        end(peers->oldest, 0);
+    guest->stranger = true;
+    TAILQ_INSERT_TAIL(&peers->strangers, guest, link);
+    if (++peers->stranger_count > STRANGERS_MAX) {
+        struct guest *oldest = TAILQ_FIRST(&peers->strangers);
+        log_trouble(oldest, "too many connections wait to be introduced");
+        end(oldest, 0);
     }
 }

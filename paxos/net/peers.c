@@ -126,6 +126,7 @@ enum error peers_open(uv_loop_t *loop, const struct peers_settings *settings,
         free(made);
         return error;
     }
+    TAILQ_INIT(&made->strangers);
     made->ports = *ports;
     made->hello = settings->hello;
     made->silence_ms = settings->silence_ms;
@@ -165,7 +166,7 @@ void peers_free(struct peers *peers)
 {
     if (peers == NULL)
         return;
-    ASSERT(peers->connections.first == NULL);
+    ASSERT(LIST_EMPTY(&peers->connections.all));
     free(peers->connections.scratch);
     secret_free(peers->secret);
     tls_context_free(peers->tls);
@@ -207,11 +208,13 @@ static struct link *link_by_token(const struct peers *peers, uint64_t token)
 
 static struct guest *guest_by_token(const struct peers *peers, uint64_t token)
 {
-    struct guest *guest = peers->oldest;
+    struct guest *guest;
 
-    while (guest != NULL && (token == 0 || guest->token != token))
-        guest = guest->next;
-    return guest;
+    TAILQ_FOREACH (guest, &peers->strangers, link) {
+        if (token != 0 && guest->token == token)
+            return guest;
+    }
+    return NULL;
 }
 
 void peers_accept(struct peers *peers, uint64_t token)

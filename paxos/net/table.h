@@ -40,7 +40,7 @@ struct link {
 // A connection that another node has dialled: guest.h.
 struct guest {
     struct peers *peers;
-    struct guest *next, *previous; // among the strangers, oldest first
+    TAILQ_ENTRY(guest) link; // among the strangers, oldest first
     struct connection *connection;
     struct peer *peer; // NULL until it has introduced itself
     enum peer_channel channel;
@@ -77,8 +77,8 @@ struct peers {
     struct secret *secret;   // NULL: none
     struct connections connections;
     struct listener listener;
-    struct guest *oldest, *newest; // strangers
-    unsigned strangers;
+    TAILQ_HEAD(, guest) strangers;
+    unsigned stranger_count;
     uint64_t tokens;            // given out so far
     uint64_t serials;           // attempts made so far
     uint64_t guests;            // arrived so far
