@@ -24,11 +24,6 @@ struct rule {
 
 static const struct rule anyone = {PERMISSIONS_ALL, "world", "anyone", 5, 6};
 
-static size_t count_of(struct json_object *acl)
-{
-    return json_object_is_type(acl, json_type_array) ? json_object_array_length(acl) : 0;
-}
-
 static const char *text_at(struct json_object *acl, size_t i)
 {
     struct json_object *text = json_object_array_get_idx(acl, i);
@@ -81,7 +76,7 @@ static struct json_object *read_entry(struct reader *reader)
 // ZooKeeper may have an entry twice, where `auth` stood for one that was there.
 static void add_once(struct json_object *acl, struct json_object *entry)
 {
-    for (size_t i = 0; i < count_of(acl); i++) {
+    for (size_t i = 0; i < json_length(acl); i++) {
         if (json_object_equal(json_object_array_get_idx(acl, i), entry)) {
             json_object_put(entry);
             return;
@@ -97,7 +92,7 @@ struct json_object *acl_read(struct reader *reader)
 
     for (size_t i = 0; i < count && !reader->failed; i++)
         add_once(acl, read_entry(reader));
-    if (count_of(acl) > 1 || (count_of(acl) == 1 && strcmp(text_at(acl, 0), OPEN) != 0))
+    if (json_length(acl) > 1 || (json_length(acl) == 1 && strcmp(text_at(acl, 0), OPEN) != 0))
         return acl;
     json_object_put(acl);
     return NULL;
@@ -112,7 +107,7 @@ static void write_entry(const struct rule *entry, struct buffer *into)
 
 void acl_write(struct json_object *acl, struct buffer *into)
 {
-    size_t count = count_of(acl);
+    size_t count = json_length(acl);
 
     jute_put_int(into, count > 0 ? (int32_t)count : 1);
     for (size_t i = 0; i < count; i++) {
@@ -134,9 +129,9 @@ static bool means_same(const struct rule *one, const struct rule *other)
 
 bool acl_same(struct json_object *a, struct json_object *b)
 {
-    bool same = count_of(a) == count_of(b);
+    bool same = json_length(a) == json_length(b);
 
-    for (size_t i = 0; i < count_of(a) && same; i++) {
+    for (size_t i = 0; i < json_length(a) && same; i++) {
         const struct rule one = entry_at(a, i), other = entry_at(b, i);
         same = one.permissions == other.permissions && means_same(&one, &other);
     }
@@ -145,9 +140,9 @@ bool acl_same(struct json_object *a, struct json_object *b)
 
 static bool lets_read(struct json_object *acl, const struct rule *reader)
 {
-    bool lets = count_of(acl) == 0;
+    bool lets = json_length(acl) == 0;
 
-    for (size_t i = 0; i < count_of(acl) && !lets; i++) {
+    for (size_t i = 0; i < json_length(acl) && !lets; i++) {
         const struct rule entry = entry_at(acl, i);
         lets = (entry.permissions & PERMISSION_READ) != 0 &&
                (means_same(&entry, &anyone) || means_same(&entry, reader));
@@ -158,9 +153,9 @@ static bool lets_read(struct json_object *acl, const struct rule *reader)
 // Whether all who may read by the one may do so by the other, as far as the names in them tell.
 static bool lets_all_read(struct json_object *acl, struct json_object *readers)
 {
-    bool lets = count_of(readers) > 0 || lets_read(acl, &anyone);
+    bool lets = json_length(readers) > 0 || lets_read(acl, &anyone);
 
-    for (size_t i = 0; i < count_of(readers) && lets; i++) {
+    for (size_t i = 0; i < json_length(readers) && lets; i++) {
         const struct rule reader = entry_at(readers, i);
         lets = (reader.permissions & PERMISSION_READ) == 0 || lets_read(acl, &reader);
     }
@@ -177,26 +172,26 @@ bool acl_fits(struct json_object *acl)
     static const char schemes[][8] = {"world:", "ip:", DIGEST, "sasl:", "x509:"};
     size_t bytes = 0, known = 0;
 
-    for (size_t i = 0; i < count_of(acl); i++) {
+    for (size_t i = 0; i < json_length(acl); i++) {
         const struct rule entry = entry_at(acl, i);
         for (size_t j = 0; j < sizeof schemes / sizeof schemes[0]; j++)
             known += entry.id_length <= ACL_ID_MAX &&
                      strncmp(entry.scheme, schemes[j], strlen(schemes[j])) == 0;
         bytes += STORED_ENTRY_BYTES + entry.id_length;
     }
-    return known == count_of(acl) && bytes <= ACL_BYTES_MAX;
+    return known == json_length(acl) && bytes <= ACL_BYTES_MAX;
 }
 
 bool acl_is_substitute(struct json_object *acl)
 {
-    return count_of(acl) == 1 && strcmp(text_at(acl, 0), "world:anyone:") == 0;
+    return json_length(acl) == 1 && strcmp(text_at(acl, 0), "world:anyone:") == 0;
 }
 
 bool acl_is_whole(struct json_object *acl)
 {
     const size_t hidden = strlen(HIDDEN);
 
-    for (size_t i = 0; i < count_of(acl); i++) {
+    for (size_t i = 0; i < json_length(acl); i++) {
         const struct rule entry = entry_at(acl, i);
         if (strncmp(text_at(acl, i), DIGEST, strlen(DIGEST)) == 0 && entry.id_length >= hidden &&
             memcmp(entry.id + entry.id_length - hidden, HIDDEN, hidden) == 0)

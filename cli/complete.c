@@ -31,10 +31,7 @@ static void print_options(const struct word *word)
 
 static void print_children(struct json_object *nodes)
 {
-    size_t count =
-        json_object_is_type(nodes, json_type_array) ? json_object_array_length(nodes) : 0;
-
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < json_length(nodes); i++) {
         struct json_object *node = json_object_array_get_idx(nodes, i);
         bool parent = json_number(json_member(node, "stat"), "numChildren") > 0;
         printf("%s%s\n", json_text(node, "path"), parent ? "/" : "");

@@ -32,8 +32,7 @@ static const char *take_entry(struct copy *copy, struct json_object *entry, stru
 const char *copy_take_foreign(struct copy *copy, struct json_object *value)
 {
     struct json_object *entries = json_is_null(value, "kvs") ? value : json_member(value, "kvs");
-    size_t count =
-        json_object_is_type(entries, json_type_array) ? json_object_array_length(entries) : 0;
+    size_t count = json_length(entries);
     const char *wrong = NULL;
     struct buffer key = {0};
     bool valued = false;

@@ -23,7 +23,7 @@ struct json_object *grants_read(char *const *arguments)
         struct buffer path = {0};
         buffer_append(&path, *arguments, (size_t)(level - *arguments));
         buffer_u8(&path, '\0');
-        json_object_object_add(grants, (const char *)path.data, json_object_new_string(level + 1));
+        json_add_text(grants, (const char *)path.data, level + 1);
         buffer_deinit(&path);
     }
     return grants;

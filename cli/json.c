@@ -53,6 +53,11 @@ bool json_is_null(struct json_object *object, const char *name)
     return json_member(object, name) == NULL;
 }
 
+size_t json_length(struct json_object *array)
+{
+    return json_object_is_type(array, json_type_array) ? json_object_array_length(array) : 0;
+}
+
 bool json_has_nul(struct json_object *object, const char *name)
 {
     return strlen(json_text(object, name)) !=
@@ -117,7 +122,7 @@ void json_add_value(struct json_object *object, const struct buffer *value)
     }
     json_object_object_add(object, "data",
                            json_object_new_string_len(length > 0 ? text : "", (int)length));
-    json_object_object_add(object, "encoding", json_object_new_string(is_text ? "utf8" : "base64"));
+    json_add_text(object, "encoding", is_text ? "utf8" : "base64");
     gnutls_free(encoded.data);
 }
 

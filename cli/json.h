@@ -16,6 +16,8 @@ const char *json_text(struct json_object *object, const char *name);
 int64_t json_number(struct json_object *object, const char *name);
 bool json_flag(struct json_object *object, const char *name);
 bool json_is_null(struct json_object *object, const char *name);
+// The number of items; 0 if it is no array.
+size_t json_length(struct json_object *array);
 // Appends the bytes of a value that is told as `data` and `encoding`. False: they say no value.
 bool json_value(struct json_object *object, struct buffer *into);
 // Adds bytes as `data` and `encoding`.

@@ -11,8 +11,7 @@
 static int64_t take_page(const struct pages *pages, struct json_object *page)
 {
     struct json_object *items = json_member(page, pages->member);
-    size_t count =
-        json_object_is_type(items, json_type_array) ? json_object_array_length(items) : 0;
+    size_t count = json_length(items);
 
     for (size_t i = 0; i < count; i++)
         pages->item(pages->context, json_object_array_get_idx(items, i));

@@ -68,7 +68,7 @@ static void begin_anew(const struct progress *progress)
 {
     struct json_object *event = json_object_new_object();
 
-    json_object_object_add(event, "event", json_object_new_string("reset"));
+    json_add_text(event, "event", "reset");
     progress->stream->event(progress->stream->context, event);
     json_object_put(event);
 }

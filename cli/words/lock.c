@@ -59,11 +59,11 @@ static struct json_object *describe(char *const *command)
 
     gethostname(host, sizeof host - 1);
     snprintf(shown, sizeof shown, "%s", command[0]);
-    json_object_object_add(value, "host", json_object_new_string(host));
-    json_object_object_add(value, "pid", json_object_new_int(getpid()));
+    json_add_text(value, "host", host);
+    json_add_number(value, "pid", getpid());
     if (user != NULL)
-        json_object_object_add(value, "user", json_object_new_string(user));
-    json_object_object_add(value, "command", json_object_new_string(shown));
+        json_add_text(value, "user", user);
+    json_add_text(value, "command", shown);
     return value;
 }
 

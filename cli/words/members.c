@@ -30,12 +30,10 @@ static void add_member(struct table *table, struct json_object *member)
 static void print_members(struct call *call, struct json_object *reply)
 {
     struct json_object *members = json_member(reply, "members");
-    size_t count =
-        json_object_is_type(members, json_type_array) ? json_object_array_length(members) : 0;
     struct table table;
 
     table_init(&table, &call->output, headings);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < json_length(members); i++)
         add_member(&table, json_object_array_get_idx(members, i));
     table_flush(&table);
     table_deinit(&table);
@@ -65,7 +63,7 @@ static enum status send(struct call *call, const char *method, const char *targe
     struct reply reply = {0};
 
     if (name != NULL)
-        json_object_object_add(body, name, json_object_new_string(value));
+        json_add_text(body, name, value);
     const char *text =
         name != NULL ? json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN) : NULL;
     const struct request request = {.method = method,

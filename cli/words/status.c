@@ -32,11 +32,6 @@ static void add_member(struct table *table, struct json_object *member)
     table_text(table, json_flag(member, "ready") ? "yes" : reason);
 }
 
-static size_t count_members(struct json_object *members)
-{
-    return json_object_is_type(members, json_type_array) ? json_object_array_length(members) : 0;
-}
-
 // What keeps a member from being well; NULL if nothing does.
 static const char *trouble_of(struct json_object *member)
 {
@@ -53,15 +48,15 @@ static bool are_well(struct json_object *members)
 {
     size_t well = 0;
 
-    while (well < count_members(members) &&
+    while (well < json_length(members) &&
            trouble_of(json_object_array_get_idx(members, well)) == NULL)
         well++;
-    return well == count_members(members);
+    return well == json_length(members);
 }
 
 static void tell_troubles(struct json_object *members)
 {
-    for (size_t i = 0; i < count_members(members); i++) {
+    for (size_t i = 0; i < json_length(members); i++) {
         struct json_object *member = json_object_array_get_idx(members, i);
         const char *trouble = trouble_of(member);
         if (trouble == NULL)
@@ -105,7 +100,7 @@ static void tell(struct call *call, struct json_object *cluster, bool well)
     tell_cluster(cluster, well);
     tell_upgrade(call, json_member(cluster, "upgrade"));
     table_init(&table, &call->output, headings);
-    for (size_t i = 0; i < count_members(members); i++)
+    for (size_t i = 0; i < json_length(members); i++)
         add_member(&table, json_object_array_get_idx(members, i));
     table_flush(&table);
     table_deinit(&table);
@@ -118,7 +113,7 @@ static int worth_of(struct json_object *answer)
     struct json_object *members = json_member(answer, "members");
     bool ready = false;
 
-    for (size_t i = 0; i < count_members(members); i++) {
+    for (size_t i = 0; i < json_length(members); i++) {
         struct json_object *member = json_object_array_get_idx(members, i);
         ready |=
             json_number(member, "id") == json_number(answer, "node") && json_flag(member, "ready");
@@ -142,7 +137,7 @@ static void tell_warnings(struct json_object *answer, struct json_object *told)
 {
     struct json_object *warnings = json_member(answer, "warnings");
 
-    for (size_t i = 0; i < count_members(warnings); i++) {
+    for (size_t i = 0; i < json_length(warnings); i++) {
         const char *text = json_object_get_string(json_object_array_get_idx(warnings, i));
         if (json_object_object_get_ex(told, text, NULL))
             continue;

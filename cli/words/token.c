@@ -95,13 +95,13 @@ static enum status make(struct call *call, const char *user, const char *label, 
     if (!call_permits(call, false, "make a token for %s", user != NULL ? user : "yourself"))
         return call_declined(call);
     token_make(token);
-    json_object_object_add(body, "token", json_object_new_string(token));
+    json_add_text(body, "token", token);
     if (user != NULL)
-        json_object_object_add(body, "user", json_object_new_string(user));
+        json_add_text(body, "user", user);
     if (label != NULL)
-        json_object_object_add(body, "label", json_object_new_string(label));
+        json_add_text(body, "label", label);
     if (ttl_ms >= 0)
-        json_object_object_add(body, "ttl_ms", json_object_new_int64(ttl_ms));
+        json_add_number(body, "ttl_ms", ttl_ms);
     const char *text = json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN);
     const struct request request = {.method = "POST",
                                     .target = "/v1/tokens",

@@ -114,8 +114,7 @@ static enum status apply(struct call *call, struct json_object *plan)
 static void print_plan(const struct call *call, struct json_object *plan)
 {
     struct json_object *paths = json_member(plan, "paths"), *events = json_member(plan, "events");
-    size_t count =
-        json_object_is_type(events, json_type_array) ? json_object_array_length(events) : 0;
+    size_t count = json_length(events);
     size_t most = call->output.terminal && !call->common.dry_run ? SHOWN_MAX : count;
 
     for (size_t i = 0; i < count && i < most; i++) {

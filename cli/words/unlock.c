@@ -14,11 +14,11 @@ static bool keep_token(struct json_object *list, const char *name, int64_t token
 {
     struct json_object *entries = json_member(list, name);
 
-    for (size_t i = who_count(entries); i-- > 0;) {
+    for (size_t i = json_length(entries); i-- > 0;) {
         if (json_number(json_object_array_get_idx(entries, i), "token") != token)
             json_object_array_del_idx(entries, i, 1);
     }
-    return who_count(entries) > 0;
+    return json_length(entries) > 0;
 }
 
 // Reduces the list to the entries that are to be removed, and returns them.
@@ -37,7 +37,7 @@ static enum status report_absence(struct call *call, const char *path)
     struct json_object *list;
 
     enum status status = who_read(call, "/v1/locks", path, &list);
-    bool held = who_count(json_member(list, "held")) > 0;
+    bool held = json_length(json_member(list, "held")) > 0;
     json_object_put(list);
     if (status != STATUS_DONE)
         return status;
@@ -67,7 +67,7 @@ static enum status remove_entries(struct call *call, const char *path, struct js
 {
     bool removed = false;
 
-    for (size_t i = 0; i < who_count(entries); i++) {
+    for (size_t i = 0; i < json_length(entries); i++) {
         int64_t token = json_number(json_object_array_get_idx(entries, i), "token");
         enum status status = remove_entry(call, path, token);
         if (status != STATUS_DONE && status != STATUS_LATE)
@@ -84,7 +84,7 @@ static enum status remove_entries(struct call *call, const char *path, struct js
 // Such a znode may also be a member of a group that a ZooKeeper client has named like an entry.
 static bool all_have_tokens(struct json_object *entries)
 {
-    for (size_t i = 0; i < who_count(entries); i++) {
+    for (size_t i = 0; i < json_length(entries); i++) {
         struct json_object *entry = json_object_array_get_idx(entries, i);
         if (json_number(entry, "token") == 0)
             return complain(false,
@@ -99,7 +99,7 @@ static enum status unlock(struct call *call, const char *path, struct json_objec
                           int64_t token)
 {
     struct json_object *entries = choose(list, token);
-    size_t count = who_count(entries);
+    size_t count = json_length(entries);
 
     if (count == 0)
         return report_absence(call, path);

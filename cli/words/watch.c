@@ -50,7 +50,7 @@ static bool take_event(void *context, struct json_object *event)
         if (members->past_top) {
             struct json_object *time = json_member(json_member(event, "stat"), "ctime");
             json_object_object_add(event, "time", json_object_get(time));
-            json_object_object_add(event, "event", json_object_new_string("created"));
+            json_add_text(event, "event", "created");
         }
         members->past_top = true;
     }

@@ -58,15 +58,10 @@ static void add_token(struct table *table, struct json_object *place)
         table_text(table, ""); // of a client that is no place
 }
 
-size_t who_count(struct json_object *entries)
-{
-    return json_object_is_type(entries, json_type_array) ? json_object_array_length(entries) : 0;
-}
-
 // The value of a member is shown as it is, even if it names a host.
 static void add_places(struct table *table, struct json_object *places, const char *state)
 {
-    for (size_t i = 0; i < who_count(places); i++) {
+    for (size_t i = 0; i < json_length(places); i++) {
         struct json_object *place = json_object_array_get_idx(places, i),
                            *value = strcmp(state, "member") != 0 ? read_value(place) : NULL;
         add_holder(table, place, value);
@@ -116,7 +111,7 @@ void who_report_holder(struct call *call, const char *path)
 
     who_read(call, "/v1/locks", path, &list);
     struct json_object *held = json_member(list, "held");
-    struct json_object *first = who_count(held) > 0 ? json_object_array_get_idx(held, 0) : NULL;
+    struct json_object *first = json_length(held) > 0 ? json_object_array_get_idx(held, 0) : NULL;
     struct json_object *value = first != NULL ? read_value(first) : NULL;
     notify("the job is skipped: %s has taken %s",
            first != NULL ? name_holder(first, value, text) : "another client", path);
@@ -129,7 +124,7 @@ static bool has_members(struct json_object *group)
 {
     struct json_object *members = json_member(group, "members");
 
-    if (who_count(members) == 0)
+    if (json_length(members) == 0)
         return false;
     struct json_object *first = json_object_array_get_idx(members, 0);
     const char *name = strrchr(json_text(first, "path"), '/');
@@ -141,7 +136,8 @@ static enum status tell_line(struct call *call, const char *path)
     struct json_object *lock, *group = NULL;
 
     enum status status = who_read(call, "/v1/locks", path, &lock);
-    bool used = who_count(json_member(lock, "held")) + who_count(json_member(lock, "waiting")) > 0;
+    bool used =
+        json_length(json_member(lock, "held")) + json_length(json_member(lock, "waiting")) > 0;
     if (status == STATUS_DONE && !used && path[strspn(path, "/")] != '\0') // the root is no group
         status = who_read(call, "/v1/groups", path, &group);
     bool is_group = has_members(group);

@@ -10,7 +10,5 @@ enum status who_read(struct call *call, const char *resource, const char *path,
                      struct json_object **list);
 // Says on standard error that a job is skipped, and which client holds its lock.
 void who_report_holder(struct call *call, const char *path);
-// The number of entries in an array of the list; 0 if it is no array.
-size_t who_count(struct json_object *entries);
 // Prints a lock's `held` and `waiting`, or a group's `members`. Any of them may be missing.
 void who_print(const struct call *call, struct json_object *list);
