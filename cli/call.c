@@ -137,6 +137,18 @@ enum status call_send(struct call *call, const struct request *request, struct r
                                                       : call_fail(call, request, reply);
 }
 
+enum status call_fetch(struct call *call, const char *method, const char *target,
+                       struct json_object **answer)
+{
+    const struct request request = {.method = method, .target = target};
+    struct reply reply = {0};
+
+    enum status status = call_send(call, &request, &reply);
+    *answer = json_read(reply.body.data, reply.body.length);
+    reply_deinit(&reply);
+    return status;
+}
+
 // Where a person answers; NULL if no question is asked. Standard input may be a pipe with data.
 // Scripts capture standard error, so without a terminal there only `confirm` asks.
 static FILE *open_terminal(const struct call *call, bool ask)

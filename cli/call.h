@@ -4,6 +4,7 @@
 
 #include "cli/arguments.h"
 #include "cli/client.h"
+#include "cli/json.h"
 #include "cli/output.h"
 #include "cli/problem.h"
 #include "cli/settings.h"
@@ -37,6 +38,10 @@ int64_t call_start_left_ms(const struct call *call);
 
 // Sends the request; if the reply is not a good one, says why and returns another status than STATUS_DONE.
 enum status call_send(struct call *call, const struct request *request, struct reply *reply);
+// The same for a request without a body whose reply is JSON. The caller releases *answer, which is
+// the problem or NULL after a failure.
+enum status call_fetch(struct call *call, const char *method, const char *target,
+                       struct json_object **answer);
 // Says why the last reply is not a good one.
 enum status call_fail(const struct call *call, const struct request *request,
                       const struct reply *reply);

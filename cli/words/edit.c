@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/json.h"
 #include "cli/process.h"
 #include "cli/source.h"
 #include "cli/target.h"

@@ -11,7 +11,6 @@
 #include "base/clock.h"
 #include "cli/foreground.h"
 #include "cli/guarded.h"
-#include "cli/json.h"
 #include "cli/words/who.h"
 #include "cli/words/words.h"
 

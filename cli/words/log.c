@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cli/json.h"
 #include "cli/pages.h"
 #include "cli/target.h"
 #include "cli/words/changes.h"
@@ -77,25 +76,11 @@ static enum status list(struct call *call, const char *path, int64_t since_ms)
     return status;
 }
 
-static void tell_erased(const struct call *call, const struct reply *reply)
-{
-    struct json_object *answer = json_read(reply->body.data, reply->body.length);
-
-    if (call->common.json)
-        json_print(answer);
-    else
-        printf("Records erased from the history: %" PRId64
-               ". Current values, the nodes' disks and "
-               "earlier backups keep their copies, so change the secret too.\n",
-               json_number(answer, "erased"));
-    json_object_put(answer);
-}
-
 // Without a path, it erases all changes.
 static enum status erase(struct call *call, const char *path)
 {
     struct buffer target = {0};
-    struct reply reply = {0};
+    struct json_object *answer;
 
     if (!call_permits(call, true, "erase %s%s",
                       path != NULL ? "the old values at and below " : "the whole history",
@@ -105,11 +90,15 @@ static enum status erase(struct call *call, const char *path)
         target_path(&target, "/v1/old-values", path);
     else
         buffer_text(&target, "/v1/old-changes");
-    const struct request request = {.method = "DELETE", .target = target_text(&target)};
-    enum status status = call_send(call, &request, &reply);
-    if (status == STATUS_DONE)
-        tell_erased(call, &reply);
-    reply_deinit(&reply);
+    enum status status = call_fetch(call, "DELETE", target_text(&target), &answer);
+    if (status == STATUS_DONE && call->common.json)
+        json_print(answer);
+    else if (status == STATUS_DONE)
+        printf("Records erased from the history: %" PRId64
+               ". Current values, the nodes' disks and "
+               "earlier backups keep their copies, so change the secret too.\n",
+               json_number(answer, "erased"));
+    json_object_put(answer);
     buffer_deinit(&target);
     return status;
 }

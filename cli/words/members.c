@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/json.h"
 #include "cli/target.h"
 #include "cli/words/words.h"
 
@@ -41,17 +40,14 @@ static void print_members(struct call *call, struct json_object *reply)
 
 static enum status list(struct call *call)
 {
-    const struct request request = {.method = "GET", .target = MEMBERS};
-    struct reply reply = {0};
+    struct json_object *members;
 
-    enum status status = call_send(call, &request, &reply);
-    struct json_object *members = json_read(reply.body.data, reply.body.length);
+    enum status status = call_fetch(call, "GET", MEMBERS, &members);
     if (status == STATUS_DONE && call->common.json)
         json_print(members);
     else if (status == STATUS_DONE)
         print_members(call, members);
     json_object_put(members);
-    reply_deinit(&reply);
     return status;
 }
 

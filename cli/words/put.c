@@ -7,7 +7,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "cli/json.h"
 #include "cli/source.h"
 #include "cli/target.h"
 #include "cli/words/words.h"

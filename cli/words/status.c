@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/json.h"
 #include "cli/words/words.h"
 
 static const char *const headings[] = {"node",      "role",    "address", "behind", "answers in",

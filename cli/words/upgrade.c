@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/json.h"
 #include "cli/words/words.h"
 
 #define FORMAT "/v1/cluster/format"

@@ -93,13 +93,9 @@ enum status who_read(struct call *call, const char *resource, const char *path,
                      struct json_object **list)
 {
     struct buffer target = {0};
-    struct reply reply = {0};
 
     target_path(&target, resource, path);
-    const struct request request = {.method = "GET", .target = target_text(&target)};
-    enum status status = call_send(call, &request, &reply);
-    *list = json_read(reply.body.data, reply.body.length);
-    reply_deinit(&reply);
+    enum status status = call_fetch(call, "GET", target_text(&target), list);
     buffer_deinit(&target);
     return status;
 }

@@ -25,7 +25,7 @@ static void tell(struct json_object *identity)
 enum status word_whoami(struct call *call)
 {
     struct buffer target = {0};
-    struct reply reply = {0};
+    struct json_object *identity;
     enum status status;
 
     if (!call_begin(call, NULL, 0, 1, &status))
@@ -35,15 +35,12 @@ enum status word_whoami(struct call *call)
         buffer_text(&target, "?path=");
         target_value(&target, call->operands.at[0]);
     }
-    const struct request request = {.method = "GET", .target = target_text(&target)};
-    status = call_send(call, &request, &reply);
-    struct json_object *identity = json_read(reply.body.data, reply.body.length);
+    status = call_fetch(call, "GET", target_text(&target), &identity);
     if (status == STATUS_DONE && call->common.json)
         json_print(identity);
     else if (status == STATUS_DONE)
         tell(identity);
     json_object_put(identity);
-    reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
 }
