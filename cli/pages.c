@@ -15,8 +15,6 @@ static int64_t take_page(const struct pages *pages, struct json_object *page)
 
     for (size_t i = 0; i < count; i++)
         pages->item(pages->context, json_object_array_get_idx(items, i));
-    if (pages->page_end != NULL)
-        pages->page_end(pages->context);
     if (pages->page != NULL)
         pages->page(pages->context, page);
     return (int64_t)count;
@@ -56,4 +54,51 @@ enum status pages_read(struct call *call, const struct pages *pages)
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
+}
+
+// ---- Printing -----------------------------------------------------------------------------------
+
+struct listing {
+    bool json;
+    pages_row add_row;
+    struct table table;
+};
+
+static void list_item(void *context, struct json_object *item)
+{
+    struct listing *listing = context;
+
+    if (listing->json)
+        json_print(item);
+    else
+        listing->add_row(&listing->table, item);
+}
+
+static void list_page(void *context, struct json_object *page)
+{
+    (void)page;
+    table_flush(&((struct listing *)context)->table);
+}
+
+enum status pages_print(struct call *call, const char *target, const char *member,
+                        const char *const *headings, pages_row add_row)
+{
+    struct listing listing = {.json = call->common.json, .add_row = add_row};
+    const struct pages pages = {.target = target,
+                                .member = member,
+                                .item = list_item,
+                                .page = list_page,
+                                .context = &listing};
+
+    table_init(&listing.table, &call->output, headings);
+    enum status status = pages_read(call, &pages);
+    table_deinit(&listing.table);
+    return status;
+}
+
+void pages_print_text(void *context, struct json_object *text)
+{
+    (void)context;
+    output_text(json_object_get_string(text), (size_t)json_object_get_string_len(text));
+    putchar('\n');
 }

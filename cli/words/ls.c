@@ -10,29 +10,11 @@
 static const char *const headings[] = {"name",     "size",    "version", "changed",
                                        "children", "session", NULL};
 
-struct listing {
-    struct call *call;
-    struct table table;
-};
-
 static const char *name_of(struct json_object *node)
 {
     const char *slash = strrchr(json_text(node, "path"), '/');
 
     return slash != NULL ? slash + 1 : "";
-}
-
-static void print_object(void *context, struct json_object *node)
-{
-    (void)context;
-    json_print(node);
-}
-
-static void print_name(void *context, struct json_object *name)
-{
-    (void)context;
-    output_text(json_object_get_string(name), (size_t)json_object_get_string_len(name));
-    putchar('\n');
 }
 
 // What has children is worth another `ls`.
@@ -47,9 +29,8 @@ static void print_coloured(void *context, struct json_object *node)
     puts(parent ? "\033[0m" : "");
 }
 
-static void add_row(void *context, struct json_object *node)
+static void add_row(struct table *table, struct json_object *node)
 {
-    struct table *table = &((struct listing *)context)->table;
     struct json_object *stat = json_member(node, "stat");
 
     table_text(table, name_of(node));
@@ -60,11 +41,6 @@ static void add_row(void *context, struct json_object *node)
     table_text(table, json_text(stat, "ephemeralOwner"));
 }
 
-static void end_page(void *context)
-{
-    table_flush(&((struct listing *)context)->table);
-}
-
 enum status word_ls(struct call *call)
 {
     bool details = false;
@@ -73,7 +49,6 @@ enum status word_ls(struct call *call)
          "also show size, version, time of last change, number of children and session"},
         {0},
     };
-    struct listing listing = {.call = call};
     struct buffer target = {0};
     enum status status;
 
@@ -82,18 +57,13 @@ enum status word_ls(struct call *call)
     bool plain = !call->common.json && !details && !call->output.colours;
     target_path(&target, "/v1/znodes", call->operands.count > 0 ? call->operands.at[0] : "/");
     buffer_text(&target, plain ? "?view=children" : "?view=children&detail=stat");
-    table_init(&listing.table, &call->output, headings);
-    struct pages pages = {.target = target_text(&target),
-                          .member = plain ? "children" : "nodes",
-                          .item = plain ? print_name : print_coloured,
-                          .page_end = end_page,
-                          .context = &listing};
-    if (details)
-        pages.item = add_row;
-    if (call->common.json)
-        pages.item = print_object;
-    status = pages_read(call, &pages);
-    table_deinit(&listing.table);
+    const struct pages names = {.target = target_text(&target),
+                                .member = plain ? "children" : "nodes",
+                                .item = plain ? pages_print_text : print_coloured};
+    if (details || call->common.json)
+        status = pages_print(call, names.target, "nodes", headings, add_row);
+    else
+        status = pages_read(call, &names);
     buffer_deinit(&target);
     return status;
 }

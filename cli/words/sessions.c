@@ -10,21 +10,10 @@
 static const char *const headings[] = {"session", "name",     "address", "since",
                                        "timeout", "hangs on", "owns",    NULL};
 
-struct listing {
-    const struct call *call;
-    struct table table;
-};
-
-static void add_session(void *context, struct json_object *session)
+static void add_session(struct table *table, struct json_object *session)
 {
-    struct listing *listing = context;
-    struct table *table = &listing->table;
     char node[CELL_MAX] = "";
 
-    if (listing->call->common.json) {
-        json_print(session);
-        return;
-    }
     if (json_flag(session, "bound"))
         snprintf(node, sizeof node, "node %" PRId64, json_number(session, "node"));
     table_text(table, json_text(session, "id"));
@@ -36,40 +25,13 @@ static void add_session(void *context, struct json_object *session)
     table_number(table, json_number(session, "ephemeral_count"));
 }
 
-static void end_page(void *context)
-{
-    table_flush(&((struct listing *)context)->table);
-}
-
-static void print_path(void *context, struct json_object *path)
-{
-    (void)context;
-    output_text(json_object_get_string(path), (size_t)json_object_get_string_len(path));
-    putchar('\n');
-}
-
-static enum status list_all(struct call *call)
-{
-    struct listing listing = {.call = call};
-    const struct pages pages = {.target = "/v1/sessions",
-                                .member = "sessions",
-                                .item = add_session,
-                                .page_end = end_page,
-                                .context = &listing};
-
-    table_init(&listing.table, &call->output, headings);
-    enum status status = pages_read(call, &pages);
-    table_deinit(&listing.table);
-    return status;
-}
-
 static enum status list_owned(struct call *call, const char *id)
 {
     struct buffer target = {0};
 
     target_path(&target, "/v1/sessions", id);
     const struct pages pages = {
-        .target = target_text(&target), .member = "paths", .item = print_path};
+        .target = target_text(&target), .member = "paths", .item = pages_print_text};
     enum status status = pages_read(call, &pages);
     buffer_deinit(&target);
     return status;
@@ -81,5 +43,7 @@ enum status word_sessions(struct call *call)
 
     if (!call_begin(call, NULL, 0, 1, &status))
         return status;
-    return call->operands.count > 0 ? list_owned(call, call->operands.at[0]) : list_all(call);
+    if (call->operands.count > 0)
+        return list_owned(call, call->operands.at[0]);
+    return pages_print(call, "/v1/sessions", "sessions", headings, add_session);
 }

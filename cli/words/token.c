@@ -10,20 +10,8 @@
 
 static const char *const headings[] = {"token", "user", "made", "ends", "label", NULL};
 
-struct listing {
-    const struct call *call;
-    struct table table;
-};
-
-static void add_token(void *context, struct json_object *token)
+static void add_token(struct table *table, struct json_object *token)
 {
-    struct listing *listing = context;
-    struct table *table = &listing->table;
-
-    if (listing->call->common.json) {
-        json_print(token);
-        return;
-    }
     table_text(table, json_text(token, "id"));
     table_text(table, json_text(token, "user"));
     table_moment(table, json_number(token, "ctime"));
@@ -32,11 +20,6 @@ static void add_token(void *context, struct json_object *token)
     else
         table_until(table, json_number(token, "expires"));
     table_text(table, json_text(token, "label"));
-}
-
-static void end_page(void *context)
-{
-    table_flush(&((struct listing *)context)->table);
 }
 
 static void add_user(struct buffer *target, const char *user)
@@ -49,19 +32,11 @@ static void add_user(struct buffer *target, const char *user)
 
 static enum status list(struct call *call, const char *user)
 {
-    struct listing listing = {.call = call};
     struct buffer target = {0};
 
     buffer_text(&target, "/v1/tokens");
     add_user(&target, user);
-    const struct pages pages = {.target = target_text(&target),
-                                .member = "tokens",
-                                .item = add_token,
-                                .page_end = end_page,
-                                .context = &listing};
-    table_init(&listing.table, &call->output, headings);
-    enum status status = pages_read(call, &pages);
-    table_deinit(&listing.table);
+    enum status status = pages_print(call, target_text(&target), "tokens", headings, add_token);
     buffer_deinit(&target);
     return status;
 }

@@ -16,11 +16,6 @@
 
 static const char *const headings[] = {"user", "tokens", "changed", "grants", NULL};
 
-struct listing {
-    const struct call *call;
-    struct table table;
-};
-
 static void add_grants(struct table *table, struct json_object *grants)
 {
     struct buffer text = {0};
@@ -34,38 +29,12 @@ static void add_grants(struct table *table, struct json_object *grants)
     buffer_deinit(&text);
 }
 
-static void add_user(void *context, struct json_object *user)
+static void add_user(struct table *table, struct json_object *user)
 {
-    struct listing *listing = context;
-
-    if (listing->call->common.json) {
-        json_print(user);
-        return;
-    }
-    table_text(&listing->table, json_text(user, "user"));
-    table_number(&listing->table, json_number(user, "tokens"));
-    table_moment(&listing->table, json_number(user, "mtime"));
-    add_grants(&listing->table, json_member(user, "grants"));
-}
-
-static void end_page(void *context)
-{
-    table_flush(&((struct listing *)context)->table);
-}
-
-static enum status list(struct call *call)
-{
-    struct listing listing = {.call = call};
-    const struct pages pages = {.target = "/v1/users",
-                                .member = "users",
-                                .item = add_user,
-                                .page_end = end_page,
-                                .context = &listing};
-
-    table_init(&listing.table, &call->output, headings);
-    enum status status = pages_read(call, &pages);
-    table_deinit(&listing.table);
-    return status;
+    table_text(table, json_text(user, "user"));
+    table_number(table, json_number(user, "tokens"));
+    table_moment(table, json_number(user, "mtime"));
+    add_grants(table, json_member(user, "grants"));
 }
 
 struct found {
@@ -298,7 +267,7 @@ enum status word_user(struct call *call)
     if (token_file != NULL && !output_may_replace(token_file))
         return STATUS_OUTPUT;
     if (call->operands.count == 0)
-        return list(call);
+        return pages_print(call, "/v1/users", "users", headings, add_user);
     target_path(&target, "/v1/users", at[0]);
     if (gone)
         status = delete_user(call, target_text(&target), at[0]);

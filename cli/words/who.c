@@ -149,46 +149,16 @@ static enum status tell_line(struct call *call, const char *path)
     return status;
 }
 
-struct listing {
-    const struct call *call;
-    struct table table;
-};
-
-static void add_lock(void *context, struct json_object *lock)
+static void add_lock(struct table *table, struct json_object *lock)
 {
-    struct listing *listing = context;
     struct json_object *value = read_value(lock);
 
-    if (listing->call->common.json) {
-        json_print(lock);
-    } else {
-        table_text(&listing->table, json_text(lock, "path"));
-        add_holder(&listing->table, lock, value);
-        table_moment(&listing->table, json_number(lock, "ctime"));
-        add_token(&listing->table, lock);
-        table_number(&listing->table, json_number(lock, "waiting"));
-    }
+    table_text(table, json_text(lock, "path"));
+    add_holder(table, lock, value);
+    table_moment(table, json_number(lock, "ctime"));
+    add_token(table, lock);
+    table_number(table, json_number(lock, "waiting"));
     json_object_put(value);
-}
-
-static void end_page(void *context)
-{
-    table_flush(&((struct listing *)context)->table);
-}
-
-static enum status tell_all(struct call *call)
-{
-    struct listing listing = {.call = call};
-    const struct pages pages = {.target = "/v1/locks",
-                                .member = "locks",
-                                .item = add_lock,
-                                .page_end = end_page,
-                                .context = &listing};
-
-    table_init(&listing.table, &call->output, lock_headings);
-    enum status status = pages_read(call, &pages);
-    table_deinit(&listing.table);
-    return status;
 }
 
 enum status word_who(struct call *call)
@@ -197,5 +167,7 @@ enum status word_who(struct call *call)
 
     if (!call_begin(call, NULL, 0, 1, &status))
         return status;
-    return call->operands.count > 0 ? tell_line(call, call->operands.at[0]) : tell_all(call);
+    if (call->operands.count > 0)
+        return tell_line(call, call->operands.at[0]);
+    return pages_print(call, "/v1/locks", "locks", lock_headings, add_lock);
 }
