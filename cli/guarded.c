@@ -27,7 +27,6 @@ enum {
     NO_PERMISSION = 126,
     NO_PROGRAM = 127,
     SIGNALLED = 128,
-    FENCES_MAX = 8,
     LOOK_MS = 250,
     CLUSTER_ID_LENGTH = 32, // with which the name of a lock begins
 };

@@ -148,7 +148,8 @@ void table_bytes(struct table *table, int64_t bytes)
     table_text(table, text);
 }
 
-void duration_text(int64_t ms, char into[CELL_MAX])
+// "12 min"; "3 days".
+static void duration_text(int64_t ms, char into[CELL_MAX])
 {
     int64_t s = ms / 1000;
 

@@ -56,7 +56,5 @@ void table_duration(struct table *table, int64_t ms);
 void table_flush(struct table *table);
 void table_deinit(struct table *table);
 
-// "12 min"; "3 days".
-void duration_text(int64_t ms, char into[CELL_MAX]);
 // Whether a file of this name can be replaced: nothing is there, or a file. Otherwise says so: root could replace /dev/null.
 bool output_may_replace(const char *name);

@@ -14,6 +14,9 @@
 #define PLACE_SIGNAL SIGRTMIN
 #define PLACE_ALONE  INT64_MIN
 
+// The default and the limits of place_wish.timeout_ms.
+enum { PLACE_TIMEOUT_MS = 10000, PLACE_TIMEOUT_LEAST_MS = 500, PLACE_TIMEOUT_MOST_MS = 86400000 };
+
 struct place_wish {
     const char *path;
     const char *value;  // a line that is shown to others

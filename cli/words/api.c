@@ -40,10 +40,9 @@ enum status word_api(struct call *call)
     struct request request = {.method = "GET", .sink = output_write, .context = &call->output};
     if (at[0][0] != '/')
         request.method = *at++;
-    if (at[0] == NULL || at[0][0] != '/') {
-        fputs("curlew: the target must begin with a slash: curlew api GET /v1/cluster\n", stderr);
-        return STATUS_USAGE;
-    }
+    if (at[0] == NULL || at[0][0] != '/')
+        return complain(STATUS_USAGE,
+                        "the target must begin with a slash: curlew api GET /v1/cluster");
     request.target = at[0];
     request.silence_ms = request_changes(&request) ? SILENCE_MS : SILENCE_FOREVER;
     request.prompt = request_changes(&request) || !begins_late(request.target);

@@ -315,10 +315,8 @@ static enum status edit_until_done(struct edit *edit, struct buffer *value)
         int failed = next == NEXT_EDIT ? open_editor(edit) : 0;
         if (!read_back(edit, value))
             return STATUS_OUTPUT;
-        if (failed != 0) {
-            fprintf(stderr, "curlew: the editor has ended with %d, nothing was stored\n", failed);
-            return STATUS_NO;
-        }
+        if (failed != 0)
+            return complain(STATUS_NO, "the editor has ended with %d, nothing was stored", failed);
         if (next == NEXT_EDIT) {
             next = judge(edit, value);
             status =

@@ -14,9 +14,6 @@
 #include "cli/words/words.h"
 
 enum {
-    TIMEOUT_MS = 10000,
-    TIMEOUT_LEAST_MS = 500,
-    TIMEOUT_MOST_MS = 86400000,
     VALUE_MAX = 4096,
     START_MS = 2000, // for which the command waits for the first answer, without --wait
     LEAVE_MS = 700,  // for which the cluster may take to confirm that the member has left
@@ -169,14 +166,14 @@ static const char *check(const struct place_wish *wish)
         return "VALUE must be one line of 1 to 4096 bytes, such as 10.0.0.7:8080";
     if (wish->path[strspn(wish->path, "/")] == '\0')
         return "a group has a name, such as /web";
-    if (wish->timeout_ms < TIMEOUT_LEAST_MS || wish->timeout_ms > TIMEOUT_MOST_MS)
+    if (wish->timeout_ms < PLACE_TIMEOUT_LEAST_MS || wish->timeout_ms > PLACE_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     return NULL;
 }
 
 enum status word_join(struct call *call)
 {
-    struct join join = {.wish = {.timeout_ms = TIMEOUT_MS,
+    struct join join = {.wish = {.timeout_ms = PLACE_TIMEOUT_MS,
                                  .wait_ms = -1,
                                  .slots = PLACE_ALONE,
                                  .member = true,

@@ -15,9 +15,6 @@
 #include "cli/words/words.h"
 
 enum {
-    TIMEOUT_MS = 10000,
-    TIMEOUT_LEAST_MS = 500,
-    TIMEOUT_MOST_MS = 86400000,
     LOCK_MAX = 4096,
     HOST_MAX_BYTES = 256,
     SHOWN_MAX = 200,
@@ -324,14 +321,14 @@ static const char *check_keep(const struct lock *lock)
 {
     const struct place_wish *wish = &lock->wish;
 
-    if (wish->keep_ms < 2 * TIMEOUT_LEAST_MS || wish->keep_ms > YEAR_MS)
+    if (wish->keep_ms < 2 * PLACE_TIMEOUT_LEAST_MS || wish->keep_ms > YEAR_MS)
         return "--keep must be from 1s to 365d";
     if (wish->wait_ms > 0 || wish->shared)
         return "--keep excludes -w and -s, because other machines would run the job too";
     if (wish->timeout_ms > wish->keep_ms / 2 || lock->call->common.wait_ms > wish->keep_ms / 2)
         return "-t and --wait must be at most half of --keep";
-    if ((wish->timeout_ms >= 0 && wish->timeout_ms < TIMEOUT_LEAST_MS) ||
-        wish->timeout_ms > TIMEOUT_MOST_MS)
+    if ((wish->timeout_ms >= 0 && wish->timeout_ms < PLACE_TIMEOUT_LEAST_MS) ||
+        wish->timeout_ms > PLACE_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     if (lock->call->after_dashes == lock->call->operands.count)
         return "PATH is missing before `--`: is a variable not set?";
@@ -346,7 +343,7 @@ static void set_defaults(struct lock *lock)
     int64_t most_ms = kept ? wish->keep_ms / 2 : INT64_MAX;
 
     if (wish->timeout_ms < 0)
-        wish->timeout_ms = TIMEOUT_MS < most_ms ? TIMEOUT_MS : most_ms;
+        wish->timeout_ms = PLACE_TIMEOUT_MS < most_ms ? PLACE_TIMEOUT_MS : most_ms;
     if (*patience_ms > most_ms)
         *patience_ms = (unsigned)most_ms;
     if (!kept)

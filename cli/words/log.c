@@ -122,6 +122,5 @@ enum status word_log(struct call *call)
         return list(call, path != NULL ? path : "/", since_ms < 0 ? DAY_MS : since_ms);
     if (since_ms < 0 && (all ? !values && path == NULL : path != NULL && path[0] != '\0'))
         return erase(call, path);
-    notify("give --erase PATH or --erase-all, without --since");
-    return STATUS_USAGE;
+    return complain(STATUS_USAGE, "give --erase PATH or --erase-all, without --since");
 }

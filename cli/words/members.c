@@ -90,7 +90,7 @@ static enum status change(struct call *call, const char *what, const char *who, 
     else if (strcmp(what, "wish") == 0 && role != NULL)
         status = send(call, "PUT", target_text(&target), "role", role);
     else
-        fprintf(stderr, "curlew: usage: curlew members %s\n", call->word->operands);
+        notify("usage: curlew members %s", call->word->operands);
     buffer_deinit(&target);
     return status;
 }
@@ -106,6 +106,5 @@ enum status word_members(struct call *call)
         return list(call);
     if (call->operands.count > 1)
         return change(call, at[0], at[1], at[2]);
-    fprintf(stderr, "curlew: usage: curlew members %s\n", call->word->operands);
-    return STATUS_USAGE;
+    return complain(STATUS_USAGE, "usage: curlew members %s", call->word->operands);
 }

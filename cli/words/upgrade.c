@@ -114,15 +114,12 @@ enum status word_upgrade(struct call *call)
     if (!call_begin(call, rows, 0, 1, &status))
         return status;
     const char *format = call->operands.at[0];
-    if (format != NULL ? !write_body(&body, format, without) : without != NULL) {
-        fputs(
-            "curlew: usage: curlew upgrade [FORMAT [--without n3,n4]]; FORMAT is a number, such "
-            "as 19\n",
-            stderr);
-        status = STATUS_USAGE;
-    } else {
+    if (format != NULL ? !write_body(&body, format, without) : without != NULL)
+        status = complain(
+            STATUS_USAGE,
+            "usage: curlew upgrade [FORMAT [--without n3,n4]]; FORMAT is a number, such as 19");
+    else
         status = format != NULL ? switch_to(call, format, &body) : send_and_tell(call, &body);
-    }
     buffer_deinit(&body);
     return status;
 }

@@ -256,10 +256,8 @@ enum status word_user(struct call *call)
     if (!call_begin(call, rows, 0, -1, &status))
         return status;
     char *const *at = call->operands.at;
-    if (gone && call->operands.count != 1) {
-        fputs("curlew: --delete takes the name of one user, and no grants\n", stderr);
-        return STATUS_USAGE;
-    }
+    if (gone && call->operands.count != 1)
+        return complain(STATUS_USAGE, "--delete takes the name of one user, and no grants");
     if (token_file != NULL &&
         (gone || call->operands.count < 2 || token_file[strspn(token_file, "-")] == '\0'))
         return complain(STATUS_USAGE,
