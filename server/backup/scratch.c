@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static void remove_names(const char *directory)
+void scratch_remove(const char *directory)
 {
     DIR *files = opendir(directory);
     struct dirent *entry;
@@ -29,6 +29,6 @@ enum error scratch_state_open(uint64_t map_bytes, struct state **state, struct f
     if (mkdtemp(directory) == NULL)
         return failure_set(failure, ERROR_IO, "%s cannot be made", directory);
     enum error error = state_open(directory, map_bytes, state, failure);
-    remove_names(directory);
+    scratch_remove(directory);
     return error;
 }

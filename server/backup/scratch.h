@@ -6,3 +6,5 @@
 
 // Like state_open, in $TMPDIR. The files have no names, so they vanish however the process ends.
 enum error scratch_state_open(uint64_t map_bytes, struct state **state, struct failure *failure);
+// Removes the files of a directory, and then the directory. Failures are ignored.
+void scratch_remove(const char *directory);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "server/backup/scratch.h"
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
@@ -165,13 +166,7 @@ void survivor_remove_copy(const char *path)
 
     for (size_t i = 0; i < sizeof directories / sizeof directories[0]; i++) {
         snprintf(name, sizeof name, "%s/%s", path, directories[i]);
-        DIR *files = opendir(name);
-        struct dirent *entry;
-        while (files != NULL && (entry = readdir(files)) != NULL)
-            unlinkat(dirfd(files), entry->d_name, 0);
-        if (files != NULL)
-            closedir(files);
-        rmdir(name);
+        scratch_remove(name);
     }
 }
 
