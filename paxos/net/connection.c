@@ -96,7 +96,7 @@ static void on_handle_closed(uv_handle_t *handle)
     free(connection);
 }
 
-void connection_close(struct connection *connection)
+static void connection_close(struct connection *connection)
 {
     if (connection->state == CLOSED)
         return;

@@ -3,10 +3,10 @@
 //
 //   open --connection_end--> ending (what is left is written, then half closed; waits for the other
 //                            side to close) --> closed
-//   open or ending --connection_close, loss, deadline--> closed
+//   open or ending --connections_close_ending, loss, deadline--> closed
 //
-// The memory of a closed connection goes when its handles have. No event comes after connection_end
-// or connection_close.
+// The memory of a closed connection goes when its handles have. No event comes after
+// connection_end.
 #pragma once
 
 #include <sys/queue.h>
@@ -67,6 +67,5 @@ size_t connection_queued(const struct connection *connection);
 
 // For an orderly end, which takes no longer than `linger_ms`.
 void connection_end(struct connection *connection, uint64_t linger_ms);
-void connection_close(struct connection *connection);
 // Closes those that are ending, without waiting any longer.
 void connections_close_ending(struct connections *set);

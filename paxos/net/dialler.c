@@ -60,7 +60,7 @@ static void abandon(struct attempt *attempt)
         attempt_free(attempt);
 }
 
-void dialler_stop(struct dialler *dialler)
+static void dialler_stop(struct dialler *dialler)
 {
     uv_timer_stop(&dialler->timer);
     if (dialler->attempt != NULL)

@@ -39,7 +39,5 @@ void dialler_retry(struct dialler *dialler);
 void dialler_wait(struct dialler *dialler, uint64_t delay_ms);
 // Dials now if it was waiting to.
 void dialler_hurry(struct dialler *dialler);
-// Ends an attempt that is under way.
-void dialler_stop(struct dialler *dialler);
 // Stops for good.
 void dialler_close(struct dialler *dialler);

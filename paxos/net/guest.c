@@ -227,10 +227,7 @@ void guest_accept(struct guest *guest)
         end(guest, LINGER_MS);
         return;
     }
-    if (*place != NULL) {
-        session_goodbye(connection_session((*place)->connection));
-        end(*place, LINGER_MS);
-    }
+    end_all(*place, true, LINGER_MS);
     remove_stranger(guest);
     *place = guest;
     struct introduction introduction = table_introduction(guest->peers, peer->address.node);

@@ -36,6 +36,15 @@ static bool forget(struct link *link)
     return was_up;
 }
 
+static void say_goodbye(struct link *link)
+{
+    if (link->connection == NULL)
+        return;
+    session_goodbye(connection_session(link->connection));
+    connection_end(link->connection, LINGER_MS);
+    forget(link);
+}
+
 // The first time, and then once in a while; only for control, as the others suffer the same.
 static void complain(struct link *link, const char *why)
 {
@@ -86,9 +95,7 @@ static void on_refused(void *context, const char *sentence)
 void link_refuse(struct link *link, const char *sentence)
 {
     session_refuse(connection_session(link->connection), sentence);
-    session_goodbye(connection_session(link->connection));
-    connection_end(link->connection, LINGER_MS);
-    forget(link);
+    say_goodbye(link);
     dialler_wait(&link->dialler, REFUSED_RETRY_MS);
     peer_note_refusal(link->peer, sentence, true);
 }
@@ -219,20 +226,7 @@ void link_init(struct link *link, struct peer *peer, enum peer_channel channel)
     link->channel = channel;
     dialler_init(&link->dialler, peer->peers->connections.loop, &peer->address, &dialler_events,
                  link);
-}
-
-void link_start(struct link *link)
-{
     dialler_start(&link->dialler);
-}
-
-static void say_goodbye(struct link *link)
-{
-    if (link->connection == NULL)
-        return;
-    session_goodbye(connection_session(link->connection));
-    connection_end(link->connection, LINGER_MS);
-    forget(link);
 }
 
 void link_restart(struct link *link)

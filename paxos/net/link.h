@@ -7,9 +7,8 @@
 
 #include "paxos/net/table.h"
 
+// Begins to dial.
 void link_init(struct link *link, struct peer *peer, enum peer_channel channel);
-// Dials, now.
-void link_start(struct link *link);
 // Ends the connection in good order and dials anew.
 void link_restart(struct link *link);
 // Both end everything, for good; peer_link_closed follows when the loop has run. Either the other node is no peer

@@ -34,10 +34,8 @@ static void add_peer(struct peers *peers, const struct peer_address *address)
     peer->peers = peers;
     peer->since_ms = table_now(peers);
     set_address(peer, address);
-    for (int channel = 0; channel < PEER_CHANNELS; channel++) {
+    for (int channel = 0; channel < PEER_CHANNELS; channel++)
         link_init(&peer->links[channel], peer, (enum peer_channel)channel);
-        link_start(&peer->links[channel]);
-    }
     peers->table[peers->count++] = peer;
 }
 
