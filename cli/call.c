@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "cli/words/words.h"
 
 enum { WAIT_MS = 10000, LINE_BYTES = 4096, LOOK_US = 50000, RERUN_MS = 1000, RERUN_MAX_MS = 30000 };
 #define MS_NS 1000000ull
@@ -136,6 +135,18 @@ enum status call_send(struct call *call, const struct request *request, struct r
 {
     return client_send(&call->client, request, reply) ? STATUS_DONE
                                                       : call_fail(call, request, reply);
+}
+
+enum status call_fetch(struct call *call, const char *method, const char *target,
+                       struct json_object **answer)
+{
+    const struct request request = {.method = method, .target = target};
+    struct reply reply = {0};
+
+    enum status status = call_send(call, &request, &reply);
+    *answer = json_read(reply.body.data, reply.body.length);
+    reply_deinit(&reply);
+    return status;
 }
 
 // Where a person answers; NULL if no question is asked. Standard input may be a pipe with data.

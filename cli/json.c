@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "cli/problem.h"
+#include "cli/notify.h"
 #include "cli/source.h"
 
 enum { PLAIN = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE, TEXT_MAX = 100000 };
@@ -51,6 +51,11 @@ bool json_flag(struct json_object *object, const char *name)
 bool json_is_null(struct json_object *object, const char *name)
 {
     return json_member(object, name) == NULL;
+}
+
+size_t json_length(struct json_object *array)
+{
+    return json_object_is_type(array, json_type_array) ? json_object_array_length(array) : 0;
 }
 
 bool json_has_nul(struct json_object *object, const char *name)
@@ -117,7 +122,7 @@ void json_add_value(struct json_object *object, const struct buffer *value)
     }
     json_object_object_add(object, "data",
                            json_object_new_string_len(length > 0 ? text : "", (int)length));
-    json_object_object_add(object, "encoding", json_object_new_string(is_text ? "utf8" : "base64"));
+    json_add_text(object, "encoding", is_text ? "utf8" : "base64");
     gnutls_free(encoded.data);
 }
 

@@ -4,6 +4,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/auditing.c zookeeper/auditing.h \
 	zookeeper/call.c zookeeper/call.h \
 	zookeeper/client.c zookeeper/client.h \
+	zookeeper/conversation.c zookeeper/conversation.h \
 	zookeeper/identity.c zookeeper/identity.h \
 	zookeeper/joining.c zookeeper/joining.h \
 	zookeeper/jute.c zookeeper/jute.h \
@@ -12,7 +13,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/quota_text.c zookeeper/quota_text.h \
 	zookeeper/quotas.c zookeeper/quotas.h \
 	zookeeper/read.c zookeeper/read.h \
-	zookeeper/service.h \
+	zookeeper/service.h zookeeper/settings.h \
 	zookeeper/watching.c zookeeper/watching.h \
 	zookeeper/watches.c zookeeper/watches.h \
 	zookeeper/wire.h \

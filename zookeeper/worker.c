@@ -21,7 +21,9 @@
 #include "edge/admission.h"
 #include "edge/monitor.h"
 #include "edge/session_changes.h"
+#include "zookeeper/conversation.h"
 #include "zookeeper/joining.h"
+#include "zookeeper/queue.h"
 
 enum {
     EVENTS = 4096,             // in a turn; what clients say keeps their sessions
@@ -70,7 +72,7 @@ struct zk_worker {
     struct fifo submitted; // in this turn, and not handed over yet
     struct map sessions;   // id -> struct zk_client
     size_t doubted;        // clients whose sessions may be over
-    struct zk_client *first;
+    LIST_HEAD(, zk_client) clients;
     size_t away; // closed ones that are not free yet
     struct deadlines deadlines;
     uint64_t last_id;
@@ -178,6 +180,13 @@ static void touch(struct zk_worker *worker, struct zk_client *client)
     fifo_push(&worker->touched, &client->touched);
 }
 
+// The connection is closed at the end of this turn.
+static void lose(struct zk_worker *worker, struct zk_client *client)
+{
+    client->phase = ZK_LOST;
+    touch(worker, client);
+}
+
 static void set_deadline(struct zk_worker *worker, struct zk_client *client, uint64_t at_ns)
 {
     deadlines_remove(&worker->deadlines, &client->deadline);
@@ -198,17 +207,12 @@ static void add_client(struct zk_worker *worker, const struct guest *guest)
     client->ports = &worker->ports;
     client->watcher.id = ++worker->last_id;
     client->polled = event.events;
-    client->next = worker->first;
-    if (client->next != NULL)
-        client->next->previous = client;
-    worker->first = client;
+    LIST_INSERT_HEAD(&worker->clients, client, link);
     atomic_fetch_add(&worker->service->connections, 1);
     session_changes_want(&worker->changes);
     set_deadline(worker, client, clock_monotonic_ns() + GREETING_MS * NS_PER_MS);
-    if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->fd, &event) != 0) {
-        client->phase = ZK_LOST;
-        touch(worker, client);
-    }
+    if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->fd, &event) != 0)
+        lose(worker, client);
 }
 
 // Frees a closed one when nobody points at it any more.
@@ -221,20 +225,10 @@ static void release(struct zk_worker *worker, struct zk_client *client)
     free(client);
 }
 
-static void unlink_client(struct zk_worker *worker, struct zk_client *client)
-{
-    if (client->next != NULL)
-        client->next->previous = client->previous;
-    if (client->previous != NULL)
-        client->previous->next = client->next;
-    else
-        worker->first = client->next;
-}
-
 // The session lives on. What is under way comes back to a client without a socket.
 static void close_client(struct zk_worker *worker, struct zk_client *client)
 {
-    zk_client_leave(client);
+    zk_conversation_leave(client);
     zk_long_read_end(&worker->long_read, client, atomic_load(&worker->service->live));
     if (map_get(&worker->sessions, client->session | (client->session == 0)) == client)
         map_remove(&worker->sessions, client->session);
@@ -242,7 +236,7 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     zk_watches_leave(&worker->watches, &client->watcher);
     deadlines_remove(&worker->deadlines, &client->deadline);
     session_changes_unwant(&worker->changes);
-    unlink_client(worker, client);
+    LIST_REMOVE(client, link);
     close(client->fd);
     admission_leave(worker->service->lobby->admission, &client->address.any);
     atomic_fetch_sub(&worker->service->connections, 1);
@@ -338,7 +332,7 @@ static void poll_for(struct zk_worker *worker, struct zk_client *client)
 {
     struct epoll_event event = {.events = EPOLLRDHUP, .data.ptr = client};
 
-    if (zk_client_hears(client))
+    if (zk_conversation_hears(client))
         event.events = EPOLLIN;
 
     if (client->out.length > client->sent)
@@ -408,7 +402,7 @@ static void take_inbox(struct zk_worker *worker, bool view_is_open)
     fifo_append(&worker->arrived, &results);
     while ((link = fifo_pop(&came)) != NULL) {
         struct zk_client *client = CONTAINER_OF(link, struct zk_client, arrival);
-        zk_client_pass(client);
+        zk_conversation_pass(client);
         meet(worker, client);
     }
 }
@@ -422,7 +416,7 @@ static void settle_until(struct zk_worker *worker, uint64_t zxid)
         if (pending->result.zxid > zxid)
             return;
         fifo_pop(&worker->arrived);
-        zk_client_settle(client, pending);
+        zk_queue_settle(client, pending);
         meet(worker, client);
     }
 }
@@ -455,13 +449,13 @@ static bool follow(void *context, const struct change *change)
 // at once.
 static void review_all(struct zk_worker *worker, struct view *view)
 {
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    struct zk_client *client;
+
+    LIST_FOREACH (client, &worker->clients, link) {
         view_read_for(view, &client->identity.principal);
         if (zk_watches_review(&worker->watches, &client->watcher, view, worker->seen, fire,
-                              worker) == ERROR_OK)
-            continue;
-        client->phase = ZK_LOST;
-        touch(worker, client);
+                              worker) != ERROR_OK)
+            lose(worker, client);
     }
 }
 
@@ -488,25 +482,26 @@ static void doubt_session(void *context, uint64_t id)
 
 static void take_changes(struct zk_worker *worker)
 {
-    if (worker->first == NULL || session_changes_take(&worker->changes, doubt_session, worker))
+    struct zk_client *client;
+
+    if (LIST_EMPTY(&worker->clients) ||
+        session_changes_take(&worker->changes, doubt_session, worker))
         return;
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next)
+    LIST_FOREACH (client, &worker->clients, link)
         doubt(worker, client);
 }
 
 // Behind the results: the last changes of a session are answered before it is over for its client.
 static void check_sessions(struct zk_worker *worker, struct view *view)
 {
-    for (struct zk_client *client = worker->first; client != NULL && worker->doubted > 0;
-         client = client->next) {
+    for (struct zk_client *client = LIST_FIRST(&worker->clients);
+         client != NULL && worker->doubted > 0; client = LIST_NEXT(client, link)) {
         if (!client->is_doubted)
             continue;
         worker->doubted--;
         client->is_doubted = false;
-        if (client->phase != ZK_SERVED || zk_client_has_session(client, view))
-            continue;
-        client->phase = ZK_LOST;
-        touch(worker, client);
+        if (client->phase == ZK_SERVED && !zk_client_has_session(client, view))
+            lose(worker, client);
     }
 }
 
@@ -520,16 +515,16 @@ static bool is_forgotten(const struct zk_client *client)
 static void renew_identities(struct zk_worker *worker, struct view *view)
 {
     uint64_t changed = view_position(view)->access_zxid;
+    struct zk_client *client;
 
     if (worker->access_zxid == changed)
         return;
     worker->access_zxid = changed;
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    LIST_FOREACH (client, &worker->clients, link) {
         if (client->phase == ZK_GREETS ||
             (zk_identity_renew(&client->identity, view) == ERROR_OK && !is_forgotten(client)))
             continue;
-        client->phase = ZK_LOST;
-        touch(worker, client);
+        lose(worker, client);
     }
 }
 
@@ -558,7 +553,7 @@ static void run_due(struct zk_worker *worker, struct view *view)
             release(worker, client);
             continue;
         }
-        enum zk_progress progress = worker->ends ? part(client) : zk_client_run(client, view);
+        enum zk_progress progress = worker->ends ? part(client) : zk_conversation_run(client, view);
         if (progress != ZK_WAITS)
             make_due(worker, client);
         touch(worker, client);
@@ -635,9 +630,8 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
             set_deadline(worker, client, silent_ns);
             continue;
         }
-        client->is_new |= client->phase == ZK_SERVED; // if a guest: see zk_client_leave
-        client->phase = ZK_LOST;
-        touch(worker, client);
+        client->is_new |= client->phase == ZK_SERVED; // if a guest: see zk_conversation_leave
+        lose(worker, client);
         set_deadline(worker, client, UINT64_MAX);
     }
 }
@@ -647,27 +641,24 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
 static void tick(struct zk_worker *worker, uint64_t now_ns)
 {
     const struct backend *backend = &worker->service->backend;
-    uint64_t age_ms = worker->first != NULL && atomic_load(&worker->service->live) != NULL
+    uint64_t age_ms = !LIST_EMPTY(&worker->clients) && atomic_load(&worker->service->live) != NULL
                           ? backend->staleness_ms(backend->context)
                           : 0;
     uint64_t thirds = age_ms > 0 && monitor_is_cut_off(backend) ? 1 : 2; // of a session's timeout
+    struct zk_client *client;
 
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
-        if (zk_join_is_late(client, now_ns)) {
-            client->phase = ZK_LOST;
-            touch(worker, client);
-        }
+    LIST_FOREACH (client, &worker->clients, link) {
+        if (zk_join_is_late(client, now_ns))
+            lose(worker, client);
         if (client->phase != ZK_SERVED)
             continue;
         if ((client->polled & EPOLLIN) == 0) // it may be talking: nobody listens
             zk_client_hear(client, now_ns);
         if (age_ms > client->timeout_ms * thirds / 3 ||
-            zk_identity_is_over(&client->identity, worker->service)) {
-            client->phase = ZK_LOST;
-            touch(worker, client);
-        }
+            zk_identity_is_over(&client->identity, worker->service))
+            lose(worker, client);
     }
-    worker->checks = worker->first != NULL; // who only pings must not outlive his token
+    worker->checks = !LIST_EMPTY(&worker->clients); // who only pings must not outlive his token
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;
 }
 
@@ -709,9 +700,11 @@ static void take_event(struct zk_worker *worker, const struct epoll_event *event
 
 static void part_from_all(struct zk_worker *worker, uint64_t now_ns)
 {
+    struct zk_client *client;
+
     if (worker->ends_ns == 0)
         worker->ends_ns = now_ns + ENDING_MS * NS_PER_MS;
-    for (struct zk_client *client = worker->first; client != NULL; client = client->next) {
+    LIST_FOREACH (client, &worker->clients, link) {
         if (now_ns >= worker->ends_ns)
             client->phase = ZK_LOST;
         make_due(worker, client);
@@ -724,7 +717,7 @@ static void *run(void *argument)
     struct epoll_event events[EVENTS];
 
     pthread_setname_np(pthread_self(), "zookeeper");
-    while (!worker->ends || worker->first != NULL || worker->away > 0) {
+    while (!worker->ends || !LIST_EMPTY(&worker->clients) || worker->away > 0) {
         uint64_t now_ns = clock_monotonic_ns();
         int count = epoll_wait(worker->epoll, events, EVENTS, patience_ms(worker, now_ns));
         turn_begin(worker->turn);

@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/call.h"
-#include "cli/json.h"
 #include "cli/target.h"
 #include "cli/words/words.h"
 
@@ -31,12 +29,10 @@ static void add_member(struct table *table, struct json_object *member)
 static void print_members(struct call *call, struct json_object *reply)
 {
     struct json_object *members = json_member(reply, "members");
-    size_t count =
-        json_object_is_type(members, json_type_array) ? json_object_array_length(members) : 0;
     struct table table;
 
     table_init(&table, &call->output, headings);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < json_length(members); i++)
         add_member(&table, json_object_array_get_idx(members, i));
     table_flush(&table);
     table_deinit(&table);
@@ -44,17 +40,14 @@ static void print_members(struct call *call, struct json_object *reply)
 
 static enum status list(struct call *call)
 {
-    const struct request request = {.method = "GET", .target = MEMBERS};
-    struct reply reply = {0};
+    struct json_object *members;
 
-    enum status status = call_send(call, &request, &reply);
-    struct json_object *members = json_read(reply.body.data, reply.body.length);
+    enum status status = call_fetch(call, "GET", MEMBERS, &members);
     if (status == STATUS_DONE && call->common.json)
         json_print(members);
     else if (status == STATUS_DONE)
         print_members(call, members);
     json_object_put(members);
-    reply_deinit(&reply);
     return status;
 }
 
@@ -66,7 +59,7 @@ static enum status send(struct call *call, const char *method, const char *targe
     struct reply reply = {0};
 
     if (name != NULL)
-        json_object_object_add(body, name, json_object_new_string(value));
+        json_add_text(body, name, value);
     const char *text =
         name != NULL ? json_object_to_json_string_ext(body, JSON_C_TO_STRING_PLAIN) : NULL;
     const struct request request = {.method = method,
@@ -97,7 +90,7 @@ static enum status change(struct call *call, const char *what, const char *who, 
     else if (strcmp(what, "wish") == 0 && role != NULL)
         status = send(call, "PUT", target_text(&target), "role", role);
     else
-        fprintf(stderr, "curlew: usage: curlew members %s\n", call->word->operands);
+        notify("usage: curlew members %s", call->word->operands);
     buffer_deinit(&target);
     return status;
 }
@@ -113,6 +106,5 @@ enum status word_members(struct call *call)
         return list(call);
     if (call->operands.count > 1)
         return change(call, at[0], at[1], at[2]);
-    fprintf(stderr, "curlew: usage: curlew members %s\n", call->word->operands);
-    return STATUS_USAGE;
+    return complain(STATUS_USAGE, "usage: curlew members %s", call->word->operands);
 }

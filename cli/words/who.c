@@ -58,15 +58,10 @@ static void add_token(struct table *table, struct json_object *place)
         table_text(table, ""); // of a client that is no place
 }
 
-size_t who_count(struct json_object *entries)
-{
-    return json_object_is_type(entries, json_type_array) ? json_object_array_length(entries) : 0;
-}
-
 // The value of a member is shown as it is, even if it names a host.
 static void add_places(struct table *table, struct json_object *places, const char *state)
 {
-    for (size_t i = 0; i < who_count(places); i++) {
+    for (size_t i = 0; i < json_length(places); i++) {
         struct json_object *place = json_object_array_get_idx(places, i),
                            *value = strcmp(state, "member") != 0 ? read_value(place) : NULL;
         add_holder(table, place, value);
@@ -98,13 +93,9 @@ enum status who_read(struct call *call, const char *resource, const char *path,
                      struct json_object **list)
 {
     struct buffer target = {0};
-    struct reply reply = {0};
 
     target_path(&target, resource, path);
-    const struct request request = {.method = "GET", .target = target_text(&target)};
-    enum status status = call_send(call, &request, &reply);
-    *list = json_read(reply.body.data, reply.body.length);
-    reply_deinit(&reply);
+    enum status status = call_fetch(call, "GET", target_text(&target), list);
     buffer_deinit(&target);
     return status;
 }
@@ -116,7 +107,7 @@ void who_report_holder(struct call *call, const char *path)
 
     who_read(call, "/v1/locks", path, &list);
     struct json_object *held = json_member(list, "held");
-    struct json_object *first = who_count(held) > 0 ? json_object_array_get_idx(held, 0) : NULL;
+    struct json_object *first = json_length(held) > 0 ? json_object_array_get_idx(held, 0) : NULL;
     struct json_object *value = first != NULL ? read_value(first) : NULL;
     notify("the job is skipped: %s has taken %s",
            first != NULL ? name_holder(first, value, text) : "another client", path);
@@ -129,7 +120,7 @@ static bool has_members(struct json_object *group)
 {
     struct json_object *members = json_member(group, "members");
 
-    if (who_count(members) == 0)
+    if (json_length(members) == 0)
         return false;
     struct json_object *first = json_object_array_get_idx(members, 0);
     const char *name = strrchr(json_text(first, "path"), '/');
@@ -141,7 +132,8 @@ static enum status tell_line(struct call *call, const char *path)
     struct json_object *lock, *group = NULL;
 
     enum status status = who_read(call, "/v1/locks", path, &lock);
-    bool used = who_count(json_member(lock, "held")) + who_count(json_member(lock, "waiting")) > 0;
+    bool used =
+        json_length(json_member(lock, "held")) + json_length(json_member(lock, "waiting")) > 0;
     if (status == STATUS_DONE && !used && path[strspn(path, "/")] != '\0') // the root is no group
         status = who_read(call, "/v1/groups", path, &group);
     bool is_group = has_members(group);
@@ -157,46 +149,16 @@ static enum status tell_line(struct call *call, const char *path)
     return status;
 }
 
-struct listing {
-    const struct call *call;
-    struct table table;
-};
-
-static void add_lock(void *context, struct json_object *lock)
+static void add_lock(struct table *table, struct json_object *lock)
 {
-    struct listing *listing = context;
     struct json_object *value = read_value(lock);
 
-    if (listing->call->common.json) {
-        json_print(lock);
-    } else {
-        table_text(&listing->table, json_text(lock, "path"));
-        add_holder(&listing->table, lock, value);
-        table_moment(&listing->table, json_number(lock, "ctime"));
-        add_token(&listing->table, lock);
-        table_number(&listing->table, json_number(lock, "waiting"));
-    }
+    table_text(table, json_text(lock, "path"));
+    add_holder(table, lock, value);
+    table_moment(table, json_number(lock, "ctime"));
+    add_token(table, lock);
+    table_number(table, json_number(lock, "waiting"));
     json_object_put(value);
-}
-
-static void end_page(void *context)
-{
-    table_flush(&((struct listing *)context)->table);
-}
-
-static enum status tell_all(struct call *call)
-{
-    struct listing listing = {.call = call};
-    const struct pages pages = {.target = "/v1/locks",
-                                .member = "locks",
-                                .item = add_lock,
-                                .page_end = end_page,
-                                .context = &listing};
-
-    table_init(&listing.table, &call->output, lock_headings);
-    enum status status = pages_read(call, &pages);
-    table_deinit(&listing.table);
-    return status;
 }
 
 enum status word_who(struct call *call)
@@ -205,5 +167,7 @@ enum status word_who(struct call *call)
 
     if (!call_begin(call, NULL, 0, 1, &status))
         return status;
-    return call->operands.count > 0 ? tell_line(call, call->operands.at[0]) : tell_all(call);
+    if (call->operands.count > 0)
+        return tell_line(call, call->operands.at[0]);
+    return pages_print(call, "/v1/locks", "locks", lock_headings, add_lock);
 }
