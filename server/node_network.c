@@ -388,12 +388,6 @@ static void on_down(void *context, uint16_t node)
     network->node->core.due = true;
 }
 
-static void on_drained(void *context, uint16_t node)
-{
-    (void)context;
-    (void)node;
-}
-
 // ---- Members that come and go -----------------------------------------------------------------------
 
 // A node without a row keeps its identity: it has left, or its state is older than its membership.
@@ -467,8 +461,7 @@ enum error network_open(struct node *node, const struct network_settings *settin
                                             .stranger = on_stranger,
                                             .receive = on_receive,
                                             .up = on_up,
-                                            .down = on_down,
-                                            .drained = on_drained};
+                                            .down = on_down};
 
     *network =
         (struct network){.node = node, .loop = loop, .settings = *settings, .identity = identity};

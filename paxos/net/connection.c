@@ -38,7 +38,6 @@ struct connection {
     size_t out_sent;   // of them
     bool bulk;         // one read and write per turn
     bool woken;        // `turn` is due
-    bool undrained;    // `drained` is due once nothing is queued
     bool failed;       // writing is of no use
     bool deaf;         // what is received has no meaning any more
     bool half_closed;  // the other side knows that nothing follows
@@ -217,9 +216,8 @@ static bool pump(struct connection *connection)
         if (!all || --writes == 0)
             break;
     }
-    bool drained = connection->undrained && connection_queued(connection) == 0;
     bool more = !connection->half_closed &&
-                (!all || writes == 0 || drained || connection->woken || connection->failed);
+                (!all || writes == 0 || connection->woken || connection->failed);
     watch(connection, more ? UV_READABLE | UV_WRITABLE : UV_READABLE);
     return useful;
 }
@@ -233,7 +231,6 @@ void connection_wake(struct connection *connection)
 void connection_send(struct connection *connection, const void *data, size_t length)
 {
     session_send(connection->session, data, length);
-    connection->undrained = connection->bulk;
 }
 
 void connection_flush(struct connection *connection)
@@ -326,14 +323,6 @@ static void read_to_end(struct connection *connection)
         lose(connection, LOSS_GONE, "the connection broke");
 }
 
-static void report_drained(struct connection *connection)
-{
-    if (!connection->undrained || connection_queued(connection) > 0)
-        return;
-    connection->undrained = false;
-    connection->events->drained(connection->context);
-}
-
 static void shake_hands(struct connection *connection)
 {
     switch (tls_handshake(connection->tls)) {
@@ -376,8 +365,6 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         connection->events->turn(connection->context);
     }
     connection->woken = false;
-    if (connection->state == OPEN)
-        report_drained(connection);
     if (connection->state != CLOSED && !pump(connection))
         lose_session(connection);
 }

@@ -27,8 +27,6 @@ enum loss {
 struct connection_events {
     // After connection_wake.
     void (*turn)(void *context);
-    // Everything that was sent has left this process, for the first time since connection_send.
-    void (*drained)(void *context);
     // The connection is closed. `why` is borrowed, without a full stop.
     void (*lost)(void *context, enum loss how, const char *why);
 };
@@ -49,7 +47,7 @@ enum { CONNECTION_SCRATCH_BYTES = 64 << 10 };
 struct connection *connection_new(struct connections *set, int fd, struct tls *tls,
                                   struct session *session, const struct connection_events *events,
                                   void *context);
-// It carries so much that it must leave room for others in each turn; `drained` is for these.
+// It carries so much that it must leave room for others in each turn.
 void connection_set_bulk(struct connection *connection);
 // The connection is lost when this passes, unless a listener that was dialled only takes its time.
 // 0: never.

@@ -260,7 +260,6 @@ static const struct session_events session_events = {
 
 static const struct connection_events connection_events = {
     .turn = on_nothing,
-    .drained = on_nothing,
     .lost = on_lost,
 };
 

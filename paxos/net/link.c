@@ -151,14 +151,6 @@ static void on_turn(void *context)
     peers->ports.up(peers->ports.context, link->peer->address.node, link->channel);
 }
 
-static void on_drained(void *context)
-{
-    struct link *link = context;
-    struct peers *peers = link->peer->peers;
-
-    peers->ports.drained(peers->ports.context, link->peer->address.node);
-}
-
 static const struct session_events session_events = {
     .hello = on_hello,
     .frame = on_frame,
@@ -167,7 +159,6 @@ static const struct session_events session_events = {
 
 static const struct connection_events connection_events = {
     .turn = on_turn,
-    .drained = on_drained,
     .lost = on_lost,
 };
 

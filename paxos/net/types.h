@@ -72,6 +72,4 @@ struct peers_ports {
     // that were refused, replaced, timed out, or that the other end makes anew because its
     // introduction has changed.
     void (*down)(void *context, uint16_t node);
-    // Everything queued for this peer on the bulk channel has left.
-    void (*drained)(void *context, uint16_t node);
 };

@@ -316,12 +316,6 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     }
 }
 
-static void on_drained(void *context, uint16_t node)
-{
-    (void)context;
-    (void)node;
-}
-
 // ---- The wait --------------------------------------------------------------------------------------
 
 // A refusal is more than that somebody is missing.
@@ -470,8 +464,7 @@ enum error founding_run(const struct founding_settings *settings, struct identit
                                       .stranger = on_stranger,
                                       .receive = on_receive,
                                       .up = on_up,
-                                      .down = on_down,
-                                      .drained = on_drained};
+                                      .down = on_down};
     struct network_addresses addresses;
 
     note_others(&founding);

@@ -57,14 +57,6 @@ static void on_down(void *context, uint16_t node)
     member->downs[node]++;
 }
 
-static void on_drained(void *context, uint16_t node)
-{
-    struct member *member = context;
-
-    member->drained[node]++;
-    member->drained_early |= peers_queued(member->peers, node, PEER_BULK) > 0;
-}
-
 static void on_tick(uv_timer_t *timer)
 {
     (void)timer;
@@ -128,12 +120,8 @@ static void tell_others(struct party *party, uint16_t about, uint16_t port)
 void party_start(struct party *party, uint16_t node)
 {
     struct member *member = &party->members[node];
-    const struct peers_ports ports = {.context = member,
-                                      .hello = on_hello,
-                                      .receive = on_receive,
-                                      .up = on_up,
-                                      .down = on_down,
-                                      .drained = on_drained};
+    const struct peers_ports ports = {
+        .context = member, .hello = on_hello, .receive = on_receive, .up = on_up, .down = on_down};
     struct peers_settings settings = {.hello = member->hello,
                                       .self = &member->self,
                                       .others = member->others,

@@ -31,9 +31,7 @@ struct member {
     unsigned received[PARTY_MAX + 1][PEER_CHANNELS];
     size_t received_bytes[PARTY_MAX + 1][PEER_CHANNELS];
     unsigned downs[PARTY_MAX + 1];
-    unsigned drained[PARTY_MAX + 1];
     struct buffer last; // the last frame received
-    bool drained_early; // something was still queued then
     bool out_of_order;  // frames are numbered by their first four bytes
     // Called with each frame, if set.
     void (*on_receive)(struct member *member, uint16_t from, enum peer_channel channel,

@@ -441,8 +441,6 @@ static void a_full_queue_drops(void **state)
     WAIT_FOR(party,
              peers_queued(peers, 2, PEER_CONTROL) == 0 && peers_queued(peers, 2, PEER_BULK) == 0);
     WAIT_FOR(party, party->members[2].received[1][PEER_CONTROL] == control);
-    WAIT_FOR(party, party->members[1].drained[2] == 1);
-    assert_false(party->members[1].drained_early);
     free(data);
 }
 

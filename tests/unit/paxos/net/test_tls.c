@@ -47,7 +47,7 @@ static void frames_arrive_under_tls(void **state)
                         party->members[1].received[2][PEER_CONTROL] == 500);
     assert_false(two->out_of_order);
     assert_false(party->members[1].out_of_order);
-    WAIT_FOR(party, party->members[1].drained[2] == 1);
+    WAIT_FOR(party, peers_queued(party->members[1].peers, 2, PEER_BULK) == 0);
 }
 
 static void a_lost_node_is_noticed_under_tls(void **state)
