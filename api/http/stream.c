@@ -50,11 +50,6 @@ void stream_unref(struct stream *stream)
     free(stream);
 }
 
-const char *stream_content_type(const struct stream *stream)
-{
-    return stream->source->content_type;
-}
-
 bool stream_is_cut(const struct stream *stream)
 {
     return stream->source->cut;

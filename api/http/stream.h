@@ -20,9 +20,8 @@ enum stream_step {
 };
 
 struct stream_source {
-    const char *content_type; // static text
-    bool
-        cut; // it ends properly by its own word only: where the server stops, the connection breaks off
+    // Only the source ends the stream properly. If the server stops, the connection breaks off.
+    bool cut;
     // Appends what comes next, about STREAM_PIECE_BYTES at most: a single item may be longer. Thread:
     // the connection's.
     enum stream_step (*fill)(void *context, struct buffer *into);
@@ -41,7 +40,6 @@ struct stream *stream_new(const struct stream_source *source, void *context);
 // Makes a sleeping stream ask its source again. Must not come after close returned. Thread: any.
 void stream_wake(struct stream *stream);
 bool stream_is_cut(const struct stream *stream);
-const char *stream_content_type(const struct stream *stream);
 
 // ---- For the HTTP side -------------------------------------------------------------------------
 

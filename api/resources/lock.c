@@ -18,7 +18,6 @@
 #include "api/resources/session.h"
 #include "api/result.h"
 #include "api/submit.h"
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "storage/state/places.h"
@@ -135,21 +134,10 @@ static void fill_place(const struct request *request, struct op *op)
     op->session.grace_ms = asked_grace_ms(request);
 }
 
-static struct op submitted_op(const struct request *request)
-{
-    const struct blob *blob = request->submission.command;
-    struct command command;
-    struct op op;
-
-    ASSERT(command_decode(blob->data, blob->length, &command) == ERROR_OK);
-    command_next_op(&command, &op);
-    return op;
-}
-
 // The zxid of the reply is the token, even if the client has come back.
 static void open_stream(struct request *request, uint64_t token)
 {
-    struct op op = submitted_op(request);
+    struct op op = submit_last_op(request);
     const struct query *query = &request->query;
     uint64_t wait_ns = (uint64_t)query->value[QUERY_WAIT] * 1000000;
 
@@ -172,7 +160,7 @@ static void finish_bind(struct request *request)
         return;
     request->reply.replayed = true;
     if (result.error == ERROR_OK)
-        open_stream(request, submitted_op(request).session.id);
+        open_stream(request, submit_last_op(request).session.id);
     else if (result.error == ERROR_SESSION_EXPIRED)
         request->reply.status = STATUS_ENDED;
     else

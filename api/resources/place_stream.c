@@ -149,24 +149,19 @@ static void extended(struct submission *submission, enum error error, struct blo
 static void extend(struct place *place)
 {
     const struct backend *backend = &place->tether.request->service->backend;
-    const struct command command = {.op_count = 1};
     const struct op op = {.type = OP_SESSION_EXTEND,
                           .session = {.id = place->settings.token,
                                       .binding = place->tether.current,
                                       .timeout_ms = place->settings.timeout_ms}};
-    struct buffer encoded = {0};
 
     if (!begin_renewal(place))
         return;
-    command_encode_begin(&encoded, &command);
-    command_encode_op(&encoded, &op);
     place->extension =
-        (struct submission){.command = blob_copy(encoded.data, encoded.length),
+        (struct submission){.command = submission_encode(&op),
                             .received_ns = place->sent_ns,
                             .deadline_ns = place->sent_ns + PLACE_WAITING_MS * ns_per_ms / 3,
                             .shrinks = true, // it takes no room
                             .complete = extended};
-    buffer_deinit(&encoded);
     backend->submit(backend->context, &place->extension);
 }
 

@@ -201,8 +201,7 @@ static void close_spool(void *context)
     free(spool);
 }
 
-static const struct stream_source source = {
-    .content_type = LINES, .fill = fill, .close = close_spool};
+static const struct stream_source source = {.fill = fill, .close = close_spool};
 
 // ---- The request -------------------------------------------------------------------------------
 

@@ -256,10 +256,7 @@ static void close_watch(void *context)
     watch_unref(watch);
 }
 
-static const struct stream_source event_stream = {
-    .content_type = "text/event-stream", .fill = fill, .close = close_watch};
-static const struct stream_source line_stream = {
-    .content_type = "application/x-ndjson", .fill = fill, .close = close_watch};
+static const struct stream_source source = {.fill = fill, .close = close_watch};
 
 // ---- The request -------------------------------------------------------------------------------
 
@@ -374,7 +371,6 @@ static struct watch *watch_new(struct request *request)
 static void open_watch(struct request *request)
 {
     struct watch *watch = watch_new(request);
-    const struct stream_source *source = watch->writer.lines ? &line_stream : &event_stream;
     struct problem problem = {0};
 
     enum error error = make_filter(watch, &problem);
@@ -389,13 +385,14 @@ static void open_watch(struct request *request)
     }
     request->reply.status = 200;
     request->reply.no_store = true;
-    request->reply.content_type = source->content_type;
+    request->reply.content_type =
+        watch->writer.lines ? "application/x-ndjson" : "text/event-stream";
     if (request->method == METHOD_HEAD) {
         request->reply.endless = true;
         watch_unref(watch);
         return;
     }
-    watch->stream = stream_new(source, watch);
+    watch->stream = stream_new(&source, watch);
     request->reply.stream = watch->stream;
 }
 
