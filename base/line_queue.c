@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
+#include "base/condition.h"
 
 enum { DRAIN_MS = 500 };
 
@@ -70,7 +70,6 @@ static void *run(void *argument)
 struct line_queue *line_queue_start(const char *name, size_t room, const struct line_sink *sink)
 {
     struct line_queue *queue = malloc(sizeof *queue + 2 * room);
-    pthread_condattr_t monotonic;
     pthread_t thread;
 
     if (queue == NULL)
@@ -79,11 +78,8 @@ struct line_queue *line_queue_start(const char *name, size_t room, const struct 
     queue->waiting.text = queue->buffers;
     queue->written.text = queue->buffers + room;
     pthread_mutex_init(&queue->lock, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&queue->filled, NULL);
-    pthread_cond_init(&queue->idle, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    condition_init(&queue->idle);
     if (pthread_create(&thread, NULL, run, queue) != 0) {
         free(queue);
         return NULL;
@@ -111,7 +107,7 @@ void line_queue_put(struct line_queue *queue, const char *line, size_t length)
 
 void line_queue_drain(struct line_queue *queue)
 {
-    struct timespec until = clock_condition_after(DRAIN_MS * 1000000ull);
+    struct timespec until = condition_after(DRAIN_MS * 1000000ull);
     int waited = 0;
 
     pthread_mutex_lock(&queue->lock);

@@ -5,6 +5,7 @@ base_libbase_a_SOURCES = \
 	base/blob.c base/blob.h \
 	base/bytes.c base/bytes.h \
 	base/clock.c base/clock.h \
+	base/condition.c base/condition.h \
 	base/errors.c base/errors.h \
 	base/exposition.c base/exposition.h \
 	base/failure.c base/failure.h \

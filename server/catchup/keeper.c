@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/condition.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "server/catchup/growth.h"
@@ -617,7 +618,7 @@ void keeper_drain(struct keeper *keeper)
 
 static void wait_for_next_check(struct keeper *keeper)
 {
-    struct timespec until = clock_condition_after(check_pause_ns(keeper));
+    struct timespec until = condition_after(check_pause_ns(keeper));
 
     pthread_mutex_lock(&keeper->lock);
     while (!atomic_load(&keeper->stopping) && fifo_empty(&keeper->borrowers)) {
@@ -652,7 +653,6 @@ struct keeper *keeper_start(const struct keeper_settings *settings,
                             paxos_slot older)
 {
     struct keeper *keeper = memory_zalloc(sizeof *keeper);
-    pthread_condattr_t attributes;
 
     keeper->settings = *settings;
     keeper->ports = *ports;
@@ -662,10 +662,7 @@ struct keeper *keeper_start(const struct keeper_settings *settings,
     pthread_mutex_init(&keeper->lock, NULL);
     pthread_mutex_init(&keeper->files, NULL);
     pthread_mutex_init(&keeper->kept, NULL);
-    pthread_condattr_init(&attributes);
-    pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
-    pthread_cond_init(&keeper->wake, &attributes);
-    pthread_condattr_destroy(&attributes);
+    condition_init(&keeper->wake);
     check_space(keeper, 0);
     int failed = pthread_create(&keeper->thread, NULL, run, keeper);
     ASSERT(failed == 0);

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/condition.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "server/fatal.h"
@@ -49,7 +50,7 @@ struct succession {
 
 static bool pause_or_stop(struct succession *succession, uint64_t pause_ms)
 {
-    struct timespec until = clock_condition_after(pause_ms * NS_PER_MS);
+    struct timespec until = condition_after(pause_ms * NS_PER_MS);
     int waited = 0;
 
     pthread_mutex_lock(&succession->lock);
@@ -224,16 +225,12 @@ void succession_look(struct succession *succession, uint64_t now_ns)
 struct succession *succession_new(const struct succession_ports *ports, uint64_t replace_after_ms)
 {
     struct succession *succession = memory_zalloc(sizeof *succession);
-    pthread_condattr_t monotonic;
 
     succession->ports = *ports;
     succession->replace_after_ns = replace_after_ms * NS_PER_MS;
     succession->patience_ms = PATIENCE_MIN_MS;
     pthread_mutex_init(&succession->lock, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&succession->wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    condition_init(&succession->wake);
     return succession;
 }
 

@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/condition.h"
 #include "base/memory.h"
 #include "server/fatal.h"
 #include "storage/state/access.h"
@@ -153,7 +154,7 @@ static void propose(struct reaper *reaper)
 static bool pause_or_stop(struct reaper *reaper)
 {
     uint64_t pause_ms = atomic_load(&reaper->many) ? PAUSE_OF_MANY_MS : PAUSE_MS;
-    struct timespec until = clock_condition_after(pause_ms * 1000000);
+    struct timespec until = condition_after(pause_ms * 1000000);
     int waited = 0;
 
     pthread_mutex_lock(&reaper->lock);
@@ -184,15 +185,11 @@ static void *run(void *argument)
 struct reaper *reaper_start(struct core_loop *loop, struct live *live)
 {
     struct reaper *reaper = memory_zalloc(sizeof *reaper);
-    pthread_condattr_t monotonic;
 
     reaper->loop = loop;
     reaper->live = live;
     pthread_mutex_init(&reaper->lock, NULL);
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&reaper->wake, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    condition_init(&reaper->wake);
     int failed = pthread_create(&reaper->thread, NULL, run, reaper);
     ASSERT(failed == 0);
     return reaper;
