@@ -12,7 +12,7 @@ server_libserver_a_SOURCES = \
 	server/node.c server/node.h \
 	server/node_apply.c \
 	server/node_backend.c \
-	server/node_internal.h \
+	server/node_parts.h \
 	server/node_loop.c \
 	server/node_metrics.c server/node_metrics.h \
 	server/node_network.c \

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Assembly: the parts of a node are started in the order of their needs, and stopped in that of the ring
-// that node_internal.h describes.
+// that node_parts.h describes.
 #include "server/node.h"
 
 #include <stdio.h>
@@ -20,7 +20,7 @@
 #include "server/members/founding.h"
 #include "server/members/genesis.h"
 #include "server/members/places.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/state/adopt.h"

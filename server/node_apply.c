@@ -12,7 +12,7 @@
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "server/fatal.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 enum { RUN_NS = 5000000 };
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 // A node is in contact if its state is younger than the longer of these. In a healthy cluster the
 // age reaches two rounds of heartbeats, and a round takes up to 1.2 heartbeats.

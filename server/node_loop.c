@@ -15,7 +15,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 enum {
     TICK_NS = 50000000,

@@ -12,7 +12,7 @@
 #include "base/exposition.h"
 #include "base/log.h"
 #include "config.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 enum { LABELS_MAX = 96 };
 

@@ -18,7 +18,7 @@
 #include "server/members/joining.h"
 #include "server/members/places.h"
 #include "server/members/recollection.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 #include "storage/durable/identity.h"
 
 enum { SEEK_MS = 1000 }; // without a member, until it is sought elsewhere

@@ -9,7 +9,7 @@
 
 #include "base/log.h"
 #include "server/members/handover.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 enum {
     HEARD_NS = 1000000000,   // a peer that was silent for longer needs no links

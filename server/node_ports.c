@@ -3,7 +3,7 @@
 // own. All other parts are called directly.
 #include "server/fatal.h"
 #include "server/memory_limit.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 // ---- Ports of the replica ----------------------------------------------------------------------
 

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "edge/upgrade.h"
-#include "server/node_internal.h"
+#include "server/node_parts.h"
 
 static bool is_granted(const struct node_status *status, const struct format_wish *wish)
 {
