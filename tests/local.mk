@@ -50,4 +50,4 @@ all-tests: $(check_PROGRAMS)
 threaded-tests: $(THREADED_TESTS)
 
 EXTRA_DIST += tests/rest tests/cli tests/console tests/zookeeper tests/crash tests/cluster tests/containers tests/conftest.py tests/pytest.ini \
-	tests/suite tests/tidy.sh tests/names.sh tests/lint.sh tests/lint tests/unit/cmocka_test.h tests/lib/scratch.h $(wildcard $(srcdir)/tests/lib/*.py)
+	tests/suite tests/tidy.sh tests/circles.py tests/names.sh tests/lint.sh tests/lint tests/unit/cmocka_test.h tests/lib/scratch.h $(wildcard $(srcdir)/tests/lib/*.py)

@@ -139,6 +139,7 @@ check_format() { git ls-files '*.c' '*.h' | xargs clang-format --dry-run -Werror
 # Each version of clang-format and of the linters finds other faults. Those of Debian 12 count.
 style_stages() {
     run_stage 'tidy: layering, sizes, marks' sh tests/tidy.sh
+    run_stage 'circles between files' "$python" tests/circles.py build
     if [[ $(clang-format --version) == *'version 14.'* ]]; then
         run_stage 'format' check_format
         run_stage 'linters' tests/lint.sh

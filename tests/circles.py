@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Fails unless the files that call each other in a circle are exactly those that docs/architecture.md lists.
+Usage: circles.py BUILD. It reads the symbols of the object files, so a call through a pointer is not a call here."""
+import collections
+import pathlib
+import re
+import subprocess
+import sys
+
+SOURCE = pathlib.Path(__file__).resolve().parents[1]
+
+
+def source_of(built):
+    """automake puts the name of the target before that of an object with flags of its own."""
+    return built.with_name(built.stem.rpartition('-')[2] + '.c')
+
+
+def calls_in(build, layer):
+    """For each file of a layer, the files of that layer whose symbols it uses. tidy.sh checks the order of the layers."""
+    defined, used = {}, collections.defaultdict(set)
+    for built in (build / layer).rglob('*.o'):
+        file = source_of(built.relative_to(build))
+        if not (SOURCE / file).exists():
+            continue
+        for line in subprocess.run(['nm', '-gP', built], capture_output=True, text=True, check=True).stdout.splitlines():
+            name, kind = line.split()[:2]
+            if kind == 'U':
+                used[str(file)].add(name)
+            else:
+                defined[name] = str(file)
+    return {file: {defined[name] for name in names if name in defined} for file, names in used.items()}
+
+
+def reached_from(file, calls):
+    reached, pending = set(), [file]
+    while pending:
+        found = calls.get(pending.pop(), set()) - reached
+        reached |= found
+        pending += found
+    return reached
+
+
+def circles_in(calls):
+    reached = {file: reached_from(file, calls) for file in calls}
+    return {frozenset(other for other in reached[file] if file in reached.get(other, ())) for file in calls} - {frozenset()}
+
+
+def main(build):
+    document = (SOURCE / 'docs/architecture.md').read_text(encoding='utf-8')
+    layers = re.findall(r'[a-z]+', re.search(r'\(`(base < .*?)`\)', document).group(1))
+    rows = re.findall(r'^\| `([a-z/]+)` \| (.*?) \|', document.partition('## Circles')[2].partition('\n## ')[0], re.MULTILINE)
+    listed = {frozenset(folder + name for name in re.findall(r'`(.*?)`', names)) for folder, names in rows}
+    found = set().union(*(circles_in(calls_in(build, layer)) for layer in layers))
+    for circles, fault in ((found - listed, 'these files call each other; move a function to break the circle'),
+                           (listed - found, 'docs/architecture.md lists a circle that does not exist')):
+        for circle in circles:
+            print(f'{fault}:', *sorted(circle))
+    if found != listed:
+        sys.exit(1)
+    print('circles: 1 passed')
+
+
+if __name__ == '__main__':
+    main(pathlib.Path(sys.argv[1]))
