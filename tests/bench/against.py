@@ -3,6 +3,7 @@
 A row shows both medians, their ratio, and the lowest and highest ratio of a pair."""
 import contextlib
 import statistics
+import tempfile
 
 import access
 from measure import ROUNDS, SECONDS, curlewd, load, program, request, row, setting
@@ -71,5 +72,5 @@ def table(directory, other):
     files = access.certificate(directory)
     with started(other, lambda name: curlewd(f"{directory}/{name}", "--tls-certificate", files[0], "--tls-key", files[1])) as both:
         one_node(both)
-    with started(other, lambda name: Cluster(f"{directory}/{name}3", 3)) as both:
+    with started(other, lambda name: Cluster(tempfile.mkdtemp(prefix=name, dir=directory), 3)) as both:
         three_nodes(both)
