@@ -29,6 +29,7 @@ struct core_loop {
     bool signalled; // the thread that set this writes to wake_fd; taking the inbox clears it
     bool waits_for_applied; // the replica cannot go on before more is executed
     bool in_round;          // an event will come soon, and what is submitted can wait for it
+    bool asking;            // an answer will come soon, and new reads must wait for it anyway
     paxos_slot applied;     // highest slot that the loop has taken
     bool changing;          // a change of the voters is not answered yet
     bool change_taken;      // the answer
@@ -97,7 +98,7 @@ void core_loop_read(struct core_loop *loop, struct read_wait *read)
 {
     pthread_mutex_lock(&loop->lock);
     fifo_push(&loop->inbox.reads, &read->link);
-    unlock_and_wake(loop, true);
+    unlock_and_wake(loop, !loop->asking);
 }
 
 void core_loop_wake(struct core_loop *loop)
@@ -233,13 +234,14 @@ void core_loop_answer_change(struct core_loop *loop, bool taken)
     pthread_mutex_unlock(&loop->lock);
 }
 
-// What was executed only frees memory, so it comes with the next turn, unless the replica waits for
-// it; what was submitted during a round comes with its end. Whoever came while this turn was under way went by
-// how the one before had ended.
+// Three kinds of events can wait: executed slots, unless the replica needs them; submissions during a
+// round; and reads while the leader is asked. Those that came during this turn went by how the turn
+// before had ended.
 static bool missed_something(const struct core_loop *loop)
 {
     return (loop->waits_for_applied && loop->inbox.applied != 0) ||
-           (!loop->in_round && !fifo_empty(&loop->inbox.submissions));
+           (!loop->in_round && !fifo_empty(&loop->inbox.submissions)) ||
+           (!loop->asking && !fifo_empty(&loop->inbox.reads));
 }
 
 void core_loop_publish(struct core_loop *loop, const struct replica *replica, uint64_t fresh_us)
@@ -255,6 +257,7 @@ void core_loop_publish(struct core_loop *loop, const struct replica *replica, ui
     loop->waits_for_applied =
         (status->role == PAXOS_LEADER && !status->serving) || replica_blocked(replica);
     loop->in_round = replica_round_end_ns(replica) != UINT64_MAX;
+    loop->asking = replica_is_asking(replica);
     atomic_store_explicit(&loop->serving, status->serving, memory_order_release);
     unlock_and_wake(loop, missed_something(loop));
 }

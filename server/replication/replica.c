@@ -760,6 +760,11 @@ bool replica_blocked(const struct replica *replica)
     return (waiting && !replica->in_round) || !fifo_empty(&replica->reads.ready);
 }
 
+bool replica_is_asking(const struct replica *replica)
+{
+    return replica->reads.number != 0;
+}
+
 size_t replica_outstanding(const struct replica *replica)
 {
     return atomic_load(&replica->outstanding);

@@ -149,5 +149,7 @@ const struct paxos_status *replica_status(const struct replica *replica);
 const struct fitness *replica_fitness(const struct replica *replica);
 // Whether something waits until more is executed.
 bool replica_blocked(const struct replica *replica);
+// Whether reads await an answer of the leader. New reads are asked only after it, or after a tick.
+bool replica_is_asking(const struct replica *replica);
 // Submissions waiting for a slot or for their result: 0 when nothing is under way.
 size_t replica_outstanding(const struct replica *replica);

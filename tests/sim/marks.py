@@ -80,6 +80,7 @@ FUNCTIONS = {
     'replica_retire': 'nobody leaves the simulated cluster; test_replica',
     'session_keeper_retire': 'likewise; test_session_keeper',
     'replica_blocked': 'only the loop of the daemon asks',
+    'replica_is_asking': 'only the loop of the daemon asks',
     'session_clock_count': 'only the metrics of the daemon ask',
     'transfer_receiving': 'only the status of the daemon asks',
     'transfer_malformed': 'likewise',

@@ -5,8 +5,10 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 
 #include "base/memory.h"
+#include "server/replication/core_loop.h"
 #include "server/replication/forward.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -703,6 +705,29 @@ static void late_answer_to_a_question_that_was_repeated_counts(void **state)
     assert_int_equal(late.answers, 1);
 }
 
+static void read_wakes_the_loop_only_when_it_can_be_asked(void **state)
+{
+    struct fixture *fixture = *state;
+    struct test_read early = {.read = {.complete = complete_read, .deadline_ns = UINT64_MAX}};
+    struct test_read late = early;
+    struct paxos_message reply = {
+        .type = MESSAGE_READ_REPLY, .epoch = 1, .from = OTHER, .to = NODE, .slot = 1};
+    eventfd_t wakes;
+
+    follow(fixture);
+    replica_read(fixture->replica, &early.read);
+    replica_run(fixture->replica, fixture->now);
+    struct core_loop *loop = core_loop_new(fixture->replica);
+    core_loop_read(loop, &late.read);
+    assert_int_equal(eventfd_read(core_loop_wake_fd(loop), &wakes), -1);
+    reply.round = fixture->first_question;
+    receive_message(fixture, &reply);
+    replica_run(fixture->replica, fixture->now);
+    core_loop_publish(loop, fixture->replica, 0);
+    assert_int_equal(eventfd_read(core_loop_wake_fd(loop), &wakes), 0);
+    core_loop_free(loop);
+}
+
 static void removed_node_refuses_reads_at_the_next_tick(void **state)
 {
     struct fixture *fixture = *state;
@@ -764,6 +789,7 @@ int main(void)
         TEST(full_disk_takes_only_what_shrinks),
         TEST(reads_of_a_burst_share_the_question_of_the_turn),
         TEST(late_answer_to_a_question_that_was_repeated_counts),
+        TEST(read_wakes_the_loop_only_when_it_can_be_asked),
         TEST(removed_node_refuses_reads_at_the_next_tick),
         TEST(queue_is_bounded),
     };
