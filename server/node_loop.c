@@ -124,6 +124,7 @@ static void carry_in(struct node *node, struct inbox *inbox)
     if (inbox->change != NULL)
         core_loop_answer_change(node->loop,
                                 replica_change_members(replica, inbox->change, node_now()));
+    node->core.sessions_due |= inbox->sessions_due;
     if (inbox->drain)
         replica_drain(replica, clock_monotonic_ns() + DRAIN_MS * 1000000ull, node_now());
     while ((link = fifo_pop(&inbox->submissions)) != NULL)
@@ -133,15 +134,31 @@ static void carry_in(struct node *node, struct inbox *inbox)
     send_parcels(node, &inbox->parcels);
 }
 
+// Sessions have work after their own events, after a tick, and until they know a working leader.
+// Other turns, such as those of reads and writes, skip them.
+static void turn_sessions(struct node *node)
+{
+    const struct paxos_status *status = replica_status(node->replica);
+    bool led = status->role == PAXOS_LEADER ? status->serving && status->confirmed_us != 0
+                                            : status->leader != 0;
+
+    if (led && !node->core.sessions_due &&
+        ballot_compare(status->ballot, node->core.sessions_ballot) == 0)
+        return;
+    uint64_t now_ns = clock_monotonic_ns();
+    node->core.sessions_due = false;
+    node->core.sessions_ballot = led ? status->ballot : (struct ballot){0};
+    session_keeper_turn(node->session_keeper, now_ns);
+    departures_turn(node->departures, now_ns);
+}
+
 static void turn(struct node *node)
 {
     struct inbox inbox = core_loop_take(node->loop);
 
     node->core.due = false;
     carry_in(node, &inbox);
-    uint64_t now_ns = clock_monotonic_ns();
-    session_keeper_turn(node->session_keeper, now_ns);
-    departures_turn(node->departures, now_ns);
+    turn_sessions(node);
     // A new cluster switches before its first write, or with it.
     if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
         node_look_at_upgrade(node);
@@ -198,7 +215,7 @@ static void tick(struct node *node, uint64_t now_ns)
     bool in_vain = atomic_load(&node->draining) || atomic_load(&node->left);
 
     node->core.tick_ns = now_ns;
-    node->core.ticked = true;
+    node->core.ticked = node->core.sessions_due = true;
     node_peers_publish(node);
     waiters_look(&node->waiters, replica_status(node->replica)->leader,
                  replica_format(node->replica), in_vain ? UINT64_MAX : now_ns);

@@ -372,7 +372,7 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     case FRAME_TOUCH:
     case FRAME_TOUCHED:
         session_keeper_receive(node->session_keeper, from, data, length);
-        node->core.due = true;
+        node->core.due = node->core.sessions_due = true;
         break;
     default:
         break;

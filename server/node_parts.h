@@ -45,9 +45,11 @@ struct core_thread {
     pthread_t thread;
     bool started;
     bool closing;
-    bool due;         // a turn: another thread woke the loop, or frames came in
-    bool ticked;      // the clock of the sessions has to follow
-    uint64_t tick_ns; // when the last tick was
+    bool due;                      // a turn: another thread woke the loop, or frames came in
+    bool ticked;                   // the clock of the sessions has to follow
+    uint64_t tick_ns;              // when the last tick was
+    bool sessions_due;             // in the next turn
+    struct ballot sessions_ballot; // of the working leader that they know; zero: none
     uint16_t noted_leader;
     struct freshness freshness;
 };

@@ -88,7 +88,7 @@ static void wake(void *context)
 {
     struct node *node = context;
 
-    core_loop_wake(node->loop);
+    core_loop_wake_sessions(node->loop);
 }
 
 static void expired(void *context)

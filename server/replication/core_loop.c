@@ -101,9 +101,10 @@ void core_loop_read(struct core_loop *loop, struct read_wait *read)
     unlock_and_wake(loop, !loop->asking);
 }
 
-void core_loop_wake(struct core_loop *loop)
+void core_loop_wake_sessions(struct core_loop *loop)
 {
     pthread_mutex_lock(&loop->lock);
+    loop->inbox.sessions_due = true;
     unlock_and_wake(loop, true);
 }
 

@@ -21,7 +21,8 @@ void core_loop_submit(struct core_loop *loop, struct submission *submission);
 // All in the queue, which is empty then.
 void core_loop_submit_all(struct core_loop *loop, struct fifo *submissions);
 void core_loop_read(struct core_loop *loop, struct read_wait *read);
-void core_loop_wake(struct core_loop *loop);
+// The session keeper or the departures have work.
+void core_loop_wake_sessions(struct core_loop *loop);
 void core_loop_persisted(struct core_loop *loop, uint64_t persist_sequence);
 void core_loop_applied(struct core_loop *loop, paxos_slot slot);
 void core_loop_install(struct core_loop *loop, const struct paxos_install *install);
@@ -84,6 +85,7 @@ struct inbox {
     struct paxos_install install;
     bool has_install;
     bool members_changed;
+    bool sessions_due;
     const struct paxos_change *change; // needs core_loop_answer_change; NULL: none
     bool drain;
     bool stopping; // in this inbox and all later ones

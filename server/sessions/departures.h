@@ -39,6 +39,5 @@ void departures_add(struct departures *departures, uint64_t session,
                     const struct session_binding *binding, uint32_t grace_ms);
 // Nothing is proposed any more. Thread: any.
 void departures_drain(struct departures *departures);
-// The loop has come round, as it does a few times a second at least. Thread: that of
-// heard_time_look.
+// Due after `wake`, and a few times a second. Thread: that of heard_time_look.
 void departures_turn(struct departures *departures, uint64_t now_ns);

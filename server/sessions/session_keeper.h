@@ -68,7 +68,7 @@ void session_keeper_retire(struct session_keeper *keeper);
 
 // ---- Of the core loop ----------------------------------------------------------------------------
 
-// The loop has come round.
+// Due after `wake`, a tick, a frame, and a change of the leader or of its state.
 void session_keeper_turn(struct session_keeper *keeper, uint64_t now_ns);
 // A few times a second: sends what was heard, asks again, gives up what has waited too long.
 void session_keeper_tick(struct session_keeper *keeper, uint64_t now_ns);

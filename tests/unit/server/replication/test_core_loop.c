@@ -67,8 +67,10 @@ static void events_wake_once_and_are_taken_once(void **state)
     assert_int_equal(inbox.persisted, 0);
     assert_false(inbox.members_changed);
     assert_true(inbox.stopping);
-    core_loop_wake(loop);
+    assert_false(inbox.sessions_due);
+    core_loop_wake_sessions(loop);
     assert_int_equal(wakes(), 1);
+    assert_true(core_loop_take(loop).sessions_due);
 }
 
 static void executed_slots_wake_only_in_a_burst(void **state)
