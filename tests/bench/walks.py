@@ -19,9 +19,10 @@ SETTLE_S = 0.005  # for the work that follows a reply
 
 
 def build():
+    """With DWARF 5, addr2line 2.40 names the wrong file for inline functions."""
     TREE.mkdir(exist_ok=True)
     if not (TREE / "Makefile").exists():
-        subprocess.run(["../configure", "-q", "CFLAGS=-O0 -g -finstrument-functions"], cwd=TREE, check=True)
+        subprocess.run(["../configure", "-q", "CFLAGS=-O0 -gdwarf-4 -finstrument-functions"], cwd=TREE, check=True)
     subprocess.run(["make", "-s", f"-j{os.cpu_count()}", "V=1", "curlewd"], cwd=TREE, check=True)
     subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-o", TREE / "entered.so", ROOT / "tests/bench/entered.c"], check=True)
 
@@ -32,9 +33,9 @@ def functions():
     addresses = [address for address, kind, _ in map(str.split, symbols.splitlines()) if kind in "tT"]
     lines = subprocess.run(["addr2line", "-f", "-e", TREE / "curlewd"], input="\n".join(addresses),
                            capture_output=True, text=True, check=True).stdout.splitlines()
-    files = [os.path.relpath(TREE / line.partition(":")[0], ROOT) for line in lines[1::2]]
+    files = [line.partition("/../")[2].partition(":")[0].removeprefix("./") for line in lines[1::2]]
     return {int(address, 16): (file, name) for address, name, file in zip(addresses, lines[0::2], files)
-            if not file.startswith(("base/", "build-walks/", ".."))}
+            if file and not file.startswith("base/")}
 
 
 def walk(node, known, method, body):
