@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/sessions/{id}/stream: a session that lasts as long as a connection (tether.h).
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/resources/handlers.h"
 #include "api/read.h"
@@ -97,7 +98,9 @@ static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t z
                               .timeout_ms = timeout_ms,
                               .beats = BEATS,
                               .renew = tether_touch,
-                              .zxid = zxid};
+                              .zxid = zxid,
+                              .proof_known = true};
+    memcpy(tether->proof, request->session.proof, sizeof tether->proof);
     tether_open(tether, &source);
 }
 

@@ -26,7 +26,7 @@ struct tether {
     const char *ended;              // why the stream must end; NULL: it continues
     struct session_binding current; // that the session has
     uint8_t proof[SESSION_PROOF_BYTES];
-    atomic_bool proof_known;
+    atomic_bool proof_known; // can also be set before tether_open
 
     // Results of tether_resume:
     struct event_writer writer;
@@ -46,9 +46,9 @@ void tether_open(struct tether *tether, const struct stream_source *source);
 // The first step of the source's `fill`. Returns false if the node is stopping.
 bool tether_resume(struct tether *tether, struct buffer *into);
 // Reads the session, and sets `ended` to "expired" or "replaced" if this stream has lost it.
-// Errors: those of access_renew.
+// Errors: those of access_renew and of views.
 enum error tether_look(struct tether *tether, struct view *view, struct problem *problem);
-// Renews the session without a confirmation. Thread: any.
+// Renews the session without a confirmation, if its proof is known. Thread: any.
 void tether_touch(struct tether *tether);
 // For the source's `gone`. If the client has left and `departs` is set, the session ends after the
 // grace. Otherwise its timeout runs.
