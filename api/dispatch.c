@@ -172,7 +172,8 @@ bool dispatch_head(struct request *request, const char *method, const char *http
 }
 
 // A session is heard at most once, because a request that waits proves nothing about its client
-// later. A client that is not admitted yet is not heard.
+// later. An unknown one is tried again before the handler. A client that is not admitted yet is
+// not heard.
 void dispatch_hear(struct request *request)
 {
     const struct backend *backend = &request->service->backend;

@@ -2,10 +2,10 @@
 // How a read gets at the state: linearizable or local, not before a position.
 //
 // A handler runs once. It refuses bad input, and then names its next step to one of the functions
-// below, as the last thing that it does. That step runs at most once: immediately, or on the same
-// thread after the request was parked. If it does not run, the reply is a problem. A step makes the
-// reply, submits a command, or waits again. Its local variables are gone by then, so what it needs
-// of the earlier steps is in the request (request_keep).
+// below; only cleanup may follow. That step runs at most once: immediately, or on the same thread
+// after the request was parked. If it does not run, the reply is a problem. A step makes the reply,
+// submits a command, or waits again. Its local variables are gone by then, so what it needs of the
+// earlier steps is in the request (request_keep).
 #pragma once
 
 #include "api/request.h"
@@ -19,7 +19,7 @@ void read_then(struct request *request, read_answer answer);
 // As read_then, for a handler that has a rule of its own about rights. `may` makes the reply if it
 // refuses. It is asked before the wait, and again if the user has other rights in the view.
 void read_if(struct request *request, bool (*may)(struct request *request), read_answer answer);
-// As read_then without any wait, for a request that has had a view before.
+// As read_then without any wait, for a request that has had a view or passed a barrier.
 void read_again(struct request *request, read_answer answer);
 // As read_then, but always after a barrier, before which the leader has heard of the session (0: of
 // none). request->read.renew tells `answer` which session that was.

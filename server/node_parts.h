@@ -36,7 +36,7 @@
 #include "server/replication/waiters.h"
 #include "zookeeper/zookeeper.h"
 
-// The thread of the core loop, and what only it uses.
+// The thread of the core loop. While it runs, other threads use only `thread` and `started`.
 struct core_thread {
     uv_loop_t uv;
     uv_poll_t wake;

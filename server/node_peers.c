@@ -16,7 +16,7 @@ enum {
     HANDING_NS = 1000000000, // before leadership is offered again that was not taken
 };
 
-// NULL in a cluster of one.
+// NULL if the node is not in the roster.
 static struct core_loop_peer *peer_of(struct roster *roster, uint16_t node)
 {
     for (size_t i = 0; i < roster->count; i++) {
