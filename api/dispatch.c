@@ -91,7 +91,6 @@ static enum error check_body(const struct request *request, const char *method,
 {
     const char *text = request->headers.value[HEADER_CONTENT_LENGTH];
     const char *type = request->headers.value[HEADER_CONTENT_TYPE];
-    uint32_t most = request_body_max(request);
     uint64_t length = text != NULL ? strtoull(text, NULL, 10) : 0;
     bool chunked = request->has_body && text == NULL;
 
@@ -105,11 +104,11 @@ static enum error check_body(const struct request *request, const char *method,
             problem, ERROR_BAD_HEADER,
             "the body is a form (multipart/form-data), as curl -F sends it; send the "
             "value alone: curl --data-binary @FILE");
-    if (length > most)
+    if (length > 0 && length > request_body_max(request))
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
                            "the body has %" PRIu64 " bytes, the limit is %" PRIu32
                            " (--max-body-bytes)",
-                           length, most);
+                           length, request_body_max(request));
     if (request->route->body && !request->has_body && request->method == METHOD_PUT)
         return problem_set(problem, ERROR_LENGTH_REQUIRED,
                            "the PUT has neither Content-Length nor Transfer-Encoding; send an "

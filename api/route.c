@@ -21,17 +21,19 @@ static const struct route routes[] = {
 #undef ROUTE_ROW
 };
 
+enum { ROUTE_COUNT = sizeof routes / sizeof routes[0] };
+
 static const char *const method_names[] = {"GET",   "HEAD",   "PUT",    "POST",
                                            "PATCH", "DELETE", "OPTIONS"};
 
 size_t route_count(void)
 {
-    return sizeof routes / sizeof routes[0];
+    return ROUTE_COUNT;
 }
 
 const struct route *route_at(size_t index)
 {
-    ASSERT(index < route_count());
+    ASSERT(index < ROUTE_COUNT);
     return &routes[index];
 }
 
@@ -87,7 +89,7 @@ void route_find(enum method method, const char *path, size_t length, struct rout
     struct route_match found;
 
     *match = (struct route_match){0};
-    for (size_t i = 0; i < route_count(); i++) {
+    for (size_t i = 0; i < ROUTE_COUNT; i++) {
         const struct route *route = &routes[i];
         if (!match_pattern(route->pattern, path, length, &found))
             continue;

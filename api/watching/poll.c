@@ -196,7 +196,7 @@ static void add_key(struct poll *poll, enum hub_kind kind)
         .path = request_path(poll->request), .length = poll->request->path_length, .kind = kind};
 }
 
-static void begin(struct request *request, enum poll_subject subject, read_answer answer)
+void poll_start(struct request *request, enum poll_subject subject, read_answer answer)
 {
     uint64_t wait_ns = (uint64_t)request->query.value[QUERY_WAIT] * 1000000;
     struct poll *poll = memory_zalloc(sizeof *poll);
@@ -214,6 +214,7 @@ static void begin(struct request *request, enum poll_subject subject, read_answe
     poll->wait.deadline_ns = clock_monotonic_ns() + wait_ns;
     poll->wait.wake = wake;
     request->poll = poll;
+    look_after_barrier(request);
 }
 
 // What the GET would say decides between 304 and 204.
@@ -250,14 +251,4 @@ static void answer_or_wait(struct request *request, struct view *view)
         answer_unchanged(poll, view);
     else
         wait(poll);
-}
-
-void poll_get(struct request *request, enum poll_subject subject, read_answer answer)
-{
-    if (poll_wanted(request)) {
-        begin(request, subject, answer);
-        look_after_barrier(request);
-    } else {
-        read_then(request, answer);
-    }
 }

@@ -2,7 +2,7 @@
 // Long polls: a GET with ?wait answers once the znode differs from what was true at ?since.
 #pragma once
 
-#include "api/request.h"
+#include "api/read.h"
 
 // What a poll looks at.
 enum poll_subject {
@@ -16,6 +16,14 @@ static inline bool poll_wanted(const struct request *request)
     return query_has(&request->query, QUERY_WAIT);
 }
 
-// Serves a GET that may be one. `answer` makes the reply of the plain GET; without ?wait this is
-// read_then.
-void poll_get(struct request *request, enum poll_subject subject, read_answer answer);
+// `answer` makes the reply of the plain GET.
+void poll_start(struct request *request, enum poll_subject subject, read_answer answer);
+
+// Serves a GET that may be one.
+static inline void poll_get(struct request *request, enum poll_subject subject, read_answer answer)
+{
+    if (poll_wanted(request))
+        poll_start(request, subject, answer);
+    else
+        read_then(request, answer);
+}
