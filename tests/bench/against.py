@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """This build beside another curlewd, such as that of an earlier commit. Each load runs on both in turn, several times.
-A row shows both medians, their ratio, and the lowest and highest ratio of a pair."""
+A row shows both medians, the median ratio of the pairs, and the range of the middle half of these ratios."""
 import contextlib
 import statistics
 import tempfile
@@ -9,7 +9,7 @@ import access
 from measure import ROUNDS, SECONDS, curlewd, load, program, request, row, setting
 from nodes import Cluster, priced
 
-PAIRS = 2 * ROUNDS + 1
+PAIRS, LOAD_S = 5 * ROUNDS, SECONDS / 4  # many short ones, because the machine drifts
 READ, WRITE = ("GET", "/v1/znodes/r"), ("PUT", "/v1/znodes/w/k%u?parents", 100)
 LOCAL = ("GET", "/v1/znodes/r?consistency=local")
 FIGURES = {"rate": ("rate", "req/s", 1), "cost_s": ("processor for each", "us", 10), "p50_us": ("p50", "us", 1)}
@@ -22,16 +22,16 @@ def pair(name, both, load_once, keys=("rate", "cost_s")):
     for key in keys:
         what, unit, factor = FIGURES[key]
         ours, other = (statistics.median(result[key] for result in column) * factor for column in zip(*results))
-        ratios = [our[key] / their[key] for our, their in results]
-        row(f"{name}: {what}", ours, unit, other, ours / other, f"{min(ratios):.2f} to {max(ratios):.2f}")
+        low, middle, high = statistics.quantiles(our[key] / their[key] for our, their in results)
+        row(f"{name}: {what}", ours, unit, other, middle, f"{low:.2f} to {high:.2f}")
 
 
 def ask(port, connections, what):
-    return load(port, connections, *what, seconds=SECONDS / 2, keys=10000)
+    return load(port, connections, *what, seconds=LOAD_S, keys=10000)
 
 
 def call(server, kind, requests):
-    result = access.told(access.calling(server.port, kind, access.CLIENTS, requests, SECONDS / 2))
+    result = access.told(access.calling(server.port, kind, access.CLIENTS, requests, LOAD_S))
     return {**result, "rate": result["requests"] / result["seconds"]}
 
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the tables of the bench share: servers, loads, rows."""
 import contextlib
+import ctypes
 import http.client
 import json
 import os
@@ -19,7 +20,6 @@ BUILD = ROOT / "build"
 SECONDS = float(os.environ.get("BENCH_SECONDS", "2"))
 ROUNDS = int(os.environ.get("BENCH_ROUNDS", "3"))
 START_S = 30  # for a server to print its port
-TICKS = os.sysconf("SC_CLK_TCK")
 
 
 class Server:
@@ -67,9 +67,11 @@ def resident_mib(process, kind="VmRSS"):
 
 
 def processor_s(process):
-    """Processor time, of user and system."""
-    fields = pathlib.Path(f"/proc/{process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICKS
+    """Processor time, of user and system. /proc has it only in steps of 10 ms, so this reads the clock of the process."""
+    clock = ctypes.c_int()
+    if ctypes.CDLL(None).clock_getcpuclockid(process.pid, ctypes.byref(clock)) != 0:
+        raise ProcessLookupError(process.pid)
+    return time.clock_gettime(clock.value)
 
 
 def program():
