@@ -146,7 +146,7 @@ static int check_effects(void)
             continue;
         printf(
             "FAIL oracle=complete reason=\"no client asks for operation %d of "
-            "storage/state/command.h\"\n",
+            "storage/state/op_table.h\"\n",
             type);
         status = SIM_CORRECTNESS;
     }
