@@ -97,7 +97,7 @@ enum error submit_prepare(struct request *request, struct command *command, stru
             idempotency_key_parse(&request->headers, &command->key, &command->key_length, problem);
     if (error != ERROR_OK || command->key == NULL)
         return error;
-    // Of who can change nothing, no outcome is worth the room that others need for theirs.
+    // A user without write rights gets no stored outcome, because other users need the room.
     if (!principal_writes(&request->asker.principal)) {
         command->key = NULL;
         return ERROR_OK;

@@ -5,9 +5,9 @@
 enum status {
     STATUS_DONE = 0,
     STATUS_NO = 1,   // not there, different, not all well
-    STATUS_LATE = 2, // somebody else was first, and nothing happened
+    STATUS_LATE = 2, // another client was first, and nothing happened
     STATUS_USAGE = 64,
-    STATUS_NOBODY = 69, // nobody could answer, and nothing happened
+    STATUS_NOBODY = 69, // no node could answer, and nothing happened
     STATUS_OUTPUT = 74, // a file or the output cannot be read or written
     STATUS_UNKNOWN = 75,
     STATUS_DENIED = 77,

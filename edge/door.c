@@ -67,7 +67,7 @@ static void tune(int fd)
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
     set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, CONNECTION_PATIENCE_MS);
-    // The kernel would take 4 MB of what nobody reads, out of reach of the account (budget.h).
+    // The kernel would buffer 4 MB of unread bytes, which the budget cannot count (budget.h).
     set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, BUDGET_SMALL_BYTES);
 }
 

@@ -34,7 +34,7 @@ static void log_leader(uint16_t before, const struct paxos_status *status)
                   (unsigned)status->leader, status->ballot.round, (unsigned)status->ballot.node);
 }
 
-// What an operator asks first after an incident: who led when.
+// After an incident, operators first ask which node led when.
 static void note_leader(struct node *node, const struct paxos_status *status)
 {
     if (status->leader == node->core.noted_leader)

@@ -23,7 +23,7 @@
 
 enum { SEEK_MS = 1000 }; // without a member, until it is sought elsewhere
 
-// Something that is being noted in the identity: the boot_count of a hello, or who belongs to the cluster.
+// A change that is being written to the identity: the boot_count of a hello, or the members.
 struct introduction {
     struct fifo_link link;
     uint64_t token;
@@ -52,7 +52,7 @@ struct network {
     struct recollection known[PAXOS_NODES_MAX]; // by node modulo the size
 };
 
-// ---- Who is let in ---------------------------------------------------------------------------------
+// ---- Admitting peers -----------------------------------------------------------------------------
 
 static void note_next(struct network *network);
 

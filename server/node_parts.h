@@ -95,8 +95,8 @@ struct node {
     struct entrance entrance;
     struct certificates *certificates;
     struct zookeeper *zookeeper; // NULL: not started yet
-    struct api *api;             // likewise
-    struct door *door;           // likewise
+    struct api *api;             // as above
+    struct door *door;           // as above
     atomic_bool serving; // the start is over; until then `start` is what is told of the node
     struct start_status start;
     struct waiters waiters;

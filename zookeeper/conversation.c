@@ -39,7 +39,7 @@ static int32_t announced(const struct zk_client *client)
     return jute_int(&reader);
 }
 
-// The next one that is there whole. One of a length that nobody may have ends the connection.
+// The next complete frame. One with a forbidden length ends the connection.
 static bool next_frame(struct zk_client *client, struct frame *frame)
 {
     size_t there = client->in.length - client->taken;
@@ -124,10 +124,10 @@ static bool has_caught_up(struct zk_client *client)
     return false;
 }
 
-// ---- Who it is ----------------------------------------------------------------------------------
+// ---- Identity -----------------------------------------------------------------------------------
 
-// A credential that nobody knows is taken all the same: so it is with ZooKeeper, whose clients have passwords for access
-// lists. One that was made a moment ago has to work, so the node looks whether it has missed something.
+// An unknown credential is accepted, as by ZooKeeper, whose clients have passwords for access lists.
+// One that was made a moment ago must work, so the node checks whether it has missed a change.
 static enum zk_progress authenticate(struct zk_client *client, struct zk_call *call,
                                      struct view *view)
 {

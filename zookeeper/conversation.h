@@ -14,6 +14,7 @@ enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view
 void zk_conversation_pass(struct zk_client *client);
 // Whether there is room for more of what it says.
 bool zk_conversation_hears(const struct zk_client *client);
-// Its connection ends. What a guest has opened ends with it, so that strangers cannot fill the state with sessions; and what he
-// has taken over, if he had time to say who he is: else one whose user is gone could keep his locks by coming back.
+// The connection ends. A session that an anonymous client has opened ends with it, so that such
+// clients cannot fill the state. So does one that it has taken over, if it had time to authenticate;
+// otherwise a client whose user is deleted could keep its locks by reconnecting.
 void zk_conversation_leave(struct zk_client *client);

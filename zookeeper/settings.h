@@ -11,5 +11,5 @@ struct zookeeper_settings {
     uint32_t timeout_least_ms; // of sessions; what a client asks for is moved between the two
     uint32_t timeout_most_ms;
     bool needs_tls;                   // for a session from another machine
-    const struct entry_policy *entry; // who comes in without a credential; borrowed
+    const struct entry_policy *entry; // for clients without a credential; borrowed
 };

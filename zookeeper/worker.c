@@ -658,7 +658,7 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
             zk_identity_is_over(&client->identity, worker->service))
             lose(worker, client);
     }
-    worker->checks = !LIST_EMPTY(&worker->clients); // who only pings must not outlive his token
+    worker->checks = !LIST_EMPTY(&worker->clients); // pings must not outlive a token
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;
 }
 

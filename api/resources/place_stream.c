@@ -32,7 +32,7 @@
 
 enum {
     BEATS = 6,         // per timeout, at least
-    RENEWALS = 4,      // likewise, of a place that holds
+    RENEWALS = 4,      // per timeout, in the state HOLDING
     SILENCE_MS = 5000, // while it waits
     HEARD_MS = 8000,   // more than that and a beat
     PROOF_MS = 5000,   // that the states FIRST and PROVING may last beyond the client's `wait`

@@ -32,7 +32,7 @@ struct link {
     bool up;
     uint64_t up_since_ms;
     uint64_t complained_ms; // when it was last logged that the node cannot be reached, 0: not since
-    unsigned silent_ends;   // of connections since it was up, before the other node said who it is
+    unsigned silent_ends;   // of connections since it was up, before the other node's hello
     uint64_t dropped;       // frames for which there was no room since that was last logged
     uint64_t dropped_logged_ms;
 };

@@ -7,7 +7,7 @@
 
 // The channels between two nodes.
 enum peer_channel {
-    PEER_HEARTBEAT, // whatever says that somebody lives, and the questions of reads
+    PEER_HEARTBEAT, // signs of life, and the questions of reads
     PEER_CONTROL,
     PEER_BULK,
     PEER_CHANNELS,
@@ -17,8 +17,8 @@ enum {
     PEER_PROTOCOL = 5, // stays: nodes with another one refuse each other, during an upgrade, too
     PEER_FRAME_MAX = PAXOS_VALUE_MAX * 6,      // bytes of one frame; the core sends half of that
     PEER_HEARTBEAT_QUEUE_MAX = 1 << 20,        // bytes waiting for one peer; more is dropped
-    PEER_CONTROL_QUEUE_MAX = 64 << 20,         // likewise
-    PEER_BULK_QUEUE_MAX = 8 * PAXOS_VALUE_MAX, // likewise
+    PEER_CONTROL_QUEUE_MAX = 64 << 20,         // as above
+    PEER_BULK_QUEUE_MAX = 8 * PAXOS_VALUE_MAX, // as above
     STRANGERS_MAX = 64, // connections not accepted yet; of more the oldest goes
 };
 
@@ -28,9 +28,9 @@ enum {
 struct hello {
     uint32_t protocol;   // highest version it speaks
     uint8_t cluster[16]; // zero: its data directory is blank
-    uint16_t node;       // who speaks
-    uint16_t to;         // whom it believes to speak to
-    uint8_t known[16];   // incarnation that it knows of him; zero: none
+    uint16_t node;       // the sender
+    uint16_t to;         // the node that it expects
+    uint8_t known[16];   // incarnation that it knows of that node; zero: none
     uint8_t incarnation[16];
     uint64_t boot;          // boot_count of this run
     uint64_t run;           // random, made at each start: tells two runs with one boot_count apart
@@ -69,7 +69,7 @@ struct peers_ports {
     void (*up)(void *context, uint16_t node, enum peer_channel channel);
     // The process at the other end has reset or closed a control connection of ours or of its own: it
     // is most likely gone. Called once when a process takes several with it. Not called for connections
-    // that were refused, replaced, timed out, or that the other end makes anew because its
+    // that were refused, replaced, timed out, or that the other end opens again because its
     // introduction has changed.
     void (*down)(void *context, uint16_t node);
 };

@@ -44,7 +44,7 @@ static int judge(const char *bytes, size_t length)
     return length < 2 ? FIRST_UNKNOWN : bytes[0];
 }
 
-// Answers with what it was told. A client that begins with 'k' keeps his room though his connection ends.
+// Answers with what it was told. A client that begins with 'k' keeps its room after its connection ends.
 static void adopt(void *context, int fd, const struct client_address *address, int first)
 {
     struct house *house = context;

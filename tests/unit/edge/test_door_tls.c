@@ -387,7 +387,7 @@ static struct greeting make_hello(const struct house *house)
 
 static const uint8_t letters[] = {'a', LAST_LETTER};
 
-// When this has been answered twice in clear, all who spoke before have been accepted.
+// After two unencrypted answers, all earlier clients have been accepted.
 static void pass_door(const struct house *house)
 {
     uint8_t heard[sizeof letters];
