@@ -12,22 +12,20 @@ SOURCE = pathlib.Path(__file__).resolve().parents[1]
 
 def source_of(built):
     """automake puts the name of the target before that of an object with flags of its own."""
-    return built.with_name(built.stem.rpartition('-')[2] + '.c')
+    return re.sub(r'([^/]*-)?([^/-]*)\.o$', r'\2.c', built)
 
 
 def calls_in(build, layer):
     """For each file of a layer, the files of that layer whose symbols it uses. tidy.sh checks the order of the layers."""
     defined, used = {}, collections.defaultdict(set)
-    for built in (build / layer).rglob('*.o'):
-        file = source_of(built.relative_to(build))
-        if not (SOURCE / file).exists():
-            continue
-        for line in subprocess.run(['nm', '-gP', built], capture_output=True, text=True, check=True).stdout.splitlines():
-            name, kind = line.split()[:2]
-            if kind == 'U':
-                used[str(file)].add(name)
-            else:
-                defined[name] = str(file)
+    objects = [str(built.relative_to(build)) for built in (build / layer).rglob('*.o')]
+    symbols = subprocess.run(['nm', '-gPA', *objects], cwd=build, capture_output=True, text=True, check=True).stdout
+    files = {f'{built}:': source_of(built) for built in objects if (SOURCE / source_of(built)).exists()}
+    for built, name, kind, *_ in map(str.split, symbols.splitlines()):
+        if built in files and kind == 'U':
+            used[files[built]].add(name)
+        elif built in files:
+            defined[name] = files[built]
     return {file: {defined[name] for name in names if name in defined} for file, names in used.items()}
 
 
