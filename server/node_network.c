@@ -124,7 +124,8 @@ static void let_in(struct network *network, const struct introduction *introduct
     peers_accept(network->node->peers, introduction->token);
 }
 
-// What a process has written may come when it has ended, behind what its successor says: nobody waits for an answer.
+// The hello of a process can arrive after it has ended, and after that of its successor. It needs
+// no answer then.
 static void turn_away(struct network *network, const struct introduction *introduction)
 {
     const struct node_met *met = &introduction->met;

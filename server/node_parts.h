@@ -114,9 +114,9 @@ struct node {
     struct roster roster;
 };
 
-// A node that others cannot reach has neither network nor courier. Nobody can join it, so it is the only voter for as
-// long as it runs, and what it has executed is the newest that there is. One that can be reached may get a second
-// voter at any time: it asks for every read whether it still leads, also while it is the only one.
+// A node that others cannot reach has neither network nor courier. No node can join it, so it stays
+// the only voter, and its state is the newest. A reachable node can get a second voter at any time,
+// so it checks for every read that it still leads, even while it is the only one.
 static inline bool node_is_alone(const struct node *node)
 {
     return node->network == NULL;
