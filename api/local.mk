@@ -58,8 +58,10 @@ api_libapi_a_SOURCES = \
 	api/resources/acl.c \
 	api/resources/history.c api/resources/history.h \
 	api/resources/history_erase.c \
+	api/resources/history_fold.c api/resources/history_fold.h \
 	api/resources/history_kept.c \
 	api/resources/history_revert.c \
+	api/resources/history_summary.c \
 	api/resources/history_trail.c api/resources/history_trail.h \
 	api/resources/json_merge.c api/resources/json_merge.h \
 	api/resources/leader.c \
@@ -88,6 +90,7 @@ api_libapi_a_SOURCES = \
 	api/resources/znode_get.c \
 	api/resources/znode_list.c api/resources/znode_list.h \
 	api/resources/znode_patch.c \
+	api/resources/znode_search.c api/resources/znode_search.h \
 	api/resources/znode_write.c api/resources/znode_write.h \
 	api/watching/event.c api/watching/event.h \
 	api/watching/event_id.c api/watching/event_id.h \

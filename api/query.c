@@ -9,13 +9,14 @@
 #include <strings.h>
 
 #include "api/http/percent.h"
+#include "base/needle.h"
 #include "base/text.h"
 #include "storage/state/path.h"
 #include "storage/state/session.h"
 
 enum { NAME_MAX_BYTES = 32, LIST_MAX_BYTES = 256, NEAR_MISS_EDITS = 2 };
 
-enum kind { FLAG, NUMBER, DURATION, CHOICE, POSITION, TEXT, PATTERN, PATHS };
+enum kind { FLAG, NUMBER, DURATION, CHOICE, POSITION, TEXT, PATTERN, SEARCH, PATHS };
 
 struct parameter {
     const char *name;
@@ -87,6 +88,8 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_TIME] = {.name = "time", .kind = NUMBER, .least = 0, .most = (INT64_C(1) << 53) - 1},
     [QUERY_SEEN] = {.name = "seen", .kind = NUMBER, .least = 0, .most = (INT64_C(1) << 53) - 1},
     [QUERY_INEXACT] = {.name = "inexact", .kind = FLAG},
+    [QUERY_CONTAINS] = {.name = "contains", .kind = SEARCH},
+    [QUERY_SUMMARY] = {.name = "summary", .kind = FLAG},
     [QUERY_DRY] = {.name = "dry", .kind = FLAG},
     [QUERY_ADD] = {.name = "add",
                    .kind = NUMBER,
@@ -260,6 +263,18 @@ static enum error check_pattern(const struct parameter *parameter, const char *t
         parameter->name, text, ZNODE_NAME_MAX);
 }
 
+static enum error check_search(const struct parameter *parameter, const char *text,
+                               struct problem *problem)
+{
+    size_t length = strlen(text);
+
+    if (length > 0 && length <= NEEDLE_MAX_BYTES)
+        return ERROR_OK;
+    return problem_set(problem, ERROR_BAD_QUERY,
+                       "\"%s\" has %zu bytes; it must be a text of 1 to %d bytes", parameter->name,
+                       length, NEEDLE_MAX_BYTES);
+}
+
 static enum error refuse_choice(const struct parameter *parameter, const char *text,
                                 struct problem *problem)
 {
@@ -310,6 +325,8 @@ static enum error parse_value(struct query *query, const struct parameter *param
         return ERROR_OK;
     case PATTERN:
         return check_pattern(parameter, text, problem);
+    case SEARCH:
+        return check_search(parameter, text, problem);
     }
     return ERROR_OK;
 }
@@ -350,6 +367,8 @@ static struct buffer *room_for(struct query *query, enum kind kind)
 {
     if (kind == TEXT)
         return &query->text;
+    if (kind == SEARCH)
+        return &query->contains;
     return kind == PATTERN ? &query->match : &query->scratch;
 }
 
@@ -385,6 +404,7 @@ enum error query_parse(struct query *query, const char *text, size_t length, uin
     query->since = (struct event_id){0};
     buffer_clear(&query->text);
     buffer_clear(&query->match);
+    buffer_clear(&query->contains);
     buffer_clear(&query->paths);
     while (text < end && error == ERROR_OK) {
         const char *next = memchr(text, '&', (size_t)(end - text));
@@ -400,6 +420,7 @@ void query_deinit(struct query *query)
 {
     buffer_deinit(&query->text);
     buffer_deinit(&query->match);
+    buffer_deinit(&query->contains);
     buffer_deinit(&query->paths);
     buffer_deinit(&query->scratch);
 }

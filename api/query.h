@@ -52,6 +52,8 @@ enum query_name {
     QUERY_TIME,
     QUERY_SEEN,
     QUERY_INEXACT,
+    QUERY_CONTAINS,
+    QUERY_SUMMARY,
     QUERY_COUNT
 };
 
@@ -72,6 +74,7 @@ struct query {
     struct event_id since;  // value of `since`
     struct buffer text;     // decoded value of `cursor` or `user`, owned
     struct buffer match;    // decoded value of `match`, owned
+    struct buffer contains; // decoded value of `contains`, owned
     struct buffer paths;    // decoded values of `path`, a NUL behind each; owned
     struct buffer scratch;  // while parsing; owned
 };

@@ -105,14 +105,20 @@ void reply_write_origin(struct json_writer *json, const struct znode *node)
         acl_json_write(json, node->acl, node->administered);
 }
 
-void reply_write_export(struct json_writer *json, const struct znode *node,
-                        enum encoding_kind encoding)
+void reply_write_export_members(struct json_writer *json, const struct znode *node,
+                                enum encoding_kind encoding)
 {
-    json_open(json, '{');
     json_member_text(json, "path", node->name, node->name_length);
     write_exported_data(json, node, encoding);
     reply_write_origin(json, node);
     reply_write_stat(json, &node->stat);
+}
+
+void reply_write_export(struct json_writer *json, const struct znode *node,
+                        enum encoding_kind encoding)
+{
+    json_open(json, '{');
+    reply_write_export_members(json, node, encoding);
     json_close(json, '}');
 }
 

@@ -17,6 +17,9 @@ void reply_write_origin(struct json_writer *json, const struct znode *node);
 // and its stat. node->name is the path.
 void reply_write_export(struct json_writer *json, const struct znode *node,
                         enum encoding_kind encoding);
+// Writes the members of that object into an open one.
+void reply_write_export_members(struct json_writer *json, const struct znode *node,
+                                enum encoding_kind encoding);
 // Writes what stands in a list for a znode that the reader may not see.
 void reply_write_denied(struct json_writer *json, const char *path, size_t length);
 // The stat as an RFC 8941 dictionary, for replies whose body is not JSON.

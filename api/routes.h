@@ -9,7 +9,7 @@
 #define QUERIES_READ                                                                               \
     (QUERY_BIT(RAW) | QUERY_BIT(VIEW) | QUERY_BIT(DETAIL) | QUERY_BIT(ENCODING) |                  \
      QUERY_BIT(DEPTH) | QUERY_BIT(MATCH) | QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR) |                  \
-     QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
+     QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID) | QUERY_BIT(CONTAINS))
 #define QUERIES_POLL (QUERIES_READ | QUERY_BIT(AT) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE))
 #define QUERIES_WATCH                                                                              \
     (QUERY_BIT(RECURSIVE) | QUERY_BIT(INITIAL) | QUERY_BIT(DATA) | QUERY_BIT(SINCE) |              \
@@ -21,7 +21,8 @@
      QUERY_BIT(PARENTS))
 #define QUERIES_LIST                                                                               \
     (QUERY_BIT(LIMIT) | QUERY_BIT(CURSOR) | QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
-#define QUERIES_HISTORY (QUERIES_LIST | QUERY_BIT(SINCE) | QUERY_BIT(AT))
+#define QUERIES_HISTORY                                                                            \
+    (QUERIES_LIST | QUERY_BIT(SINCE) | QUERY_BIT(AT) | QUERY_BIT(SUMMARY) | QUERY_BIT(TIME))
 #define QUERIES_REVERT                                                                             \
     (QUERY_BIT(AT) | QUERY_BIT(TIME) | QUERY_BIT(LAST) | QUERY_BIT(SEEN) | QUERY_BIT(INEXACT) |    \
      QUERY_BIT(LIMIT) | QUERY_BIT(DRY))

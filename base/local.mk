@@ -21,6 +21,7 @@ base_libbase_a_SOURCES = \
 	base/map.c base/map.h \
 	base/memory.c base/memory.h \
 	base/metrics.c base/metrics.h \
+	base/needle.c base/needle.h \
 	base/random.c base/random.h \
 	base/secret_file.c base/secret_file.h \
 	base/text.c base/text.h \

@@ -50,3 +50,12 @@ bool utf8_valid(const void *text, size_t length)
     }
     return true;
 }
+
+size_t utf8_back(const void *text, size_t offset, size_t count)
+{
+    const uint8_t *bytes = text;
+
+    while (offset > 0 && count > 0)
+        count -= !utf8_continues(bytes[--offset]);
+    return offset;
+}

@@ -10,3 +10,10 @@ bool utf8_valid(const void *text, size_t length);
 // Decodes the code point at *at and moves *at behind it. Returns false, with *at unmoved, when the
 // bytes are not valid UTF-8. Requires *at < end.
 bool utf8_next(const uint8_t **at, const uint8_t *end, uint32_t *code_point);
+// Whether the byte is part of a character, but not its first byte.
+static inline bool utf8_continues(uint8_t byte)
+{
+    return (byte & 0xc0) == 0x80;
+}
+// Returns the offset that is `count` characters before `offset`, or 0 if there are fewer.
+size_t utf8_back(const void *text, size_t offset, size_t count);

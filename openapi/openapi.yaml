@@ -445,6 +445,8 @@ paths:
               schema: {$ref: '#/components/schemas/Cluster'}
               example:
                 cluster_id: 8f1c2a5be7d04b6f9a3e5c7d9b1f3a5c
+                name: prod
+                colour: red
                 node: 1
                 leader: 2
                 ballot: '3.2'
@@ -455,7 +457,7 @@ paths:
                 members:
                   - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
-                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has heard nothing of it for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: 0.398, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has heard nothing of it for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
                 upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: true, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -1781,6 +1783,19 @@ paths:
             may go back further.
           schema: {type: integer, minimum: 0}
           example: 812
+        - name: summary
+          in: query
+          description: |
+            Returns a summary for people in one reply, instead of a page; see `HistorySummary`. It covers the period
+            `since` before `time`. It excludes `cursor` and `at`, and `since` must be a duration. Without `since`, the
+            period is as long as the histories.
+          allowEmptyValue: true
+          schema: {$ref: '#/components/schemas/Flag'}
+        - name: time
+          in: query
+          description: The end of the period, in milliseconds since 1970. The default is now. Only with `summary`.
+          schema: {type: integer, minimum: 0}
+          example: 1763800000000
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Consistency'
@@ -1789,7 +1804,7 @@ paths:
         - $ref: '#/components/parameters/Prefer'
       responses: &history_responses
         '200':
-          description: One page, newest change first. It has `next` if and only if there are more pages.
+          description: One page or a summary, newest change first. A page has `next` if and only if there are more pages.
           headers:
             X-Zxid: {$ref: '#/components/headers/X-Zxid'}
             X-Node: {$ref: '#/components/headers/X-Node'}
@@ -1800,7 +1815,10 @@ paths:
             X-Staleness-Ms: {$ref: '#/components/headers/X-Staleness-Ms'}
           content:
             application/json:
-              schema: {$ref: '#/components/schemas/HistoryPage'}
+              schema:
+                anyOf:
+                  - $ref: '#/components/schemas/HistoryPage'
+                  - $ref: '#/components/schemas/HistorySummary'
               example:
                 path: /config
                 from: 812
@@ -3122,6 +3140,7 @@ paths:
         - $ref: '#/components/parameters/Detail'
         - $ref: '#/components/parameters/Depth'
         - $ref: '#/components/parameters/Match'
+        - $ref: '#/components/parameters/Contains'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Consistency'
@@ -3234,6 +3253,7 @@ paths:
         - $ref: '#/components/parameters/Detail'
         - $ref: '#/components/parameters/Depth'
         - $ref: '#/components/parameters/Match'
+        - $ref: '#/components/parameters/Contains'
         - $ref: '#/components/parameters/Limit'
         - $ref: '#/components/parameters/Cursor'
         - $ref: '#/components/parameters/Consistency'
@@ -3649,6 +3669,19 @@ components:
         `next`. Only with `view=children` and `view=tree`, and not with JSON lines.
       schema: {type: string, pattern: '^[^/]+$', maxLength: 500}
       example: job-*
+    Contains:
+      name: contains
+      in: query
+      description: |
+        Lists only znodes whose path or value contains this text of 1 to 500 bytes, ignoring case. A path counts only if
+        the match reaches into the znode's own name. `FoundNode` describes the items. Case is ignored for the usual
+        Latin, Greek, Cyrillic and Armenian letters.
+
+        The search leaves out znodes that you may not read, and `/zookeeper` unless it starts there. A page also ends
+        after it has searched 4 MiB or taken 20 ms, so it can be empty and still have `next`. Only with `view=tree`,
+        and not with JSON lines.
+      schema: {type: string, minLength: 1, maxLength: 500}
+      example: review_above
     Cursor:
       name: cursor
       in: query
@@ -4191,6 +4224,25 @@ components:
         data: {$ref: '#/components/schemas/Data'}
         encoding: {$ref: '#/components/schemas/DataEncoding'}
         stat: {$ref: '#/components/schemas/Stat'}
+    FoundNode:
+      type: object
+      description: |
+        A znode that `contains` has found. It has `in_path`, or `line` and `excerpt`, or all three. With `detail=data`
+        it also has the members of `ExportedNode`.
+      required: [path, stat]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        stat: {$ref: '#/components/schemas/Stat'}
+        in_path: {const: true, description: The path contains the text.}
+        line: {type: integer, minimum: 1, description: 'The line of the value in which the first match starts, counted from 1.'}
+        excerpt: {type: string, description: 'That line, cut to at most 200 bytes around the match. Bytes that are not UTF-8 appear as U+FFFD.'}
+        data: {$ref: '#/components/schemas/Data'}
+        encoding: {$ref: '#/components/schemas/DataEncoding'}
+        ephemeral: {const: true}
+        container: {const: true}
+        ttl_ms: {type: integer, minimum: 1}
+        next_sequence: {$ref: '#/components/schemas/NextSequence'}
+        acl: {$ref: '#/components/schemas/Acl'}
     Next:
       type: string
       description: The `cursor` for the next page. Every page except the last has one.
@@ -4226,6 +4278,7 @@ components:
             anyOf:
               - $ref: '#/components/schemas/ListedNode'
               - $ref: '#/components/schemas/ExportedNode'
+              - $ref: '#/components/schemas/FoundNode'
               - $ref: '#/components/schemas/DeniedNode'
         next: {$ref: '#/components/schemas/Next'}
     UserName:
@@ -4661,6 +4714,44 @@ components:
               data_omitted: {type: boolean, description: The value that the change replaced has been erased.}
               encoding: {$ref: '#/components/schemas/DataEncoding'}
         next: {$ref: '#/components/schemas/Next'}
+    HistorySummary:
+      type: object
+      description: |
+        The changes of lasting znodes in a period. It leaves out ephemeral znodes, entries of locks and members of
+        groups. It also leaves out containers and znodes with a time to live, if the history records that. Writes of
+        the same value and the empty parents of a new lock or container are left out too.
+
+        It lists the newest 20 changes of the requested znode, and the newest 3 of each znode below it. It lists at most
+        10 children of each parent.
+      required: [path, complete, from_time, changes, left_out]
+      properties:
+        path: {$ref: '#/components/schemas/Path'}
+        complete: {type: boolean, description: Whether `from_time` covers the whole period.}
+        from_time: {type: integer, minimum: 0, description: 'No change is missing from this time on, in milliseconds since 1970. If `complete`, it is the start of the period.'}
+        changes:
+          type: array
+          items:
+            type: object
+            required: [zxid, time, event, path, version]
+            properties:
+              zxid: {$ref: '#/components/schemas/Zxid'}
+              time: {type: integer, description: 'When the change happened, in milliseconds since 1970.', minimum: 0}
+              user: {type: string, description: 'The user who made the change, if the client was authenticated.'}
+              event: {enum: [created, changed, deleted]}
+              path: {$ref: '#/components/schemas/Path'}
+              version: {type: integer, description: 'The version after the change. For a deleted znode, its last version.'}
+              before: {$ref: '#/components/schemas/SummaryValue', description: The value before the change.}
+              after: {$ref: '#/components/schemas/SummaryValue', description: The value after the change.}
+              earlier: {type: integer, minimum: 1, description: 'On the oldest listed change of a znode: the number of its changes in the period that are not listed.'}
+              others: {type: integer, minimum: 1, description: 'On the oldest listed change of the children of a parent: the number of changes of further children.'}
+        left_out: {type: integer, minimum: 0, description: 'The number of changes that `limit` or the size of the reply has cut off, and that neither `earlier` nor `others` counts.'}
+    SummaryValue:
+      type: object
+      description: A value in a summary. Present if a history or the tree has the value, it has at most 20,000 bytes, and the reply has room for it.
+      required: [data, encoding]
+      properties:
+        data: {$ref: '#/components/schemas/Data'}
+        encoding: {$ref: '#/components/schemas/DataEncoding'}
     SessionId:
       type: string
       description: The id of a session or token. It is the zxid that created it, in hexadecimal. An adopted session keeps the id that ZooKeeper gave it.
@@ -4822,6 +4913,8 @@ components:
       required: [cluster_id, node, leader, ballot, config_epoch, zxid, voters, tolerates, members, upgrade, warnings]
       properties:
         cluster_id: {type: string, pattern: '^[0-9a-f]{32}$', description: 'A random id, chosen when the cluster was created.'}
+        name: {type: [string, 'null'], description: The name of the cluster from this node's `--cluster-name`. Null if it is not set.}
+        colour: {enum: [red, orange, yellow, green, blue, purple, grey, null], description: The colour of the cluster from this node's `--cluster-name`. Null if it is not set.}
         node: {type: integer, minimum: 0, description: The number of the node that replied. It is 0 while the node is joining and has no number yet.}
         leader: {type: [integer, 'null'], minimum: 1, description: The number of the leader. Null while this node has no contact with a leader.}
         ballot: {type: string, pattern: '^[0-9]+\.[0-9]+$', description: The round and node number of the highest ballot that this node takes part in. The round increases with every change of leader.}
@@ -4848,7 +4941,7 @@ components:
         replaced_in_ms: {type: [integer, 'null'], minimum: 0, description: 'The time until a spare replaces this voter if it still does not respond (`--replace-after`). Null while the member responds, or if no spare is ready.'}
         zxid: {$ref: '#/components/schemas/Zxid', description: The zxid of the member's state.}
         lag_zxids: {type: integer, minimum: 0, description: How many zxids the member is behind the most advanced member.}
-        rtt_ms: {type: [number, 'null'], minimum: 0, description: 'The round-trip time from this node to the member. Null for this node itself, or if unknown.'}
+        rtt_ms: {type: [number, 'null'], minimum: 0, description: 'The round-trip time from this node to the member. Null for this node itself, and while this node does not hear the member. The other figures of such a member are from its last report.'}
         disk_full: {type: boolean, description: 'Whether the member accepts only reads and deletes, because its disk is nearly full.'}
         disk_free_bytes: {type: [integer, 'null'], minimum: 0, description: 'The free space on the file system of the member''s data directory. On btrfs, the recent growth of the database is deducted. Null if unknown.'}
         state_differs: {type: boolean, description: 'Whether the member had other data than this node at the same point of the log. `warnings` says which of them is probably wrong.'}

@@ -7,7 +7,6 @@
 
 #include "api/read.h"
 #include "api/reply.h"
-#include "api/resources/handlers.h"
 #include "api/resources/history.h"
 #include "api/resources/list_page.h"
 #include "api/visible.h"
@@ -15,6 +14,7 @@
 #include "base/clock.h"
 #include "storage/state/history.h"
 #include "storage/state/path.h"
+#include "storage/state/places.h"
 
 enum {
     ITEMS_DEFAULT = 100,
@@ -46,7 +46,7 @@ static bool is_before(const struct history_place *place, uint64_t zxid, uint32_t
     return zxid < place->zxid || (zxid == place->zxid && index < place->index);
 }
 
-static bool is_shown(const struct request *request, const char *path, size_t length)
+bool history_is_shown(const struct request *request, const char *path, size_t length)
 {
     return path_is_within(path, length, request_path(request), request->path_length) &&
            !visible_is_hidden(&request->asker.principal, request->path_length, path, length);
@@ -61,8 +61,7 @@ static bool is_full(const struct history_page *page)
             request->reply.body.length >= request->service->limits.page_bytes);
 }
 
-// Opens an object with what every change tells.
-static void open_item(struct json_writer *json, const struct change *change)
+void history_open_item(struct json_writer *json, const struct change *change)
 {
     json_open(json, '{');
     json_member_number(json, "zxid", change->zxid);
@@ -73,6 +72,28 @@ static void open_item(struct json_writer *json, const struct change *change)
 }
 
 // ---- The history of the watchers ----------------------------------------------------------------
+
+bool history_names_entry(const struct change *change)
+{
+    const char *name = (const char *)memrchr(change->path, '/', change->path_length) + 1;
+    size_t length = change->path_length - (size_t)(name - change->path);
+    char ours[PLACE_NAME_MAX];
+    struct place_name place;
+
+    return place_name_read(name, length, &place) && place_name_write(ours, &place) == length &&
+           memcmp(ours, name, length) == 0;
+}
+
+// An entry with a ttl has no owner. Once it is gone, only its name shows what it was.
+bool history_is_ephemeral(struct view *view, const struct change *change)
+{
+    struct znode now;
+
+    return change->stat.owner != 0 ||
+           (history_names_entry(change) &&
+            (view_get(view, change->path, change->path_length, false, &now) != ERROR_OK ||
+             now.place));
+}
 
 // A page is put together from windows of zxids. Each is read twice, from old to new: to count its
 // changes, and to write those that there is room for.
@@ -94,7 +115,7 @@ static void write_change(struct window *window, const struct change *change)
     struct json_writer json = {.into = window->items};
 
     buffer_u64(&window->offsets, window->items->length);
-    open_item(&json, change);
+    history_open_item(&json, change);
     json_close(&json, '}');
 }
 
@@ -107,7 +128,8 @@ static bool visit(void *context, const struct change *change)
     if (!is_before(&window->page->before, change->zxid, window->index))
         return false;
     window->looked++;
-    if (change->hidden || !is_shown(window->page->request, change->path, change->path_length))
+    if (change->hidden ||
+        !history_is_shown(window->page->request, change->path, change->path_length))
         return true;
     if (window->items == NULL)
         buffer_u32(&window->lengths, (uint32_t)change->path_length);
@@ -214,7 +236,7 @@ static bool collect(void *context, const struct past_change *change)
         return false;
     collection->reaches_back |= change->time_ms < page->since_ms;
     if (change->hidden || change->time_ms < page->since_ms ||
-        !is_shown(page->request, change->path, change->path_length))
+        !history_is_shown(page->request, change->path, change->path_length))
         return true;
     buffer_u64(&collection->places, change->zxid);
     buffer_u32(&collection->places, change->index);
@@ -222,15 +244,18 @@ static bool collect(void *context, const struct past_change *change)
 }
 
 // Versions wrap and leave out -1.
-static int32_t version_behind(const struct past_change *change)
+int32_t history_next_version(int32_t version)
+{
+    return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
+}
+
+int32_t history_version_after(const struct past_change *change)
 {
     int32_t version = change->before.stat.version;
 
     if (change->kind == CHANGE_DELETED)
         return version;
-    if (change->kind == CHANGE_CREATED)
-        return 0;
-    return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
+    return change->kind == CHANGE_CREATED ? 0 : history_next_version(version);
 }
 
 static void write_kept(struct history_page *page, const struct past_change *change)
@@ -243,9 +268,9 @@ static void write_kept(struct history_page *page, const struct past_change *chan
                                 .kind = change->kind,
                                 .path = change->path,
                                 .path_length = change->path_length,
-                                .stat.version = version_behind(change)};
+                                .stat.version = history_version_after(change)};
 
-    open_item(&json, &item);
+    history_open_item(&json, &item);
     if (change->erased) {
         json_member_boolean(&json, "data_omitted", true);
     } else if (change->kind != CHANGE_CREATED) {
@@ -310,9 +335,9 @@ static bool read_cursor(struct buffer *text, struct history_place *before)
            (size_t)end == text->length - 1 && before->zxid > 0;
 }
 
-static enum error page_of(struct history_page *page, struct problem *problem)
+enum error history_parse(const struct request *request, struct list_page *list,
+                         struct problem *problem)
 {
-    const struct request *request = page->request;
     const struct query *query = &request->query;
 
     if (request->trailing_slash)
@@ -320,10 +345,22 @@ static enum error page_of(struct history_page *page, struct problem *problem)
     if (query->since.has_tag && query->since.tag != request->service->cluster_tag)
         return problem_set(problem, ERROR_FUTURE_POSITION,
                            "\"since\" is a position of another cluster");
-    if (list_page_parse(request, &page->list, problem) != ERROR_OK)
+    if (list_page_parse(request, list, problem) != ERROR_OK)
         return problem->error;
-    if (!query_has(query, QUERY_LIMIT) && page->list.most > ITEMS_DEFAULT)
-        page->list.most = ITEMS_DEFAULT;
+    if (!query_has(query, QUERY_LIMIT) && list->most > ITEMS_DEFAULT)
+        list->most = ITEMS_DEFAULT;
+    return ERROR_OK;
+}
+
+static enum error page_of(struct history_page *page, struct problem *problem)
+{
+    const struct query *query = &page->request->query;
+
+    if (query_has(query, QUERY_TIME))
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "\"time\" needs \"summary\"; a page ends at the zxid in \"at\"");
+    if (history_parse(page->request, &page->list, problem) != ERROR_OK)
+        return problem->error;
     if (query_has(query, QUERY_CURSOR) && !read_cursor(&page->list.after, &page->before))
         return problem_set(problem, ERROR_BAD_QUERY,
                            "\"cursor\" is not the \"next\" of a page of this list");
@@ -408,7 +445,7 @@ static void answer(struct request *request, struct view *view)
         reply_problem(request, &(struct problem){.error = error});
 }
 
-void history_get(struct request *request)
+void history_page_get(struct request *request)
 {
     struct history_page *page = request_keep(request, sizeof *page, page_deinit);
     struct problem problem = {0};

@@ -10,7 +10,6 @@
 #include "api/resources/history.h"
 #include "api/visible.h"
 #include "storage/state/path.h"
-#include "storage/state/places.h"
 
 // The watchers' history stores paths in a shortened form, so its limit does not bound the trail.
 enum { TRAIL_BYTES_MAX = 64 << 20 };
@@ -75,23 +74,6 @@ static bool take_kept(void *context, const struct past_change *change)
            add_step(scan->trail, &step, change->path, change->path_length);
 }
 
-// An entry with a ttl has no owner. Once it is gone, only its name shows what it was.
-static bool is_ephemeral(struct view *view, const struct change *change)
-{
-    const char *name = (const char *)memrchr(change->path, '/', change->path_length) + 1;
-    size_t length = change->path_length - (size_t)(name - change->path);
-    char ours[PLACE_NAME_MAX];
-    struct place_name place;
-    struct znode now;
-
-    if (change->stat.owner != 0)
-        return true;
-    return place_name_read(name, length, &place) && place_name_write(ours, &place) == length &&
-           memcmp(ours, name, length) == 0 &&
-           (view_get(view, change->path, change->path_length, false, &now) != ERROR_OK ||
-            now.place);
-}
-
 static bool take_watched(void *context, const struct change *change)
 {
     struct scan *scan = context;
@@ -99,7 +81,7 @@ static bool take_watched(void *context, const struct change *change)
     const struct stat_fields *stat = &change->stat;
 
     if (!look_at(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
-        is_ephemeral(trail->view, change))
+        history_is_ephemeral(trail->view, change))
         return true;
     struct trail_step step = {
         .zxid = change->zxid,

@@ -26,6 +26,8 @@ static enum error check_fits(const struct request *request, enum view_kind view,
         return problem_set(problem, ERROR_BAD_QUERY, "\"detail\" needs view=children or view=tree");
     if (view != VIEW_TREE && query_has(query, QUERY_DEPTH))
         return problem_set(problem, ERROR_BAD_QUERY, "\"depth\" needs view=tree");
+    if (view != VIEW_TREE && query_has(query, QUERY_CONTAINS))
+        return problem_set(problem, ERROR_BAD_QUERY, "\"contains\" needs view=tree");
     if (view != VIEW_DATA && query->value[QUERY_RAW])
         return problem_set(problem, ERROR_BAD_QUERY, "\"raw\" needs the data view");
     bool data = view == VIEW_DATA || query->value[QUERY_DETAIL] == DETAIL_DATA;
@@ -37,11 +39,10 @@ static enum error check_fits(const struct request *request, enum view_kind view,
                            "\"at\" is for one znode: it takes neither a list nor \"wait\"");
     if (list && znode_export_wanted(request) &&
         (query_has(query, QUERY_LIMIT) || query_has(query, QUERY_CURSOR) ||
-         query_has(query, QUERY_MATCH)))
-        return problem_set(
-            problem, ERROR_BAD_QUERY,
-            "JSON lines are the whole subtree: \"limit\", \"cursor\" and \"match\" need "
-            "Accept: application/json");
+         query_has(query, QUERY_MATCH) || query_has(query, QUERY_CONTAINS)))
+        return problem_set(problem, ERROR_BAD_QUERY,
+                           "JSON lines are the whole subtree: \"limit\", \"cursor\", \"match\" and "
+                           "\"contains\" need Accept: application/json");
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
     return ERROR_OK;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A page ends after `limit` items, behind the item that makes it larger than page_bytes, or when enough names were
-// compared with `match`. Names and details of children are two arrays, so the second grows beside the first.
+// A page ends after `limit` items, after the item that makes it larger than page_bytes, or when
+// `match` or `contains` has done enough work. Names and details of children are two arrays, so the
+// second grows beside the first.
 #include "api/resources/znode_list.h"
 
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "api/resources/glob.h"
 #include "api/resources/list_page.h"
 #include "api/resources/znode_export.h"
+#include "api/resources/znode_search.h"
 #include "api/visible.h"
 #include "api/watching/poll.h"
 #include "storage/state/path.h"
@@ -29,6 +31,7 @@ struct page {
     struct list_page list;    // its `last` may also be a name that did not match
     struct buffer path;       // of the item that is written
     struct glob glob;         // `match`; an empty pattern: none
+    struct search *search;    // `contains`, or NULL; valid only during the walk
     bool past;                // children: no name from here on matches
     bool children;
     bool with_nodes;
@@ -107,20 +110,22 @@ static void write_node(struct page *page, const struct znode *node, bool denied)
 {
     enum encoding_kind encoding = (enum encoding_kind)page->request->query.value[QUERY_ENCODING];
 
-    if (!denied && !page->children && page->with_data) {
-        reply_write_export(&page->nodes, node, encoding);
-        return;
-    }
     find_path(page, node);
     if (denied) {
         reply_write_denied(&page->nodes, (const char *)page->path.data, page->path.length);
         return;
     }
     json_open(&page->nodes, '{');
-    json_member_text(&page->nodes, "path", page->path.data, page->path.length);
-    if (page->with_data)
-        reply_write_data(&page->nodes, node, encoding);
-    reply_write_stat(&page->nodes, &node->stat);
+    if (!page->children && page->with_data) {
+        reply_write_export_members(&page->nodes, node, encoding);
+    } else {
+        json_member_text(&page->nodes, "path", page->path.data, page->path.length);
+        if (page->with_data)
+            reply_write_data(&page->nodes, node, encoding);
+        reply_write_stat(&page->nodes, &node->stat);
+    }
+    if (page->search != NULL)
+        search_write_members(page->search, &page->nodes, node);
     json_close(&page->nodes, '}');
 }
 
@@ -151,6 +156,19 @@ static bool effort_spent(const struct page *page)
 }
 
 // Refuses the node that does not fit any more, so that `next` is given only when there is more.
+static bool take(struct page *page, const struct znode *node, bool denied)
+{
+    if (page_full(page))
+        return end_before(page, node);
+    if (page->children)
+        json_text(&page->names, node->name, node->name_length);
+    if (page->with_nodes)
+        write_node(page, node, denied);
+    note_last(page, node);
+    page->list.count++;
+    return true;
+}
+
 static bool visit(void *context, const struct znode *node, bool denied)
 {
     struct page *page = context;
@@ -167,14 +185,24 @@ static bool visit(void *context, const struct znode *node, bool denied)
     if (!page->children && page->with_data &&
         !znode_is_exported(request_path(request), request->path_length, node))
         return true;
-    if (page_full(page))
+    return take(page, node, denied);
+}
+
+// A search sees the znodes that an export shows. The
+// cursor can name a denied znode, as in every listing.
+static bool visit_searching(void *context, const struct znode *node, bool denied)
+{
+    struct page *page = context;
+    const struct request *request = page->request;
+
+    if (!znode_is_exported(request_path(request), request->path_length, node))
+        return true;
+    if (effort_spent(page) || !search_admits(page->search, node, denied))
         return end_before(page, node);
-    if (page->children)
-        json_text(&page->names, node->name, node->name_length);
-    if (page->with_nodes)
-        write_node(page, node, denied);
+    if (!denied && (page->glob.length == 0 || matches(page, node)) &&
+        search_matches(page->search, node))
+        return take(page, node, false);
     note_last(page, node);
-    page->list.count++;
     return true;
 }
 
@@ -258,13 +286,29 @@ static enum error walk_tree(struct page *page, struct view *view, struct znode *
         .top = request_path(request),
         .top_length = request->path_length,
         .depth = query_has(query, QUERY_DEPTH) ? (uint32_t)query->value[QUERY_DEPTH] : UINT32_MAX,
-        .with_data = page->with_data,
-        .visit = visit,
+        .with_data = page->with_data || page->search != NULL,
+        .visit = page->search != NULL ? visit_searching : visit,
         .context = page};
 
     enum error error = view_get(view, tree.top, tree.top_length, false, top);
     return error != ERROR_OK ? error
                              : visible_list(&tree, view, &page->list.after, &page->list.more);
+}
+
+static enum error walk(struct page *page, struct view *view, struct znode *top)
+{
+    const struct query *query = &page->request->query;
+    struct search search;
+
+    if (page->children)
+        return walk_children(page, view, top);
+    if (query_has(query, QUERY_CONTAINS)) {
+        search_begin(&search, query->contains.data, query->contains.length - 1);
+        page->search = &search;
+    }
+    enum error error = walk_tree(page, view, top);
+    page->search = NULL;
+    return error;
 }
 
 static void answer(struct request *request, struct view *view)
@@ -275,8 +319,7 @@ static void answer(struct request *request, struct view *view)
 
     bool tagged = page->children && !page->with_nodes;
     struct json_writer json = begin_document(page);
-    problem.error =
-        page->children ? walk_children(page, view, &parent) : walk_tree(page, view, &parent);
+    problem.error = walk(page, view, &parent);
     if (problem.error == ERROR_NO_NODE)
         problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
     if (problem.error != ERROR_OK) {

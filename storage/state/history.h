@@ -97,6 +97,9 @@ struct kept_history {
 // The chosen history that the path belongs to. Errors: MISSING, CORRUPT.
 enum error view_past_of(struct view *view, const char *path, size_t length,
                         struct kept_history *history);
+// Visits all chosen histories. `top` has history->path_length bytes. Errors: CORRUPT.
+typedef void (*recorded_visit)(void *context, const struct kept_history *history, const char *top);
+enum error view_recorded_pasts(struct view *view, recorded_visit visit, void *context);
 // Errors: MISSING (no znode has changed under format 19), CORRUPT.
 enum error view_default_past(struct view *view, struct kept_history *history);
 // The changes of a history behind a zxid, in order and without values, until visit returns false. Errors: CORRUPT.

@@ -367,6 +367,12 @@ enum error past_execute(struct tree *tree, const struct op *op, const struct sta
 
 // ---- Reading -----------------------------------------------------------------------------------
 
+static struct kept_history history_of(const struct past_line *line)
+{
+    return (struct kept_history){
+        .id = line->id, .from = line->from, .path_length = line->path.length};
+}
+
 // Without a path, it describes the default history.
 static enum error describe(struct view *view, const char *path, size_t length,
                            struct kept_history *history)
@@ -378,8 +384,7 @@ static enum error describe(struct view *view, const char *path, size_t length,
     if (error == ERROR_OK && (line == NULL || line->id == 0))
         error = ERROR_MISSING;
     if (error == ERROR_OK)
-        *history = (struct kept_history){
-            .id = line->id, .from = line->from, .path_length = line->path.length};
+        *history = history_of(line);
     past_deinit(&lines);
     return error;
 }
@@ -388,6 +393,19 @@ enum error view_past_of(struct view *view, const char *path, size_t length,
                         struct kept_history *history)
 {
     return describe(view, path, length, history);
+}
+
+enum error view_recorded_pasts(struct view *view, recorded_visit visit, void *context)
+{
+    struct past_lines lines = {0};
+    enum error error = read_lines(&view->transaction, &lines);
+
+    for (size_t i = 0; i < lines.count && error == ERROR_OK; i++) {
+        const struct kept_history history = history_of(&lines.line[i]);
+        visit(context, &history, (const char *)lines.line[i].path.data);
+    }
+    past_deinit(&lines);
+    return error;
 }
 
 enum error view_default_past(struct view *view, struct kept_history *history)

@@ -136,6 +136,8 @@ def reply_schema(method, url, media):
         schema = resolve(response).get('content', {}).get(media, {}).get('schema', {})
         if code[0] != '2' or not schema:
             continue
+        if 'anyOf' in schema and url.startswith('/v1/history'):
+            return 'HistorySummary' if query.get('summary', '0').lower() in ('', '1', 'true') else 'HistoryPage'
         if 'anyOf' in schema:
             return {'data': 'Node', 'stat': 'StatReply', 'children': 'ChildrenPage',
                     'tree': 'TreePage'}[query.get('view', 'data')]

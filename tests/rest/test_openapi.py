@@ -163,11 +163,12 @@ ACCEPTED = {'view': 'stat', 'raw': '', 'encoding': 'base64', 'detail': 'stat&vie
             'verbose': '', 'wait': '0s', 'since': '0&wait=0s', 'initial': '', 'data': '', 'path': '/',
             'ephemeral': '', 'container': '', 'ttl': '1h', 'grace': '500ms', 'match': '*&view=children',
             'sample': '20', 'shared': '', 'slots': '2', 'timeout': '5s', 'token': '1', 'add': '1', 'user': 'web',
-            'at': '0', 'dry': 'true'}
+            'at': '0', 'dry': 'true', 'contains': 'a&view=tree', 'summary': '&since=24h'}
 ACCEPTED_BY_PATCH = {'raw': '&add=1'}
 ACCEPTED_BY_WATCH = {'since': '0'}
 ACCEPTED_BY_HISTORY = {'since': '0', 'limit': '5&at=0', 'dry': '&at=0', 'time': '0&dry', 'last': '&dry', 'seen': '0&at=0&dry',
                        'inexact': '&at=0&dry'}
+ACCEPTED_BY_HISTORY_GET = {**ACCEPTED_BY_HISTORY, 'time': '0&summary&since=24h'}
 ACCEPTED_BY_DELETE = {'limit': '5&recursive'}
 ACCEPTED_BY_PLAIN_LISTS = {'limit': '5'}
 PLAIN_LISTS = ('/v1/sessions', '/v1/sessions/{id}', '/v1/locks', '/v1/users', '/v1/quotas')
@@ -205,6 +206,7 @@ def test_every_documented_parameter_is_known(api, top, template, method, name):
         value = page['next'] + '&view=children'
     else:
         special = ACCEPTED_BY_WATCH if 'watch' in template else \
+            ACCEPTED_BY_HISTORY_GET if 'history' in template and method == 'GET' else \
             ACCEPTED_BY_HISTORY if 'history' in template else \
             ACCEPTED_BY_PLAIN_LISTS if template in PLAIN_LISTS else \
             ACCEPTED_BY_GROUPS if 'groups' in template else \

@@ -20,6 +20,7 @@ ACCEPTED = dict.fromkeys([
 ], '`curlewd --help` describes the same default in other words')
 ACCEPTED["op: enum was ['check', 'create', 'set', 'delete', 'get', 'children'], is ['check', 'create', 'set', 'delete', 'set_acl', 'get',"] = \
     'a result repeats the operation of the request, so a client sees `set_acl` only if it has sent it'
+ACCEPTED['reply 200 application/json: can be HistorySummary now'] = 'only a client that sends `summary` gets it'
 
 
 def unexpected(lines, accepted):

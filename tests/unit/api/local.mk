@@ -11,6 +11,10 @@ check_PROGRAMS += tests/unit/api/resources/test_glob
 tests_unit_api_resources_test_glob_SOURCES = tests/unit/api/resources/test_glob.c $(API_CHECK)
 tests_unit_api_resources_test_glob_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/api/resources/test_znode_search
+tests_unit_api_resources_test_znode_search_SOURCES = tests/unit/api/resources/test_znode_search.c $(API_CHECK)
+tests_unit_api_resources_test_znode_search_LDADD = $(API_PARTS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/api/http/test_first_line
 tests_unit_api_http_test_first_line_SOURCES = tests/unit/api/http/test_first_line.c $(API_CHECK)
 tests_unit_api_http_test_first_line_LDADD = $(API_PARTS) $(CMOCKA_LIBS)

@@ -1,0 +1,526 @@
+// SPDX-License-Identifier: Apache-2.0
+// Each history has all changes after some zxid. A change is taken from the first one that has it:
+// the default history, a recorded one, that of watches. So the changes of a znode have no gap.
+#include "api/resources/history_fold.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/resources/history.h"
+#include "api/visible.h"
+#include "base/hash.h"
+#include "base/memory.h"
+#include "base/random.h"
+#include "storage/state/path.h"
+
+enum life { LIFE_UNKNOWN, LIFE_LASTING, LIFE_EXPIRING };
+
+// One history, read up to a zxid.
+struct scan {
+    struct fold *fold;
+    const struct fold_source *source;
+    uint64_t until;
+    enum error error;
+};
+
+static enum life life_of(const struct znode *node)
+{
+    return node->kind == ZNODE_PERSISTENT ? LIFE_LASTING : LIFE_EXPIRING;
+}
+
+// ---- The histories -------------------------------------------------------------------------------
+
+static void add_source(void *context, const struct kept_history *history, const char *top)
+{
+    struct fold *fold = context;
+    const char *path = request_path(fold->request);
+    size_t length = fold->request->path_length;
+
+    if (!path_is_within(path, length, top, history->path_length) &&
+        !path_is_within(top, history->path_length, path, length))
+        return;
+    struct fold_source *source = &fold->sources[fold->source_count++];
+    source->history = *history;
+    buffer_append(&source->top, top, history->path_length);
+}
+
+static enum error find_sources(struct fold *fold)
+{
+    struct kept_history all = {.from = view_position(fold->view)->zxid};
+    const struct kept_history watches = {.from = view_history_start(fold->view), .path_length = 1};
+
+    enum error error = view_default_past(fold->view, &all);
+    if (error == ERROR_OK)
+        add_source(fold, &all, "/");
+    if (error == ERROR_OK || error == ERROR_MISSING)
+        error = view_recorded_pasts(fold->view, add_source, fold);
+    add_source(fold, &watches, "/");
+    for (size_t i = 0; i < fold->source_count; i++)
+        fold->sources[i].until = all.from;
+    if (all.id != 0)
+        fold->sources[0].until = UINT64_MAX;
+    return error;
+}
+
+static bool covers(const struct fold_source *source, const char *path, size_t length)
+{
+    return path_is_within(path, length, (const char *)source->top.data, source->top.length);
+}
+
+static bool is_kept(const struct fold *fold, const struct change *change)
+{
+    for (size_t i = 0; i < fold->source_count; i++) {
+        const struct fold_source *source = &fold->sources[i];
+        if (source->history.id != 0 && change->zxid > source->history.from &&
+            covers(source, change->path, change->path_length))
+            return true;
+    }
+    return false;
+}
+
+// ---- Collecting changes --------------------------------------------------------------------------
+
+static struct fold_znode *znode_of(struct fold *fold, const char *path, size_t length)
+{
+    uint64_t hash = hash64(path, length, fold->seed);
+    struct fold_znode *znode;
+
+    for (struct map_link *link = map_chain(&fold->znodes, hash); link != NULL; link = link->next) {
+        znode = (struct fold_znode *)link;
+        if (znode->path_length == length && memcmp(znode->path, path, length) == 0)
+            return znode;
+    }
+    znode = memory_zalloc(sizeof *znode + length);
+    znode->path_length = length;
+    memcpy(znode->path, path, length);
+    map_link(&fold->znodes, hash, &znode->link);
+    return znode;
+}
+
+// Counts the work for a change. Returns false if that is too much.
+static bool has_room(struct scan *scan, const char *path, size_t length)
+{
+    struct fold *fold = scan->fold;
+
+    fold->path_bytes += length;
+    for (size_t i = 0; i < length; i++)
+        fold->path_bytes += path[i] == '/' ? FOLD_LEVEL_BYTES : 0;
+    if (fold->count == FOLD_CHANGES_MAX || fold->path_bytes > FOLD_PATH_BYTES_MAX)
+        scan->error = ERROR_TOO_MANY_NODES;
+    return scan->error == ERROR_OK;
+}
+
+static void add_change(struct fold *fold, struct fold_change *change, const char *user,
+                       size_t user_length)
+{
+    change->order = (uint32_t)fold->count++;
+    change->user = (uint32_t)fold->bytes.length;
+    buffer_u8(&fold->bytes, (uint8_t)user_length);
+    buffer_append(&fold->bytes, user, user_length);
+    buffer_append(&fold->storage, change, sizeof *change);
+    fold->changes = (struct fold_change *)(void *)fold->storage.data;
+}
+
+// Taking a lock creates the missing znodes above its entry, directly before the entry.
+static void mark_ancestors(struct fold *fold, uint64_t zxid, const char *path, size_t length,
+                           bool is_entry)
+{
+    size_t parent_length = path_parent_length(path, length);
+
+    for (size_t i = fold->count; i > 0; i--) {
+        struct fold_change *change = &fold->changes[i - 1];
+        const struct fold_znode *above = change->znode;
+        if (change->zxid != zxid || change->kind != CHANGE_CREATED || change->for_lock ||
+            !path_is_within(path, parent_length, above->path, above->path_length))
+            return;
+        change->for_lock = true;
+        change->is_lock = is_entry && above->path_length == parent_length;
+    }
+}
+
+static struct fold_value describe(const struct fold *fold, const uint8_t *data, size_t length,
+                                  bool null)
+{
+    return (struct fold_value){.hash = length > 0 ? hash64(data, length, fold->seed) : 0,
+                               .length = (uint32_t)length,
+                               .known = true,
+                               .null = null};
+}
+
+static bool take_watched(void *context, const struct change *change)
+{
+    struct scan *scan = context;
+    struct fold *fold = scan->fold;
+
+    if (change->zxid > scan->until)
+        return false;
+    if (!history_is_shown(fold->request, change->path, change->path_length))
+        return true;
+    if (!has_room(scan, change->path, change->path_length))
+        return false;
+    if (history_is_ephemeral(fold->view, change)) {
+        if (change->kind == CHANGE_CREATED && history_names_entry(change))
+            mark_ancestors(fold, change->zxid, change->path, change->path_length, true);
+        return true;
+    }
+    if (is_kept(fold, change))
+        return true;
+    struct fold_change taken = {.znode = znode_of(fold, change->path, change->path_length),
+                                .zxid = change->zxid,
+                                .time_ms = change->time_ms,
+                                .version = change->stat.version,
+                                .kind = change->kind,
+                                .hidden = change->hidden,
+                                .czxid = change->stat.czxid};
+    if (change->kind != CHANGE_DELETED && !change->hidden && !change->data_left_out) {
+        taken.value = describe(fold, change->data, change->data_length, change->null_data);
+        taken.value.data = (uint32_t)fold->bytes.length;
+        if (change->data_length <= FOLD_VALUE_MAX)
+            buffer_append(&fold->bytes, change->data, change->data_length);
+    }
+    add_change(fold, &taken, change->user, change->user_length);
+    return true;
+}
+
+static bool take_kept(void *context, const struct past_change *head)
+{
+    struct scan *scan = context;
+    struct fold *fold = scan->fold;
+    struct past_change change = *head;
+    uint64_t history = scan->source->history.id;
+
+    if (change.zxid > scan->until)
+        return false;
+    if (!history_is_shown(fold->request, change.path, change.path_length))
+        return true;
+    bool has_value = change.kind != CHANGE_CREATED && !change.hidden && !change.erased &&
+                     life_of(&change.before) == LIFE_LASTING;
+    if (has_room(scan, change.path, change.path_length) && has_value)
+        scan->error = view_past_change(fold->view, history, head->zxid, head->index, &change);
+    if (scan->error != ERROR_OK)
+        return false;
+    const struct znode *before = &change.before;
+    if (change.kind == CHANGE_CREATED && before->kind == ZNODE_CONTAINER)
+        mark_ancestors(fold, change.zxid, change.path, change.path_length, false);
+    struct fold_change taken = {.znode = znode_of(fold, change.path, change.path_length),
+                                .zxid = change.zxid,
+                                .time_ms = change.time_ms,
+                                .version = history_version_after(&change),
+                                .kind = change.kind,
+                                .life = (uint8_t)life_of(before),
+                                .hidden = change.hidden,
+                                .index = change.index,
+                                .czxid = before->stat.czxid,
+                                .history = history};
+    if (has_value)
+        taken.value = describe(fold, before->data, before->stat.data_length, before->null_data);
+    add_change(fold, &taken, change.user, change.user_length);
+    return true;
+}
+
+// Adds the changes of one history in a range of zxids. Errors: TOO_MANY_NODES (a limit), CORRUPT.
+static enum error take_range(struct fold *fold, const struct fold_source *source, uint64_t after,
+                             uint64_t until)
+{
+    struct scan scan = {
+        .fold = fold, .source = source, .until = until < source->until ? until : source->until};
+    enum error error = ERROR_OK;
+
+    if (after < source->history.from)
+        after = source->history.from;
+    // An empty range would read the next transaction, which can be large.
+    if (source->history.id == 0 && after < scan.until)
+        error = view_last_change(fold->view, scan.until, &scan.until);
+    if (error != ERROR_OK || after >= scan.until)
+        return error;
+    error = source->history.id == 0
+                ? view_changes(fold->view, after, take_watched, &scan)
+                : view_past_changes(fold->view, source->history.id, after, take_kept, &scan);
+    return error != ERROR_OK ? error : scan.error;
+}
+
+// Histories can be read only from old to new, so this goes back in growing ranges, and drops the
+// range that passes a limit. *after becomes the zxid after which it has read everything.
+static enum error take_all(struct fold *fold, uint64_t newest, uint64_t *after)
+{
+    enum error error = ERROR_OK;
+
+    for (*after = newest; *after > 0;) {
+        uint64_t span = 1 + (newest - *after) / 4, start = *after > span ? *after - span : 0;
+        size_t count = fold->count;
+        for (size_t i = 0; i < fold->source_count && error == ERROR_OK; i++)
+            error = take_range(fold, &fold->sources[i], start, *after);
+        if (error != ERROR_OK) {
+            fold->count = count;
+            break;
+        }
+        *after = start;
+    }
+    return error == ERROR_TOO_MANY_NODES ? ERROR_OK : error;
+}
+
+// ---- The changes of one znode --------------------------------------------------------------------
+
+static int compare_newest_first(const void *a, const void *b)
+{
+    const struct fold_change *first = a, *second = b;
+
+    if (first->zxid != second->zxid)
+        return first->zxid > second->zxid ? -1 : 1;
+    return (first->order < second->order) - (first->order > second->order);
+}
+
+static bool is_next(const struct fold_change *older, const struct fold_change *newer)
+{
+    return !newer->hidden && newer->kind != CHANGE_CREATED && newer->czxid == older->czxid &&
+           newer->version == (newer->kind == CHANGE_DELETED ? older->version
+                                                            : history_next_version(older->version));
+}
+
+static enum error find_life(struct fold *fold, struct fold_change *latest)
+{
+    struct znode now;
+
+    enum error error =
+        view_get(fold->view, latest->znode->path, latest->znode->path_length, false, &now);
+    if (error == ERROR_OK && now.stat.czxid == latest->czxid)
+        latest->life = (uint8_t)life_of(&now);
+    return error == ERROR_CORRUPT ? error : ERROR_OK;
+}
+
+// The history of watches does not know whether a znode expires. A later change in a kept history
+// or the tree may know it. Otherwise only the znode of a lock can be recognised, by its creation.
+static enum error link_changes(struct fold *fold)
+{
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < fold->count && error == ERROR_OK; i++) {
+        struct fold_change *change = &fold->changes[i], *newer = change->znode->oldest;
+        change->znode->oldest = change;
+        if (change->hidden || change->kind == CHANGE_DELETED)
+            continue;
+        change->is_latest = newer == NULL;
+        if (change->is_latest && change->life == LIFE_UNKNOWN)
+            error = find_life(fold, change);
+        if (newer != NULL && is_next(change, newer)) {
+            change->newer = newer;
+            newer->older = change;
+            if (change->life == LIFE_UNKNOWN)
+                change->life = newer->life;
+        }
+    }
+    for (size_t i = fold->count; i > 0; i--) {
+        struct fold_change *change = &fold->changes[i - 1];
+        if (change->life == LIFE_UNKNOWN && change->older != NULL)
+            change->life = change->older->life;
+        else if (change->life == LIFE_UNKNOWN && change->is_lock && change->value.known &&
+                 change->value.length == 0)
+            change->life = LIFE_EXPIRING;
+    }
+    return error;
+}
+
+// ---- How far back the list goes ------------------------------------------------------------------
+
+static bool note_time(uint64_t *from_time_ms, uint64_t time_ms)
+{
+    if (time_ms < *from_time_ms)
+        *from_time_ms = time_ms + 1;
+    return false;
+}
+
+static bool note_watched_time(void *context, const struct change *change)
+{
+    return note_time(context, change->time_ms);
+}
+
+static bool note_kept_time(void *context, const struct past_change *change)
+{
+    return note_time(context, change->time_ms);
+}
+
+// The latest time that a zxid can have. It is exact if the zxid has set the user's grants.
+static uint64_t latest_time(const struct fold *fold, uint64_t zxid)
+{
+    const struct principal *principal = &fold->request->asker.principal;
+    struct user user;
+
+    if (principal->who.kind == WHO_USER &&
+        view_user(fold->view, principal->name, strlen(principal->name), &user) == ERROR_OK &&
+        user.mzxid == zxid)
+        return user.mtime;
+    return view_position(fold->view)->wall_ms;
+}
+
+// The time of the last missing change is not stored. It is at most that of the next known one.
+static enum error find_from_time(struct fold *fold, uint64_t read_after)
+{
+    uint64_t from = UINT64_MAX, *time_ms = &fold->from_time_ms;
+    enum error error = ERROR_OK;
+
+    for (size_t i = 0; i < fold->source_count; i++) {
+        const struct fold_source *source = &fold->sources[i];
+        if (source->history.from < from &&
+            covers(source, request_path(fold->request), fold->request->path_length))
+            from = source->history.from;
+    }
+    from = from > read_after ? from : read_after;
+    from = from > fold->allowed ? from : fold->allowed;
+    *time_ms = from > 0 ? latest_time(fold, from) + 1 : 0;
+    for (size_t i = 0; i < fold->source_count && from > 0 && error == ERROR_OK; i++) {
+        uint64_t history = fold->sources[i].history.id;
+        error = history == 0
+                    ? view_changes(fold->view, from, note_watched_time, time_ms)
+                    : view_past_changes(fold->view, history, from, note_kept_time, time_ms);
+    }
+    return error;
+}
+
+static enum error read_back_from(struct fold *fold, const struct request *request,
+                                 struct view *view, uint64_t newest, uint64_t *after)
+{
+    *fold = (struct fold){.request = request,
+                          .view = view,
+                          .seed = random_u64(),
+                          .allowed = visible_past_start(&request->asker.principal, view)};
+    enum error error = find_sources(fold);
+    return error != ERROR_OK ? error : take_all(fold, newest, after);
+}
+
+// Changes after `time` are read too, because they know the values that earlier ones wrote. If they
+// alone reach a limit, the reading starts again at `time`.
+enum error fold_read(struct fold *fold, const struct request *request, struct view *view)
+{
+    uint64_t newest = view_position(view)->zxid, read_after = 0, end = newest;
+    bool end_is_known = false;
+
+    enum error error = read_back_from(fold, request, view, newest, &read_after);
+    if (error == ERROR_OK && read_after > 0 && query_has(&request->query, QUERY_TIME))
+        error = view_history_since(view, (uint64_t)request->query.value[QUERY_TIME] + 1, &end,
+                                   &end_is_known);
+    if (error == ERROR_OK && end_is_known && end < newest && end <= read_after) {
+        fold_deinit(fold);
+        error = read_back_from(fold, request, view, end, &read_after);
+    }
+    if (error != ERROR_OK)
+        return error;
+    if (fold->count > 0)
+        qsort(fold->changes, fold->count, sizeof *fold->changes, compare_newest_first);
+    error = link_changes(fold);
+    return error != ERROR_OK ? error : find_from_time(fold, read_after);
+}
+
+void fold_deinit(struct fold *fold)
+{
+    uint64_t hash;
+    void *chain;
+
+    for (size_t at = 0; map_next(&fold->znodes, &at, &hash, &chain);) {
+        for (struct map_link *link = chain, *next; link != NULL; link = next) {
+            next = link->next;
+            free(link);
+        }
+    }
+    for (size_t i = 0; i < fold->source_count; i++)
+        buffer_deinit(&fold->sources[i].top);
+    map_deinit(&fold->znodes);
+    buffer_deinit(&fold->storage);
+    buffer_deinit(&fold->bytes);
+}
+
+// ---- Values --------------------------------------------------------------------------------------
+
+// The change whose `value` is the one before this change. NULL if none has it.
+static const struct fold_change *holder_before(const struct fold_change *change)
+{
+    const struct fold_change *holder = change->history != 0 ? change : change->older;
+
+    bool fits = holder == change || (holder != NULL && holder->history == 0);
+    return fits && holder->value.known ? holder : NULL;
+}
+
+// The change whose `value` is the one after this change. NULL if none has it.
+static const struct fold_change *holder_after(const struct fold_change *change)
+{
+    const struct fold_change *newer = change->newer;
+
+    if (change->history == 0 && change->value.known)
+        return change;
+    return newer != NULL && newer->history != 0 && newer->value.known ? newer : NULL;
+}
+
+static bool load_held(const struct fold *fold, const struct fold_change *holder, struct znode *node)
+{
+    const struct fold_value *value = &holder->value;
+    struct past_change kept = {.before = {.stat.data_length = value->length,
+                                          .null_data = value->null,
+                                          .data = fold->bytes.data + value->data}};
+
+    if (value->length > FOLD_VALUE_MAX ||
+        (holder->history != 0 && view_past_change(fold->view, holder->history, holder->zxid,
+                                                  holder->index, &kept) != ERROR_OK))
+        return false;
+    *node = kept.before;
+    return true;
+}
+
+// Reads the value from the tree, if its length is in this range.
+static bool load_latest(const struct fold *fold, const struct fold_change *change, uint32_t least,
+                        uint32_t most, struct znode *node)
+{
+    const char *path = change->znode->path;
+    size_t length = change->znode->path_length;
+
+    return change->is_latest && view_get(fold->view, path, length, false, node) == ERROR_OK &&
+           node->stat.mzxid == change->zxid && node->stat.version == change->version &&
+           node->stat.data_length >= least && node->stat.data_length <= most &&
+           view_get(fold->view, path, length, true, node) == ERROR_OK;
+}
+
+bool fold_before(const struct fold *fold, const struct fold_change *change, struct znode *value)
+{
+    const struct fold_change *holder = holder_before(change);
+
+    return holder != NULL && load_held(fold, holder, value);
+}
+
+bool fold_after(const struct fold *fold, const struct fold_change *change, struct znode *value)
+{
+    const struct fold_change *holder = holder_after(change);
+
+    return holder != NULL ? load_held(fold, holder, value)
+                          : load_latest(fold, change, 0, FOLD_VALUE_MAX, value);
+}
+
+// Whether the change is known to have written this value.
+static bool wrote(const struct fold *fold, const struct fold_change *change,
+                  const struct fold_value *value)
+{
+    const struct fold_change *holder = holder_after(change);
+    struct fold_value after = {0};
+    struct znode now;
+
+    if (holder != NULL)
+        after = holder->value;
+    else if (load_latest(fold, change, value->length, value->length, &now))
+        after = describe(fold, now.data, now.stat.data_length, now.null_data);
+    return after.known && after.length == value->length && after.hash == value->hash &&
+           after.null == value->null;
+}
+
+bool fold_matters(const struct fold *fold, const struct fold_change *change)
+{
+    const struct fold_change *before = holder_before(change);
+
+    if (change->hidden || change->zxid <= fold->allowed || change->life == LIFE_EXPIRING)
+        return false;
+    if (change->for_lock)
+        return !wrote(fold, change, &(struct fold_value){0});
+    return change->kind != CHANGE_CHANGED || before == NULL || !wrote(fold, change, &before->value);
+}
+
+const char *fold_user(const struct fold *fold, const struct fold_change *change, size_t *length)
+{
+    *length = fold->bytes.data[change->user];
+    return (const char *)fold->bytes.data + change->user + 1;
+}
