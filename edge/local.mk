@@ -8,6 +8,7 @@ edge_libedge_a_SOURCES = \
 	edge/budget.c edge/budget.h \
 	edge/client_address.c edge/client_address.h \
 	edge/client_host.c edge/client_host.h \
+	edge/cluster_name.c edge/cluster_name.h \
 	edge/credential.c edge/credential.h \
 	edge/deadlines.c edge/deadlines.h \
 	edge/door.c edge/door.h \

@@ -5,7 +5,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
+#include "edge/cluster_name.h"
 #include "edge/expiry.h"
 #include "paxos/types.h"
 #include "storage/state/command.h"
@@ -45,7 +47,7 @@ struct member_status {
     uint64_t lag_zxids;       // behind the highest of all
     uint64_t lag_slots;       // behind what this node has executed; UINT64_MAX: not known
     uint64_t heard_ns;        // when this node heard of it last, by its monotonic clock; 0: never
-    uint64_t rtt_us;          // there and back; 0: not known, or this node
+    uint64_t rtt_us;          // there and back; 0: not known, silent, or this node
     uint64_t disk_free_bytes; // UINT64_MAX: not known
     bool disk_full;           // takes only reads and deletes
     uint64_t
@@ -54,6 +56,8 @@ struct member_status {
     uint64_t silent_ms; // 0: it is connected and reports, or is this node; UINT64_MAX: it never did
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];
+    bool reports_name; // false: it is not heard, or its release has no --cluster-name
+    struct cluster_name name;
     struct format_wish wish; // of one of its clients; empty for this node
     enum likeness likeness;
     paxos_slot different_slot; // DIFFERENT: the first slot at which that was seen
@@ -61,6 +65,7 @@ struct member_status {
 
 struct node_status {
     uint8_t cluster[16];
+    struct cluster_name name; // of the cluster, by this node's option
     uint16_t node;
     uint16_t leader; // 0 while there is none
     struct ballot ballot;
@@ -82,6 +87,15 @@ struct node_status {
     size_t member_count; // spares included
     struct member_status members[PAXOS_NODES_MAX];
 };
+
+enum { CLUSTER_ID_TEXT_MAX = 33 };
+
+static inline void node_status_cluster_id(const struct node_status *status,
+                                          char text[CLUSTER_ID_TEXT_MAX])
+{
+    for (size_t i = 0; i < sizeof status->cluster; i++)
+        snprintf(text + 2 * i, 3, "%02x", status->cluster[i]);
+}
 
 // NULL if there is no member with this number.
 static inline const struct member_status *node_status_member(const struct node_status *status,

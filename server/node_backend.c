@@ -120,6 +120,7 @@ struct node_facts node_facts(struct node *node)
                                .replace_after_ms = node->options->replace_after_ms,
                                .format = replica_format(node->replica),
                                .release = release_of(node),
+                               .name = node->options->name,
                                .now_ns = clock_monotonic_ns()};
 
     registrar_members(node->registrar, &facts.members);
@@ -144,6 +145,7 @@ static void status(void *context, struct node_status *out)
         node_status(node, out);
     else
         start_status_fill(&node->start, out);
+    out->name = node->options->name;
 }
 
 static void metrics(void *context, struct buffer *text)

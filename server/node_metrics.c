@@ -20,6 +20,20 @@ static const uint64_t ns_per_s = 1000000000;
 
 // ---- Consensus ---------------------------------------------------------------------------------
 
+// No label is called `cluster`, because Prometheus adds that one to the targets (docs/monitoring).
+static void write_info(struct buffer *text, const struct node_status *now)
+{
+    char id[CLUSTER_ID_TEXT_MAX] = "", labels[sizeof now->name + sizeof id + LABELS_MAX];
+
+    if (!now->starting)
+        node_status_cluster_id(now, id);
+    snprintf(labels, sizeof labels, "name=\"%s\",colour=\"%s\",cluster_id=\"%s\"", now->name.name,
+             now->name.colour, id);
+    exposition_family(text, "curlew_info", "gauge",
+                      "The cluster's name and colour (--cluster-name), and its id.");
+    exposition_number(text, "curlew_info", labels, 1);
+}
+
 static void write_identity(struct buffer *text, const struct node *node,
                            const struct node_status *now)
 {
@@ -221,6 +235,7 @@ void node_metrics_write(struct node *node, const struct node_status *now, uint64
 {
     struct core_loop_status status = {0};
 
+    write_info(text, now);
     write_identity(text, node, now);
     write_process(text);
     if (now->starting) {

@@ -166,6 +166,7 @@ static void describe_node(struct node *node, struct report *report)
     report->heir = wishes.heir;
     report->wish = wishes.format;
     report->release = facts.release;
+    report->name = facts.name;
     memcpy(report->expiries, facts.expiries, sizeof report->expiries);
     report->state = digests_newest(&node->digests);
 }

@@ -82,6 +82,10 @@ static const struct option_row rows[] = {
         "initial members of the cluster, the same on every node: 1=HOST:PORT,2=HOST:PORT,... or "
         "HOST,HOST,... for nodes 1, 2, ... on port 2190. A node listens for other nodes on its own "
         "entry; default: a cluster of one"),
+    ROW("cluster-name", OPTION_TEXT, cluster_name, "", 0, 0, "NAME[:COLOUR]",
+        "name of the cluster for people, the same on every node: 1 to 40 letters, digits, dots, "
+        "underscores or hyphens. COLOUR marks it in the console: red, orange, yellow, green, blue, "
+        "purple or grey"),
     ROW("peer-address", OPTION_TEXT, peer_address, "", 0, 0, "HOST:PORT",
         "address at which other nodes reach this node; without PORT, 2190. A node that is not in "
         "--peers joins that cluster. Without --peers, other nodes can join only if this is set; "
@@ -480,6 +484,8 @@ enum error options_parse(int argc, char **argv, struct options *options, struct 
             names_check(options->allowed_hosts.values, options->allowed_origins.values, failure);
     if (error == ERROR_OK)
         error = check_peer_address(options, failure);
+    if (error == ERROR_OK)
+        error = cluster_name_parse(options->cluster_name, &options->name, failure);
     return error == ERROR_OK ? peer_list_parse(options->peers, &list, failure) : error;
 }
 

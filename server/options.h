@@ -9,6 +9,7 @@
 #include "api/api.h"
 #include "base/failure.h"
 #include "base/log.h"
+#include "edge/cluster_name.h"
 #include "zookeeper/zookeeper.h"
 
 enum { OPTIONS_MAX = 64, OPTION_VALUES_MAX = 16, OPTION_TEXT_MAX = 2048 };
@@ -32,6 +33,8 @@ struct options {
     uint64_t id;              // 0: the stored one, that of this host in the list of peers, or 1
     const char *peers;        // empty: a cluster of one
     const char *peer_address; // empty: that in the list
+    const char *cluster_name; // NAME or NAME:COLOUR; empty: none
+    struct cluster_name name; // the same, parsed
     const char *peer_certificate;
     const char *peer_key;
     const char *peer_authority;

@@ -142,6 +142,39 @@ static void write_expiries(struct json_writer *json, const struct member_status 
     }
 }
 
+static bool names_differ(const struct node_status *status)
+{
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        if (member->reports_name && (strcmp(member->name.name, status->name.name) != 0 ||
+                                     strcmp(member->name.colour, status->name.colour) != 0))
+            return true;
+    }
+    return false;
+}
+
+// All nodes write the same text, so `curlew status` prints it once.
+static void write_names(struct json_writer *json, const struct node_status *status)
+{
+    struct buffer text = {0};
+    const char *separator = "the nodes differ in --cluster-name (";
+
+    for (size_t i = 0; i < status->member_count; i++) {
+        const struct member_status *member = &status->members[i];
+        const struct cluster_name *name = &member->name;
+        if (!member->reports_name)
+            continue;
+        buffer_printf(&text, "%snode %u has %s%s%s", separator, (unsigned)member->id,
+                      name->name[0] != '\0' ? name->name : "no name",
+                      name->colour[0] != '\0' ? ":" : "", name->colour);
+        separator = ", ";
+    }
+    buffer_text(&text, "): give all nodes the same value");
+    buffer_u8(&text, '\0');
+    json_string(json, (const char *)text.data);
+    buffer_deinit(&text);
+}
+
 static void write_warnings(struct json_writer *json, const struct node_status *status)
 {
     char difference[UPGRADE_DETAIL_MAX];
@@ -155,6 +188,8 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
             json,
             "some nodes are open and others closed (access): whoever reaches an open one may write "
             "everything; give all the same --access");
+    if (names_differ(status))
+        write_names(json, status);
     if (status->damaged)
         json_string(json,
                     "files on the disk of this node were damaged or could not be read: look at "
@@ -164,13 +199,14 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
     json_close(json, ']');
 }
 
-static void write_cluster_id(struct json_writer *json, const uint8_t cluster[16])
+static void write_identity(struct json_writer *json, const struct node_status *status)
 {
-    char text[33];
+    char id[CLUSTER_ID_TEXT_MAX];
 
-    for (size_t i = 0; i < 16; i++)
-        snprintf(text + 2 * i, 3, "%02x", cluster[i]);
-    json_member_string(json, "cluster_id", text);
+    node_status_cluster_id(status, id);
+    json_member_string(json, "cluster_id", id);
+    json_known_string(json, "name", status->name.name);
+    json_known_string(json, "colour", status->name.colour);
 }
 
 void cluster_get(struct request *request)
@@ -181,7 +217,7 @@ void cluster_get(struct request *request)
     get_status(request, &status);
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
-    write_cluster_id(&json, status.cluster);
+    write_identity(&json, &status);
     json_member_number(&json, "node", status.node);
     json_known_number(&json, "leader", status.leader, status.leader != 0);
     snprintf(ballot, sizeof ballot, "%" PRIu64 ".%u", status.ballot.round, status.ballot.node);

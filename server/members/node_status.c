@@ -214,6 +214,8 @@ static void fill_self(const struct node_facts *facts, const struct core_loop_sta
     member->heard_ns = facts->now_ns;
     member->zxid = facts->zxid;
     member->release = facts->release;
+    member->reports_name = true;
+    member->name = facts->name;
     memcpy(member->expiries, facts->expiries, sizeof member->expiries);
     member->likeness = LIKENESS_SAME;
     member->disk_full = facts->disk_full;
@@ -265,7 +267,6 @@ static void fill_peer(const struct node_facts *facts, const struct core_loop_sta
         member->likeness = peer->comparison.likeness;
         member->different_slot = peer->comparison.different_slot;
         member->lag_slots = applied > report->applied ? applied - report->applied : 0;
-        member->rtt_us = peer->round_trip_us;
         member->disk_full = report->disk_full;
         member->access = access_of(report->closed);
         member->disk_free_bytes = report->disk_free_bytes;
@@ -273,8 +274,13 @@ static void fill_peer(const struct node_facts *facts, const struct core_loop_sta
         memcpy(member->client, report->client, sizeof member->client);
         memcpy(member->reason, report->reason, sizeof member->reason);
     }
-    if (!heard_lately(facts, peer))
+    if (!heard_lately(facts, peer)) {
         explain_silence(facts, peer, member->reason);
+        return;
+    }
+    member->rtt_us = peer->round_trip_us;
+    member->reports_name = peer->report.has_name;
+    member->name = peer->report.name;
 }
 
 static void fill_lags(struct node_status *status)

@@ -24,6 +24,7 @@ struct node_facts {
     uint32_t format;      // the active one
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];
+    struct cluster_name name;
     uint64_t now_ns;
 };
 

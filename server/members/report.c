@@ -31,6 +31,19 @@ static void write_tail(const struct report *report, struct buffer *into)
         buffer_u64(into, report->expiries[use].end_s);
         buffer_u8(into, (uint8_t)report->expiries[use].part);
     }
+    buffer_string(into, report->name.name, strlen(report->name.name));
+    buffer_string(into, report->name.colour, strlen(report->name.colour));
+}
+
+static void read_text(struct reader *reader, char *text, size_t size)
+{
+    size_t length = 0;
+    const uint8_t *bytes = reader_string(reader, size - 1, &length);
+
+    if (reader->failed)
+        return;
+    memcpy(text, bytes, length);
+    text[length] = '\0';
 }
 
 // A later release may know more parts.
@@ -64,6 +77,11 @@ static void read_tail(struct reader *reader, struct report *report)
         return;
     for (size_t use = 0; use < CERTIFICATE_USES; use++)
         report->expiries[use] = read_expiry(reader);
+    if (reader_done(reader))
+        return;
+    report->has_name = true;
+    read_text(reader, report->name.name, sizeof report->name.name);
+    read_text(reader, report->name.colour, sizeof report->name.colour);
 }
 
 void report_encode(const struct report *report, struct buffer *into)
@@ -92,17 +110,6 @@ void report_encode(const struct report *report, struct buffer *into)
     buffer_u16(into, report->heir);
     write_tail(report, into);
     buffer_seal(into);
-}
-
-static void read_text(struct reader *reader, char *text, size_t size)
-{
-    size_t length = 0;
-    const uint8_t *bytes = reader_string(reader, size - 1, &length);
-
-    if (reader->failed)
-        return;
-    memcpy(text, bytes, length);
-    text[length] = '\0';
 }
 
 enum error report_decode(const void *data, size_t length, struct report *report)

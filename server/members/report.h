@@ -40,6 +40,8 @@ struct report {
     struct slot_digest state;
     struct format_wish wish;
     struct tls_expiry expiries[CERTIFICATE_USES];
+    struct cluster_name name;
+    bool has_name; // set by report_decode: the report includes `name`, which may be empty
 };
 
 // How long a report of this node and the peer's next one were on their way together; 0: unknown.

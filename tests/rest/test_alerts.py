@@ -18,6 +18,10 @@ PROMTOOL = shutil.which('promtool') or shutil.which(SOURCE / 'build' / 'promtool
 DAY = 86400
 NODES = ('n1', 'n2', 'n3')
 GONE = None  # in place of a value: the series does not exist
+# Ways to tell the clusters `live` and `staging` apart, as the labels of their targets. The tests name them as in the first way.
+LAYOUTS = {'a job each, no cluster label': lambda name: {'job': name},
+           'one job': lambda name: {'job': 'nodes', 'cluster': name},
+           'a job each, the same cluster label': lambda name: {'job': name, 'cluster': 'eu'}}
 
 needs_promtool = pytest.mark.skipif(PROMTOOL is None, reason="needs promtool of Debian's package prometheus, in $PATH or in build/")
 
@@ -47,33 +51,45 @@ def down(*nodes, after=0):
             for job, node, metric in HEALTHY if job == 'live' and node in nodes}
 
 
-def series(changes, steps):
+def relabel(layout, labels):
+    return {**labels, **layout(labels['job'])} if labels['job'] in ('live', 'staging') else labels
+
+
+def braces(labels, more=''):
+    return '{' + ''.join(f'{name}="{value}",' for name, value in labels.items()) + more + '}'
+
+
+def series(layout, changes, steps):
     """A value is a list of all samples, or promtool's notation, whose last number or increase is repeated."""
     for (job, node, metric), value in {**HEALTHY, **changes}.items():
         name, _, labels = metric.rstrip('}').partition('{')
         if value is not GONE:
-            yield {'series': f'{name}{{job="{job}",instance="{node}",{labels}}}',
+            yield {'series': name + braces(relabel(layout, {'job': job, 'instance': node}), labels),
                    'values': ' '.join(value) if isinstance(value, list) else f'{value}{"" if "+" in str(value) else "+0"}x{steps}'}
 
 
-def promtool(directory, rule_files, step_s, test):
+def promtool(directory, rule_files, step_s, test_for):
+    """Runs the test that `test_for` makes for each layout."""
     file = directory / 'test.yaml'
-    file.write_text(yaml.safe_dump({'rule_files': rule_files, 'evaluation_interval': f'{step_s}s',
-                                    'tests': [{'interval': f'{step_s}s', **test}]}))
+    tests = [{'name': name, 'interval': f'{step_s}s', **test_for(layout)} for name, layout in LAYOUTS.items()]
+    file.write_text(yaml.safe_dump({'rule_files': rule_files, 'evaluation_interval': f'{step_s}s', 'tests': tests}))
     done = subprocess.run([PROMTOOL, 'test', 'rules', file], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 def expect_alerts(directory, changes, *alerts, step_s=60, steps=15):
-    """After the last step exactly these alerts fire, each given as (name, labels, summary)."""
-    def firing(name):
-        return [{'exp_labels': {**labels, **RULES[name]['labels']}, 'exp_annotations': {'summary': summary}}
-                for alert, labels, summary in alerts if alert == name]
+    """After the last step exactly these alerts fire, each given as (name, labels, summary without the cluster)."""
+    def expected(name, labels, summary):
+        cluster = '/'.join(labels[label] for label in ('job', 'cluster') if label in labels)
+        return {'exp_labels': {**labels, **RULES[name]['labels']}, 'exp_annotations': {'summary': f'{cluster}: {summary}'}}
+
+    def firing(layout, name):
+        return [expected(name, relabel(layout, labels), summary) for alert, labels, summary in alerts if alert == name]
 
     assert {name for name, _, _ in alerts} <= set(RULES)
-    promtool(directory, [str(FOLDER / 'alerts.yaml')], step_s, {
-        'input_series': list(series(changes, steps)),
-        'alert_rule_test': [{'eval_time': f'{steps * step_s}s', 'alertname': name, 'exp_alerts': firing(name)} for name in RULES]})
+    promtool(directory, [str(FOLDER / 'alerts.yaml')], step_s, lambda layout: {
+        'input_series': list(series(layout, changes, steps)),
+        'alert_rule_test': [{'eval_time': f'{steps * step_s}s', 'alertname': name, 'exp_alerts': firing(layout, name)} for name in RULES]})
 
 
 LIVE = {'job': 'live'}
@@ -82,7 +98,7 @@ N2 = {'job': 'live', 'instance': 'n2'}
 
 @needs_promtool
 def test_two_healthy_clusters_fire_nothing(tmp_path):
-    expect_alerts(tmp_path, {}, step_s=4 * 3600, steps=8 * 6)
+    expect_alerts(tmp_path, {}, step_s=12 * 3600, steps=8 * 2)
 
 
 @needs_promtool
@@ -96,20 +112,20 @@ def test_two_healthy_clusters_fire_nothing(tmp_path):
      '50% of the read requests fail on n2'),
 ])
 def test_an_alert_fires_only_for_the_sick_cluster(tmp_path, alert, metric, value, labels, summary):
-    expect_alerts(tmp_path, {('live', 'n2', metric): value}, (alert, labels, f'live: {summary}'))
+    expect_alerts(tmp_path, {('live', 'n2', metric): value}, (alert, labels, summary))
 
 
 @needs_promtool
 def test_a_node_is_behind_its_own_cluster(tmp_path):
     expect_alerts(tmp_path, {('live', node, 'curlew_zxid'): 20500 for node in ('n1', 'n3')},
-                  ('CurlewBehind', N2, 'live: n2 is 20000 changes behind'))
+                  ('CurlewBehind', N2, 'n2 is 20000 changes behind'))
 
 
 @needs_promtool
 def test_an_upgrade_is_unfinished_in_one_cluster(tmp_path):
     expect_alerts(tmp_path, {('live', 'n2', 'curlew_release_format'): 19},
-                  ('CurlewUpgradeUnfinished', LIVE, 'live: the cluster has not switched to the format of its release for a week'),
-                  step_s=4 * 3600, steps=8 * 6)
+                  ('CurlewUpgradeUnfinished', LIVE, 'the cluster has not switched to the format of its release for a week'),
+                  step_s=12 * 3600, steps=8 * 2)
 
 
 @needs_promtool
@@ -117,16 +133,29 @@ def test_a_fresh_backup_does_not_hide_the_old_one_of_another_cluster(tmp_path):
     backups = {('live', 'n1', 'curlew_backup_last_success_seconds'): 3 * 3600,
                ('staging', 'n1', 'curlew_backup_last_success_seconds'): 3600,
                ('staging', 'n2', 'curlew_backup_last_success_seconds'): '0+3600'}
-    expect_alerts(tmp_path, backups, ('CurlewBackupOld', LIVE, 'live: the last backup is 1d 21h 0m 0s old'), step_s=3600, steps=48)
+    expect_alerts(tmp_path, backups, ('CurlewBackupOld', LIVE, 'the last backup is 1d 21h 0m 0s old'), step_s=3600, steps=48)
+
+
+@needs_promtool
+def test_the_backup_of_a_cluster_that_got_other_labels_does_not_grow_old(tmp_path):
+    before = {('former', 'n1', 'up'): ['1', '1', 'stale'], ('former', 'n1', 'curlew_backup_last_success_seconds'): ['0', '3600', 'stale']}
+    expect_alerts(tmp_path, before, step_s=3600, steps=48)
 
 
 @needs_promtool
 @pytest.mark.parametrize('nodes, after', [(['n2'], 0), (['n2'], 2), (NODES, 2)], ids=['never up', 'one node', 'all nodes'])
-@pytest.mark.parametrize('step_s, steps', [(60, 3), (4 * 3600, 30 * 6)], ids=['a minute', 'a month'])
+@pytest.mark.parametrize('step_s, steps', [(60, 3), (12 * 3600, 30 * 2)], ids=['a minute', 'a month'])
 def test_a_node_is_down_in_a_job_of_any_name(tmp_path, nodes, after, step_s, steps):
     expect_alerts(tmp_path, down(*nodes, after=after),
-                  *[('CurlewNodeDown', {**LIVE, 'instance': node}, f'live: {node} does not answer scrapes') for node in nodes],
+                  *[('CurlewNodeDown', {**LIVE, 'instance': node}, f'{node} does not answer scrapes') for node in nodes],
                   step_s=step_s, steps=steps)
+
+
+@needs_promtool
+def test_a_cluster_that_was_never_up_fires_in_a_known_job(tmp_path):
+    new = {'job': 'known', 'instance': 'n1', 'cluster': 'new'}
+    expect_alerts(tmp_path, {('known', 'n1', 'curlew_node_id{cluster="old"}'): 1, ('known', 'n1', 'up{cluster="new"}'): 0},
+                  ('CurlewNodeDown', new, 'n1 does not answer scrapes'))
 
 
 @needs_promtool
@@ -137,7 +166,7 @@ def test_the_alert_ends_when_the_node_is_back(tmp_path):
 @needs_promtool
 def test_the_job_curlew_needs_no_successful_scrape(tmp_path):
     expect_alerts(tmp_path, {('curlew', 'n1', 'up'): 0},
-                  ('CurlewNodeDown', {'job': 'curlew', 'instance': 'n1'}, 'curlew: n1 does not answer scrapes'))
+                  ('CurlewNodeDown', {'job': 'curlew', 'instance': 'n1'}, 'n1 does not answer scrapes'))
 
 
 @needs_promtool
@@ -153,31 +182,46 @@ def test_the_job_curlew_needs_no_successful_scrape(tmp_path):
 def test_a_certificate_fires_some_weeks_before_it_expires(tmp_path, peers, chain, certificate, alert, summary):
     ends = {('live', 'n2', 'curlew_peer_tls_chain_end_seconds'): peers, ('live', 'n2', 'curlew_tls_chain_end_seconds'): chain,
             ('live', 'n2', 'curlew_tls_certificate_end_seconds'): certificate}
-    expect_alerts(tmp_path, ends, *([(alert, N2, f'live: a certificate {summary}')] if alert else []))
+    expect_alerts(tmp_path, ends, *([(alert, N2, f'a certificate {summary}')] if alert else []))
 
 
 @needs_promtool
-def test_every_query_of_the_dashboard_runs_and_shows_only_the_chosen_job(tmp_path):
-    queries = [query.replace('$job', 'live').replace('$__rate_interval', '5m') for query in QUERIES]
-    behind, = [query for query in queries if 'curlew_zxid' in query]
-    expected = {f'({query}) unless on (job) up{{job="live"}}': [] for query in queries}
-    expected[behind] = [{'labels': f'{{job="live",instance="{node}"}}', 'value': 7 * (node == 'n2')} for node in NODES]
-    promtool(tmp_path, [], 60, {
-        'input_series': list(series({('live', 'n2', 'curlew_zxid'): 493}, 10)),
-        'promql_expr_test': [{'expr': query, 'eval_time': '10m', 'exp_samples': samples} for query, samples in expected.items()]})
+def test_every_query_of_the_dashboard_runs_and_shows_only_the_chosen_cluster(tmp_path):
+    def test_for(layout):
+        chosen = layout('live')
+        # Grafana gives a variable without values the empty text.
+        queries = [query.replace('$job', chosen['job']).replace('$cluster', chosen.get('cluster', '')).replace('$__rate_interval', '5m')
+                   for query in QUERIES]
+        behind, = [query for query in queries if 'curlew_zxid' in query]
+        expected = {f'({query}) unless on (job, cluster) up{braces(chosen)}': [] for query in queries}
+        expected[behind] = [{'labels': braces({**chosen, 'instance': node}), 'value': 7 * (node == 'n2')} for node in NODES]
+        return {'input_series': list(series(layout, {('live', 'n2', 'curlew_zxid'): 493}, 10)),
+                'promql_expr_test': [{'expr': query, 'eval_time': '10m', 'exp_samples': samples} for query, samples in expected.items()]}
+
+    promtool(tmp_path, [], 60, test_for)
 
 
-def test_every_metric_of_the_dashboard_is_selected_by_the_variable():
-    assert 'job' in [variable['name'] for variable in DASHBOARD['templating']['list']]
+def test_every_metric_of_the_dashboard_is_selected_by_the_variables():
+    variables = {variable['name']: variable['query'] for variable in DASHBOARD['templating']['list']}
+    assert 'job' in variables and variables['cluster'] == 'label_values(curlew_node_id{job="$job"}, cluster)'
     for query in QUERIES:
-        assert set(re.findall(r'\b(?:curlew|process)_\w+(\{job="\$job")?', query)) == {'{job="$job"'}, query
+        assert set(re.findall(r'\b(?:curlew|process)_\w+(\{[^}]*\})?', query)) == {'{job="$job",cluster="$cluster"}'}, query
 
 
-def test_every_aggregation_and_join_keeps_the_job():
-    for query in QUERIES + [rule['expr'] for rule in RULES.values()]:
-        assert not re.search(r'\b(sum|min|max|avg|count|group|scalar) *\(|\b(by|on) *\((?!job\b)', query), query
+def mixes_clusters(query):
+    """Whether the query has an aggregation, a join or a function that may lose `job` or `cluster`."""
+    aggregations = 'sum|min|max|avg|count|count_values|group|stddev|stdvar|quantile|topk|bottomk'
+    return re.search(rf'\b({aggregations}|scalar|vector|absent|absent_over_time|without|ignoring) *\(|\b(by|on) *\((?!job, cluster\b)', query)
 
 
-def test_every_summary_begins_with_the_job():
+def test_every_aggregation_and_join_keeps_job_and_cluster():
+    # This join only asks whether the job is Curlew's. Its result has all labels of `up`.
+    rules = [rule['expr'].replace('up == 0 and on (job) ', 'up == 0 and ') for rule in RULES.values()]
+    assert [query for query in QUERIES + rules if mixes_clusters(query)] == []
+    for query in ('sum(a)', 'max by (job) (a)', 'a - on (cluster) b', 'absent(a)', 'a - scalar(b)', 'topk(1, a)', 'sum without (cluster) (a)'):
+        assert mixes_clusters(query), query
+
+
+def test_every_summary_begins_with_job_and_cluster():
     for name, rule in RULES.items():
-        assert rule['annotations']['summary'].startswith('{{ $labels.job }}: '), name
+        assert rule['annotations']['summary'].startswith('{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: '), name

@@ -16,7 +16,7 @@ FOLDER = SOURCE / 'docs' / 'monitoring'
 SELECTOR = re.compile(r'\b((?:curlew|process)_[a-z_]+)(?:\{([^}]*)\})?')
 GROUPED = re.compile(r'\bby \(([^)]*)\)')
 # Which come from Prometheus itself.
-TARGET_LABELS = {'instance', 'job'}
+TARGET_LABELS = {'instance', 'job', 'cluster'}
 # Families that a cluster of one has no samples of, with their labels.
 OF_PEERS = {'curlew_peer_connected': {'peer'}, 'curlew_peer_zxid': {'peer'}, 'curlew_peer_state_differs': {'peer'},
             'curlew_peer_rtt_seconds': {'peer', 'le'}}
@@ -92,6 +92,11 @@ def test_the_page_names_what_exists(metrics):
     text = (FOLDER / 'README.md').read_text()
     for name in re.findall(r'`(curlew_[a-z_]+)`', text):
         family_of(metrics, name)
+
+
+def test_no_metric_has_a_label_that_prometheus_sets(metrics):
+    for family in metrics.values():
+        assert not labels_of(family) & TARGET_LABELS, family.name
 
 
 def test_a_metric_that_does_not_exist_is_noticed(metrics):

@@ -112,11 +112,12 @@ static enum error decode_resized(const struct report *report, int change, struct
 
 static void the_tail_may_be_missing_or_longer(void **state)
 {
-    enum { TAIL_BYTES = 57, EXPIRY_BYTES = 18 };
+    enum { NAME_BYTES = 15, EXPIRY_BYTES = 18 + NAME_BYTES, TAIL_BYTES = 39 + EXPIRY_BYTES };
     const struct report report = {.release = {.newest = 21, .frozen = 20, .way_back_ms = 1},
                                   .state = {.slot = 2, .digest = 3},
                                   .wish = {.format = 19, .without_count = 1, .without = {4}},
-                                  .expiries = {{5, TLS_AUTHORITY}, {6, TLS_PARTS}}};
+                                  .expiries = {{5, TLS_AUTHORITY}, {6, TLS_PARTS}},
+                                  .name = {"prod", "red"}};
     struct report back;
 
     (void)state;
@@ -127,7 +128,11 @@ static void the_tail_may_be_missing_or_longer(void **state)
                 back.wish.without[0] == 4);
     assert_true(back.expiries[0].end_s == 5 && back.expiries[0].part == TLS_AUTHORITY);
     assert_true(back.expiries[1].end_s == 6 && back.expiries[1].part == TLS_OWN);
+    assert_true(back.has_name);
+    assert_memory_equal(&back.name, &report.name, sizeof back.name);
     assert_int_equal(decode_resized(&report, -1, &back), ERROR_CORRUPT);
+    assert_int_equal(decode_resized(&report, -NAME_BYTES, &back), ERROR_OK);
+    assert_true(back.expiries[1].end_s == 6 && !back.has_name);
     assert_int_equal(decode_resized(&report, -EXPIRY_BYTES, &back), ERROR_OK);
     assert_true(back.wish.format == 19 && back.expiries[0].end_s == 0);
     assert_int_equal(decode_resized(&report, -TAIL_BYTES, &back), ERROR_OK);
