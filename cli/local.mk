@@ -44,6 +44,7 @@ curlew_SOURCES = \
 	cli/words/export.c \
 	cli/words/find.c \
 	cli/words/get.c \
+	cli/words/hit.c cli/words/hit.h \
 	cli/words/import.c \
 	cli/words/join.c \
 	cli/words/lock.c \
@@ -64,13 +65,18 @@ curlew_SOURCES = \
 	cli/words/who.c cli/words/who.h \
 	cli/words/whoami.c \
 	cli/words/words.c cli/words/words.h
-curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS)
+curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS) -Wl,--gc-sections
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
 # The command mostly waits for the network, so a small program is worth more than a fast one. Only a debugger unwinds
 # its stack, and finds the tables for that in the debug information. GCC knows -Oz since version 12.
 SMALLEST := $(shell $(CC) -Oz -E - </dev/null >/dev/null 2>&1 && echo -Oz || echo -Os)
 $(curlew_OBJECTS): CFLAGS := $(patsubst -O2,$(SMALLEST) -fno-asynchronous-unwind-tables,$(CFLAGS))
+
+# The command uses only some functions of these objects. With a section for each, the linker leaves out the others.
+BORROWED_OBJECTS = $(base_libbase_a_OBJECTS) storage/state/path.$(OBJEXT)
+$(BORROWED_OBJECTS): AM_CFLAGS += -ffunction-sections -fdata-sections
+$(BORROWED_OBJECTS): $(srcdir)/cli/local.mk
 
 dist_man_MANS += cli/curlew.1
 

@@ -4,14 +4,19 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+#include <wchar.h>
 
 #include "base/clock.h"
+#include "base/utf8.h"
 
 static int write_error; // errno of the first failed write; libcurl changes errno before it returns
 
@@ -77,6 +82,17 @@ void output_text(const char *text, size_t length)
     }
 }
 
+void output_coloured(const struct output *output, const char *colour, const char *text,
+                     size_t length)
+{
+    bool coloured = output->colours && colour[0] != '\0';
+
+    if (coloured)
+        printf("\033[%sm", colour);
+    output_text(text, length);
+    fputs(coloured ? "\033[0m" : "", stdout);
+}
+
 bool output_is_plain(const char *text, size_t length)
 {
     const unsigned char *at = (const unsigned char *)text, *end = at + length;
@@ -86,14 +102,72 @@ bool output_is_plain(const char *text, size_t length)
     return at == end;
 }
 
-// Characters, not bytes: those that continue one do not count.
+// ---- Widths --------------------------------------------------------------------------------------
+
+// Moves *at past one character, and returns its columns: 2 for most Chinese characters, 0 for a
+// combining accent. Without the locale C.UTF-8, each character counts as 1.
+static int pass_character(const char **at, const char *end)
+{
+    static locale_t unicode;
+    const uint8_t *next = (const uint8_t *)*at;
+    uint32_t code;
+
+    if (*next < 0x80 || !utf8_next(&next, (const uint8_t *)end, &code)) {
+        (*at)++;
+        return 1;
+    }
+    *at = (const char *)next;
+    if (unicode == NULL)
+        unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
+    locale_t before = uselocale(unicode);
+    int width = wcwidth((wchar_t)code);
+    uselocale(before);
+    return width < 0 ? 1 : width;
+}
+
+// Returns how many bytes fit into *room columns, and subtracts their columns.
+static size_t fit(const char *text, size_t length, int *room)
+{
+    const char *at = text, *end = text + length;
+
+    for (const char *next = at; at < end; at = next) {
+        int width = pass_character(&next, end);
+        if (width > *room)
+            break;
+        *room -= width;
+    }
+    return (size_t)(at - text);
+}
+
+int output_width(const char *text, size_t length)
+{
+    int room = INT_MAX;
+
+    fit(text, length, &room);
+    return INT_MAX - room;
+}
+
 static unsigned width_of(const char *text)
 {
-    unsigned width = 0;
+    return (unsigned)output_width(text, strlen(text));
+}
 
-    for (; *text != '\0'; text++)
-        width += ((unsigned char)*text & 0xc0) != 0x80;
-    return width;
+int output_columns(void)
+{
+    struct winsize size;
+
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
+}
+
+int output_cut(const char *text, size_t length, bool more, int room)
+{
+    int left = room;
+
+    more = more || fit(text, length, &left) < length;
+    left = more ? room - (int)strlen("...") : room;
+    output_text(text, fit(text, length, &left));
+    fputs(more ? "..." : "", stdout);
+    return room - left;
 }
 
 // ---- Tables --------------------------------------------------------------------------------------
@@ -112,7 +186,13 @@ void table_deinit(struct table *table)
     buffer_deinit(&table->cells);
 }
 
-void table_text(struct table *table, const char *text)
+static void add_cell(struct buffer *cells, const char *colour, const char *text)
+{
+    buffer_append(cells, colour, strlen(colour) + 1);
+    buffer_append(cells, text, strlen(text) + 1);
+}
+
+void table_coloured(struct table *table, const char *colour, const char *text)
 {
     unsigned *width = &table->widths[table->count++ % table->columns];
 
@@ -120,7 +200,12 @@ void table_text(struct table *table, const char *text)
         text = "-"; // so that every line has all columns
     if (width_of(text) > *width)
         *width = width_of(text);
-    buffer_append(&table->cells, text, strlen(text) + 1);
+    add_cell(&table->cells, colour, text);
+}
+
+void table_text(struct table *table, const char *text)
+{
+    table_coloured(table, "", text);
 }
 
 void table_number(struct table *table, int64_t number)
@@ -212,19 +297,20 @@ void table_until(struct table *table, int64_t since_1970_ms)
     table_text(table, text);
 }
 
-static void print_row(struct table *table, const char **cell, const char *colour)
+static void print_row(struct table *table, const char **cell)
 {
-    fputs(table->output->colours ? colour : "", stdout);
     for (unsigned column = 0; column < table->columns; column++) {
         bool last = column + 1 == table->columns;
-        output_text(*cell, strlen(*cell));
+        const char *colour = *cell;
+        *cell += strlen(colour) + 1;
+        output_coloured(table->output, colour, *cell, strlen(*cell));
         if (!last && table->output->terminal)
             printf("%*s", (int)(table->widths[column] - width_of(*cell) + 2), "");
         else if (!last)
             putchar('\t');
         *cell += strlen(*cell) + 1;
     }
-    puts(table->output->colours && colour[0] != '\0' ? "\033[0m" : "");
+    putchar('\n');
 }
 
 static void print_headings(struct table *table)
@@ -232,9 +318,9 @@ static void print_headings(struct table *table)
     struct buffer cells = {0};
 
     for (unsigned i = 0; i < table->columns; i++)
-        buffer_append(&cells, table->headings[i], strlen(table->headings[i]) + 1);
+        add_cell(&cells, COLOUR_DIM, table->headings[i]);
     const char *cell = (const char *)cells.data;
-    print_row(table, &cell, "\033[2m");
+    print_row(table, &cell);
     buffer_deinit(&cells);
     table->headed = true;
 }
@@ -246,7 +332,7 @@ void table_flush(struct table *table)
     if (table->output->terminal && !table->headed && table->count > 0)
         print_headings(table);
     for (unsigned row = 0; row < table->count / table->columns; row++)
-        print_row(table, &cell, "");
+        print_row(table, &cell);
     table->count = 0;
     buffer_clear(&table->cells);
 }

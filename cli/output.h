@@ -11,6 +11,10 @@
 
 enum { COLUMNS_MAX = 8, CELL_MAX = 64 };
 
+// Colours, as the parameters of a terminal's escape sequence.
+#define COLOUR_ALARM "1;31"
+#define COLOUR_DIM   "2"
+
 struct output {
     bool terminal;
     bool colours;
@@ -29,8 +33,19 @@ bool output_flush(void);
 bool output_finish(void);
 // Text of others: what could speak to a terminal is shown as `?`.
 void output_text(const char *text, size_t length);
-// Whether that would print it as it is.
+// The same in a colour, if the output has colours and `colour` is not "".
+void output_coloured(const struct output *output, const char *colour, const char *text,
+                     size_t length);
+// Whether output_text would print it as it is.
 bool output_is_plain(const char *text, size_t length);
+
+// The columns that output_text needs for the text.
+int output_width(const char *text, size_t length);
+// The columns of the terminal at this moment. 0: standard output is no terminal, or has no size.
+int output_columns(void);
+// Prints as much of the text as fits into `room` columns. "..." ends a text that is cut, or of
+// which there is `more`. Returns the columns that it has used.
+int output_cut(const char *text, size_t length, bool more, int room);
 
 // A table is printed page by page, so that what is long begins at once and needs no memory.
 struct table {
@@ -38,7 +53,7 @@ struct table {
     const char *const *headings; // NULL ends them
     unsigned columns;
     unsigned widths[COLUMNS_MAX];
-    struct buffer cells; // each ended by a NUL
+    struct buffer cells; // for each its colour and its text, both ended by a NUL
     unsigned count;      // of cells
     bool headed;
 };
@@ -46,6 +61,7 @@ struct table {
 void table_init(struct table *table, const struct output *output, const char *const *headings);
 // Cells come row by row.
 void table_text(struct table *table, const char *text);
+void table_coloured(struct table *table, const char *colour, const char *text);
 void table_number(struct table *table, int64_t number);
 // "278 bytes" or 278; "4 min ago" or 2026-12-23T16:43:01Z; "12 min" or 720000, which are milliseconds.
 void table_bytes(struct table *table, int64_t bytes);

@@ -39,11 +39,14 @@ enum status pages_read(struct call *call, const struct pages *pages)
     bool more = true;
 
     set_cursor(&target, pages, "");
-    while (status == STATUS_DONE && more) {
+    while (more) {
         struct request request = {.method = "GET", .target = target_text(&target)};
-        status = call_send(call, &request, &reply);
-        if (status != STATUS_DONE)
+        if (!client_send(&call->client, &request, &reply)) {
+            bool quiet = pages->explains != NULL && pages->explains(pages->context, &reply);
+            status = quiet ? problem_status(&call->client, &request, &reply)
+                           : call_fail(call, &request, &reply);
             break;
+        }
         struct json_object *page = json_read(reply.body.data, reply.body.length);
         count += take_page(pages, page);
         const char *next = json_text(page, "next");

@@ -12,6 +12,8 @@ struct pages {
     void *context;
     void (*page)(void *context, struct json_object *page); // after its items; may be NULL
     int64_t most; // items after which no further page is asked for; 0: all
+    // Sees a reply that is not a good one. True: no message is printed for it. May be NULL.
+    bool (*explains)(void *context, const struct reply *reply);
 };
 
 enum status pages_read(struct call *call, const struct pages *pages);

@@ -3,12 +3,15 @@
 #include "cli/words/changes.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "cli/stream.h"
 #include "cli/target.h"
+
+enum { UNKNOWN_COLUMNS = 200, VALUE_COLUMNS_MIN = 16 };
 
 const char *changes_mark(const char *kind)
 {
@@ -21,7 +24,8 @@ const char *changes_mark(const char *kind)
     return NULL;
 }
 
-static void print_time(const struct call *call, int64_t ms)
+// Returns the columns that it has used.
+static int print_time(const struct call *call, int64_t ms)
 {
     time_t seconds = (time_t)(ms / 1000), now = time(NULL);
     struct tm parts;
@@ -36,7 +40,7 @@ static void print_time(const struct call *call, int64_t ms)
     else
         strftime(text, sizeof text, now - seconds < 12 * 3600 ? "%H:%M:%S" : "%a %d %b %H:%M:%S",
                  &parts);
-    fputs(text, stdout);
+    return printf("%s", text);
 }
 
 // What is not known is -1: of what is gone, and in the history, which tells no sizes.
@@ -63,16 +67,35 @@ static void print_columns(int64_t version, int64_t size, const char *user)
     output_text(user[0] != '\0' ? user : "-", user[0] != '\0' ? strlen(user) : 1);
 }
 
-static void print_words(int64_t version, int64_t size, const char *user)
+// Prints " = VALUE", cut at the end of the line. Returns the columns that are left.
+static int print_value(struct json_object *change, int used)
 {
+    const char *value = json_text(change, "data");
+
+    if (value[0] == '\0' || strcmp(json_text(change, "encoding"), "utf8") != 0)
+        return INT_MAX;
+    int columns = output_columns();
+    int room = (columns > 0 ? columns : UNKNOWN_COLUMNS) - used - printf(" = ");
+    if (room < VALUE_COLUMNS_MIN) // a second line is better than a member without its address
+        room = VALUE_COLUMNS_MIN;
+    return room - output_cut(value, strlen(value), false, room);
+}
+
+// Prints nothing if the words need more than `room` columns.
+static void print_words(int64_t version, int64_t size, const char *user, int room)
+{
+    struct buffer words = {0};
+
     if (version >= 0)
-        printf("   version %" PRId64, version);
+        buffer_printf(&words, "   version %" PRId64, version);
     if (size >= 0)
-        printf(", %" PRId64 " byte%s", size, size == 1 ? "" : "s");
-    if (user[0] != '\0') {
-        fputs("   by ", stdout);
-        output_text(user, strlen(user));
-    }
+        buffer_printf(&words, ", %" PRId64 " byte%s", size, size == 1 ? "" : "s");
+    if (user[0] != '\0')
+        buffer_printf(&words, "   by %s", user);
+    const char *text = target_text(&words);
+    if (output_width(text, words.length) <= room)
+        output_text(text, words.length);
+    buffer_deinit(&words);
 }
 
 void changes_print(const struct call *call, struct json_object *change, bool with_zxid)
@@ -87,12 +110,16 @@ void changes_print(const struct call *call, struct json_object *change, bool wit
         return;
     }
     bool gone = mark[0] == '-';
-    print_time(call, json_number(change, "time"));
-    printf(terminal ? "  %s  " : "\t%s\t", mark);
+    int64_t version = gone ? -1 : number_of(change, "version");
+    int64_t size = gone ? -1 : number_of(change, "dataLength");
+    int used = print_time(call, json_number(change, "time"));
+    used += printf(terminal ? "  %s  " : "\t%s\t", mark) + output_width(path, strlen(path));
     output_text(path, strlen(path));
-    (terminal ? print_words : print_columns)(gone ? -1 : number_of(change, "version"),
-                                             gone ? -1 : number_of(change, "dataLength"),
-                                             json_text(change, "user"));
+    if (terminal) // `log` has the zxid. Its `data` is the replaced value, so that is not shown.
+        print_words(version, size, json_text(change, "user"),
+                    with_zxid ? INT_MAX : print_value(change, used));
+    else
+        print_columns(version, size, json_text(change, "user"));
     if (with_zxid)
         printf(terminal ? "   zxid %" PRId64 : "\t%" PRId64, json_number(change, "zxid"));
     putchar('\n');

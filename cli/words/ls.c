@@ -23,10 +23,8 @@ static void print_coloured(void *context, struct json_object *node)
     const char *name = name_of(node);
     bool parent = json_number(json_member(node, "stat"), "numChildren") > 0;
 
-    (void)context;
-    fputs(parent ? "\033[1;34m" : "", stdout);
-    output_text(name, strlen(name));
-    puts(parent ? "\033[0m" : "");
+    output_coloured(context, parent ? "1;34" : "", name, strlen(name));
+    putchar('\n');
 }
 
 static void add_row(struct table *table, struct json_object *node)
@@ -59,7 +57,8 @@ enum status word_ls(struct call *call)
     buffer_text(&target, plain ? "?view=children" : "?view=children&detail=stat");
     const struct pages names = {.target = target_text(&target),
                                 .member = plain ? "children" : "nodes",
-                                .item = plain ? pages_print_text : print_coloured};
+                                .item = plain ? pages_print_text : print_coloured,
+                                .context = &call->output};
     if (details || call->common.json)
         status = pages_print(call, names.target, "nodes", headings, add_row);
     else

@@ -10,27 +10,6 @@
 static const char *const headings[] = {"node",      "role",    "address", "behind", "answers in",
                                        "disk free", "version", "ready",   NULL};
 
-static void add_member(struct table *table, struct json_object *member)
-{
-    const char *client = json_text(member, "client"), *reason = json_text(member, "reason");
-    struct json_object *rtt = json_member(member, "rtt_ms");
-    char text[CELL_MAX];
-
-    table_number(table, json_number(member, "id"));
-    table_text(table, json_text(member, "role"));
-    table_text(table, client[0] != '\0' ? client : json_text(member, "peer"));
-    table_number(table, json_number(member, "lag_zxids"));
-    snprintf(text, sizeof text, table->output->terminal ? "%.1f ms" : "%.3f",
-             json_object_get_double(rtt));
-    table_text(table, rtt != NULL ? text : "");
-    if (json_is_null(member, "disk_free_bytes"))
-        table_text(table, "");
-    else
-        table_bytes(table, json_number(member, "disk_free_bytes"));
-    table_text(table, json_text(member, "version"));
-    table_text(table, json_flag(member, "ready") ? "yes" : reason);
-}
-
 // What keeps a member from being well; NULL if nothing does.
 static const char *trouble_of(struct json_object *member)
 {
@@ -43,6 +22,30 @@ static const char *trouble_of(struct json_object *member)
     return json_flag(member, "certificate_expired") ? "a certificate has expired" : NULL;
 }
 
+// `node` is the member that has replied. It has no round trip, and nor has one that is gone.
+static void add_member(struct table *table, struct json_object *member, int64_t node)
+{
+    const char *client = json_text(member, "client"), *reason = json_text(member, "reason");
+    struct json_object *rtt = json_member(member, "rtt_ms");
+    bool gone = rtt == NULL && json_number(member, "id") != node;
+    char text[CELL_MAX];
+
+    table_number(table, json_number(member, "id"));
+    table_coloured(table, trouble_of(member) != NULL ? COLOUR_ALARM : "",
+                   json_text(member, "role"));
+    table_text(table, client[0] != '\0' ? client : json_text(member, "peer"));
+    table_number(table, json_number(member, "lag_zxids"));
+    snprintf(text, sizeof text, table->output->terminal ? "%.1f ms" : "%.3f",
+             json_object_get_double(rtt));
+    table_text(table, rtt != NULL ? text : "");
+    if (json_is_null(member, "disk_free_bytes") || (gone && table->output->terminal))
+        table_text(table, "");
+    else
+        table_bytes(table, json_number(member, "disk_free_bytes"));
+    table_text(table, json_text(member, "version"));
+    table_text(table, json_flag(member, "ready") ? "yes" : reason);
+}
+
 static bool are_well(struct json_object *members)
 {
     size_t well = 0;
@@ -53,16 +56,29 @@ static bool are_well(struct json_object *members)
     return well == json_length(members);
 }
 
-static void tell_troubles(struct json_object *members)
+static void print_alarm(const struct call *call, const char *text)
+{
+    output_coloured(&call->output, COLOUR_ALARM, text, strlen(text));
+}
+
+// Ends a sentence with a text that a node has sent.
+static void print_reason(const char *text)
+{
+    fputs(": ", stdout);
+    output_text(text, strlen(text));
+    puts(".");
+}
+
+static void tell_troubles(const struct call *call, struct json_object *members)
 {
     for (size_t i = 0; i < json_length(members); i++) {
         struct json_object *member = json_object_array_get_idx(members, i);
         const char *trouble = trouble_of(member);
         if (trouble == NULL)
             continue;
-        printf("Node %" PRId64 " is not well: ", json_number(member, "id"));
-        output_text(trouble, strlen(trouble));
-        puts(".");
+        printf("Node %" PRId64 " is ", json_number(member, "id"));
+        print_alarm(call, "not well");
+        print_reason(trouble);
     }
 }
 
@@ -95,12 +111,12 @@ static void tell(struct call *call, struct json_object *cluster, bool well)
     struct json_object *members = json_member(cluster, "members");
     struct table table;
 
-    tell_troubles(members);
+    tell_troubles(call, members);
     tell_cluster(cluster, well);
     tell_upgrade(call, json_member(cluster, "upgrade"));
     table_init(&table, &call->output, headings);
     for (size_t i = 0; i < json_length(members); i++)
-        add_member(&table, json_object_array_get_idx(members, i));
+        add_member(&table, json_object_array_get_idx(members, i), json_number(cluster, "node"));
     table_flush(&table);
     table_deinit(&table);
 }
@@ -141,10 +157,31 @@ static void tell_warnings(struct json_object *answer, struct json_object *told)
         if (json_object_object_get_ex(told, text, NULL))
             continue;
         json_object_object_add(told, text, NULL);
-        printf("Node %" PRId64 " warns: ", json_number(answer, "node"));
-        output_text(text, strlen(text));
-        puts(".");
+        printf("Node %" PRId64 " warns", json_number(answer, "node"));
+        print_reason(text);
     }
+}
+
+// Prints the cluster's name in its colour. False: the node has no name.
+static bool print_name(const struct call *call, struct json_object *answer)
+{
+    static const struct {
+        char name[8], code[12];
+    } colours[] = {{"red", "1;31"},   {"orange", "1;38;5;208"}, {"yellow", "1;33"},
+                   {"green", "1;32"}, {"blue", "1;34"},         {"purple", "1;35"},
+                   {"grey", "1;90"}};
+    const char *name = json_text(answer, "name"), *code = "1"; // bold
+
+    if (name[0] == '\0')
+        return false;
+    for (size_t i = 0; i < sizeof colours / sizeof colours[0]; i++) {
+        if (strcmp(colours[i].name, json_text(answer, "colour")) == 0)
+            code = colours[i].code;
+    }
+    fputs("Cluster ", stdout);
+    output_coloured(&call->output, code, name, strlen(name));
+    putchar('\n');
+    return true;
 }
 
 // Asks every node, since the others may not have noticed yet, or reach one that is out of reach from here. Returns NULL if none
@@ -154,21 +191,25 @@ static struct json_object *ask(struct call *call, const struct request *request,
 {
     struct json_object *best = NULL, *told = json_object_new_object();
     const struct settings *settings = &call->settings;
+    // Scripts count the lines, so a pipe gets the name only with --json.
+    bool wants_name = call->output.terminal && !call->common.json;
 
     *all_answer = true;
     for (unsigned i = 0; i < settings->node_count; i++) {
         if (client_send_to(&call->client, i, request, reply)) {
             struct json_object *answer = json_read(reply->body.data, reply->body.length);
+            wants_name = wants_name && !print_name(call, answer);
             if (!call->common.json)
                 tell_warnings(answer, told);
             choose(&best, answer);
             continue;
         }
         *all_answer = false;
-        if (settings->node_count > 1 && !call->common.json)
-            printf("%s %s: %s.\n", settings->nodes[i],
-                   reply->status == 0 ? "does not answer" : "refuses to tell",
-                   reply->status == 0 ? reply->trouble : problem_slug(reply).text);
+        if (settings->node_count == 1 || call->common.json)
+            continue;
+        printf("%s ", settings->nodes[i]);
+        print_alarm(call, reply->status == 0 ? "does not answer" : "refuses to tell");
+        print_reason(reply->status == 0 ? reply->trouble : problem_slug(reply).text);
     }
     json_object_put(told);
     return best;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew tree: everything at and below a znode, each level further to the right; with -d also the values.
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +10,7 @@
 #include "cli/target.h"
 #include "cli/words/words.h"
 
-enum { INDENT = 2, VALUE_MAX = 100 };
+enum { INDENT = 2, PIPED_BYTES_MAX = 100 };
 
 struct drawing {
     const struct call *call;
@@ -26,26 +27,33 @@ static int depth_of(const char *path)
     return slashes;
 }
 
-// As much of the first line as fits beside the name.
-static void print_value(struct json_object *node)
+// Prints as much of the first line as fits beside the name, which has taken `used` columns.
+static void print_line(const char *text, size_t whole, int used)
+{
+    const char *end = memchr(text, '\n', whole);
+    size_t length = end != NULL ? (size_t)(end - text) : whole;
+    bool more = length + 1 < whole;
+    int columns = output_columns();
+
+    if (columns == 0 && length > PIPED_BYTES_MAX) {
+        more = true;
+        for (length = PIPED_BYTES_MAX; utf8_continues((uint8_t)text[length]);)
+            length--;
+    }
+    used += printf(" = ");
+    output_cut(text, length, more, columns > 0 ? columns - used : INT_MAX);
+}
+
+static void print_value(struct json_object *node, int used)
 {
     struct buffer value = {0};
 
     json_value(node, &value);
     const char *text = (const char *)value.data;
-    if (value.length > 0 && !utf8_valid(text, value.length)) {
+    if (value.length > 0 && !utf8_valid(text, value.length))
         printf(" = %zu bytes", value.length);
-    } else if (value.length > 0) {
-        const char *end = memchr(text, '\n', value.length);
-        size_t length = end != NULL ? (size_t)(end - text) : value.length;
-        bool cut = length > VALUE_MAX || length + 1 < value.length;
-        length = length > VALUE_MAX ? VALUE_MAX : length;
-        while (cut && length > 0 && ((unsigned char)text[length] & 0xc0) == 0x80)
-            length--;
-        fputs(" = ", stdout);
-        output_text(text, length);
-        fputs(cut ? "..." : "", stdout);
-    }
+    else if (value.length > 0)
+        print_line(text, value.length, used);
     buffer_deinit(&value);
 }
 
@@ -53,6 +61,7 @@ static void draw(void *context, struct json_object *node)
 {
     struct drawing *drawing = context;
     const char *path = json_text(node, "path"), *name = strrchr(path, '/');
+    int indent = 0;
 
     if (drawing->call->common.json) {
         json_print(node);
@@ -62,12 +71,12 @@ static void draw(void *context, struct json_object *node)
         drawing->top = depth_of(path);
         name = path; // the first one is shown as it was asked for
     } else {
-        printf("%*s", INDENT * (depth_of(path) - drawing->top), "");
+        indent = printf("%*s", INDENT * (depth_of(path) - drawing->top), "");
         name++;
     }
     output_text(name, strlen(name));
     if (drawing->values)
-        print_value(node);
+        print_value(node, indent + output_width(name, strlen(name)));
     putchar('\n');
 }
 

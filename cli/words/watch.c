@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // curlew watch: prints a line for each change, or starts the agent that keeps a file and runs a
 // command.
-#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "base/memory.h"
 #include "cli/agent.h"
 #include "cli/stream.h"
 #include "cli/target.h"
@@ -20,18 +19,6 @@ struct members {
     bool past_top; // a snapshot begins with the group's own znode, which is not a member
     bool begun;    // a line, or the sentence that there are no members, was printed
 };
-
-// At a terminal, `PATH = VALUE` takes the place of the path.
-static void add_value_to_path(struct json_object *event)
-{
-    const char *value = json_text(event, "data");
-
-    if (value[0] == '\0' || strcmp(json_text(event, "encoding"), "utf8") != 0)
-        return;
-    char *label = memory_format("%s = %s", json_text(event, "path"), brief(value).text);
-    json_add_text(event, "path", label);
-    free(label);
-}
 
 // A member that is already there is printed like one that joins.
 static bool take_event(void *context, struct json_object *event)
@@ -54,8 +41,6 @@ static bool take_event(void *context, struct json_object *event)
         }
         members->past_top = true;
     }
-    if (call->output.terminal && !call->common.json)
-        add_value_to_path(event);
     members->begun |= changes_mark(json_text(event, "event")) != NULL;
     changes_print(call, event, false);
     return output_flush();
@@ -130,6 +115,9 @@ enum status word_watch(struct call *call)
         return complain(STATUS_USAGE, "%s", mistake);
     if (!call_prepare(call))
         return STATUS_USAGE;
+    // Only for a person: a script may read standard error together with the changes.
+    if (!is_agent && !options.group && !options.recursive && isatty(STDERR_FILENO) == 1)
+        notify("changes below %s are not shown; add -r to see them", brief(options.path).text);
     if (!is_agent)
         return options.group ? follow_members(call, options.path)
                              : changes_follow(call, options.path, options.recursive);

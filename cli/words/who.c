@@ -11,7 +11,7 @@
 #include "cli/target.h"
 #include "cli/words/words.h"
 
-enum { WHO_MAX = 512 };
+enum { WHO_MAX = 512, GATHERED_MAX = 10000 };
 
 static const char *const line_headings[] = {"who", "", "since", "token", "command", NULL};
 static const char *const lock_headings[] = {"lock", "who", "since", "token", "waiting", NULL};
@@ -41,11 +41,20 @@ static struct json_object *read_value(struct json_object *place)
     return NULL;
 }
 
+// The member `others` is that of gather_holder.
 static void add_holder(struct table *table, struct json_object *place, struct json_object *value)
 {
+    int64_t others = json_number(place, "others");
+    struct buffer cell = {0};
     char text[WHO_MAX];
 
-    table_text(table, name_holder(place, value, text));
+    buffer_text(&cell, name_holder(place, value, text));
+    if (others > 0 && cell.length > 0)
+        buffer_printf(&cell, " and %" PRId64 " more", others);
+    else if (others > 0)
+        buffer_printf(&cell, "%" PRId64 " holders", others + 1);
+    table_text(table, target_text(&cell));
+    buffer_deinit(&cell);
 }
 
 static void add_token(struct table *table, struct json_object *place)
@@ -149,6 +158,8 @@ static enum status tell_line(struct call *call, const char *path)
     return status;
 }
 
+// ---- All locks ----------------------------------------------------------------------------------
+
 static void add_lock(struct table *table, struct json_object *lock)
 {
     struct json_object *value = read_value(lock);
@@ -161,6 +172,57 @@ static void add_lock(struct table *table, struct json_object *lock)
     json_object_put(value);
 }
 
+struct overview {
+    struct table table;
+    struct json_object *locks; // by path: the oldest holder, with the number of `others`
+};
+
+// Prints and forgets the gathered locks, first those that clients wait for.
+static void print_gathered(struct overview *overview)
+{
+    for (int waited_for = 1; waited_for >= 0; waited_for--) {
+        for (struct lh_entry *at = lh_table_head(json_object_get_object(overview->locks));
+             at != NULL; at = lh_entry_next(at)) {
+            if ((json_number(lh_entry_v(at), "waiting") > 0) == waited_for)
+                add_lock(&overview->table, lh_entry_v(at));
+        }
+    }
+    table_flush(&overview->table);
+    json_object_put(overview->locks);
+    overview->locks = NULL;
+}
+
+// The API lists each holder of a semaphore or a read lock, oldest first.
+static void gather_holder(void *context, struct json_object *holder)
+{
+    struct overview *overview = context;
+    const char *path = json_text(holder, "path");
+    struct json_object *oldest = json_member(overview->locks, path);
+
+    if (oldest != NULL) {
+        json_add_number(oldest, "others", json_number(oldest, "others") + 1);
+        return;
+    }
+    if (json_object_object_length(overview->locks) == GATHERED_MAX) {
+        print_gathered(overview);
+        overview->locks = json_object_new_object();
+    }
+    json_object_object_add(overview->locks, path, json_object_get(holder));
+}
+
+static enum status print_overview(struct call *call)
+{
+    struct overview overview = {.locks = json_object_new_object()};
+    const struct pages pages = {
+        .target = "/v1/locks", .member = "locks", .item = gather_holder, .context = &overview};
+
+    table_init(&overview.table, &call->output, lock_headings);
+    enum status status = pages_read(call, &pages);
+    print_gathered(&overview);
+    table_deinit(&overview.table);
+    return status;
+}
+
 enum status word_who(struct call *call)
 {
     enum status status;
@@ -169,5 +231,7 @@ enum status word_who(struct call *call)
         return status;
     if (call->operands.count > 0)
         return tell_line(call, call->operands.at[0]);
+    if (call->output.terminal && !call->common.json)
+        return print_overview(call);
     return pages_print(call, "/v1/locks", "locks", lock_headings, add_lock);
 }

@@ -18,7 +18,12 @@ const struct word words[] = {
     {"rm", "PATH", "Delete a znode", NULL, word_rm},
     {"ls", "[PATH]", "List the children of a znode", NULL, word_ls},
     {"tree", "[PATH]", "Show a subtree", NULL, word_tree},
-    {"find", "[PATH]", "Find znodes by name or by time of change", NULL, word_find},
+    {"find", "[PATH]", "Find znodes by name, by text or by time of change",
+     "With --text, prints the path, the line number and an excerpt for the first match\n"
+     "in each znode, and exits with status 1 if there is none. In a pipe, the fields\n"
+     "are separated by tabs, and the last two are - if only the path matches.\n"
+     "Without PATH, --text searches all subtrees that you may read.\n",
+     word_find},
     {"watch", "PATH [-- CMD...]", "Print each change of a znode, or run a command for it",
      "CMD gets the value on standard input. It runs at the start, and again whenever\n"
      "the value changes. With CMD, --into or --filter, -r has no effect, and is\n"
@@ -80,6 +85,8 @@ const struct word words[] = {
      "value, the state (holds, waits or member), the time, the token and the command.\n"
      "Without PATH, lists all locks that are held, and exits with 0 even if none is.\n"
      "The fields are then path, client, time, token and the number of waiting clients.\n"
+     "A pipe gets a line for each holder. A terminal gets one for each lock, and the\n"
+     "locks with waiting clients come first.\n"
      "`curlew unlock` frees a stuck lock.\n",
      word_who},
     {"unlock", "PATH", "Free a stuck lock",
@@ -89,7 +96,9 @@ const struct word words[] = {
      "the next one starts. A waiting `curlew` whose entry is removed queues again.\n",
      word_unlock},
     {"status", "", "Show the health of the cluster and its nodes",
-     "Exits with status 1 if a node is not healthy or there is no leader.\n", word_status},
+     "Exits with status 1 if a node is not healthy or there is no leader.\n"
+     "Shows the cluster's name at a terminal, and with --json.\n",
+     word_status},
     {"sessions", "[ID]", "List client sessions",
      "With ID, lists the ephemeral znodes of that session.\n", word_sessions},
     {"api", "[METHOD] TARGET [BODY | @FILE | -]", "Send a request to the HTTP API",

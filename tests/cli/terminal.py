@@ -3,17 +3,19 @@
 import os
 import pty
 import select
+import termios
 import time
 
 from command import command
 from pace import patience
 
 
-def at_terminal(environ, *words, answers=(), colours=False):
+def at_terminal(environ, *words, answers=(), colours=False, columns=0):
     """(exit status, all that the terminal has shown). Each of `answers` is (what is waited for, what is typed then)."""
     environ = {**environ, 'TERM': 'xterm', **({} if colours else {'NO_COLOR': '1'})}
     child, terminal = pty.fork()
     if child == 0:
+        termios.tcsetwinsize(1, (24, columns))
         os.execve(command(), [command(), *map(str, words)], environ)
     shown, waiting, limit = b'', list(answers), time.monotonic() + patience(40)
     while True:

@@ -48,6 +48,19 @@ def test_changes_are_lines(curlew, api, top, watch):
     assert any(line.decode().split('\t')[1:3] == ['-', f'{top}/a'] for line in reader)
 
 
+def test_a_person_is_told_that_watch_leaves_out_the_subtree(curlew, top):
+    hint = f'changes below {top} are not shown; add -r to see them'
+    shell = Shell(curlew.environ)
+    try:
+        for words, hinted in (('', True), ('-r', False), ('--group', False), ('2>&1 | cat', False)):
+            shell.type(f'curlew watch --curl {top} {words}\n')
+            assert (hint in shell.expect('/v1/watch')) == hinted
+            shell.type('\x03')
+            shell.expect('\n> ')
+    finally:
+        shell.close()
+
+
 def test_what_has_changed_is_told(curlew, top):
     for name in 'ab':
         curlew('put', f'{top}/{name}', name)

@@ -152,6 +152,36 @@ def test_a_node_that_has_just_started_does_not_speak_for_the_cluster(tell_cluste
     assert told.startswith('All is well: node 2 leads, and 1 of 3 may fail.')
 
 
+def test_a_terminal_shows_a_node_that_is_not_well_in_red(tell_clusters, tmp_path):
+    members = [{'id': 1, 'ready': True, 'role': 'leader'}, {'id': 2, 'ready': True, 'role': 'follower', 'disk_full': True}]
+    curlew = Curlew(*tell_clusters({'node': 1, 'leader': 1, 'voters': 2, 'members': members}), home=tmp_path)
+    status, shown = at_terminal(curlew.environ, 'status', colours=True)
+    assert status == 1 and re.findall('\033\\[1;31m(.*?)\033\\[0m', shown) == ['not well', 'follower']
+    assert re.sub('\033.*?m', '', shown) == at_terminal(curlew.environ, 'status')[1], 'NO_COLOR removes only the colours'
+    assert b'\033' not in curlew.run('status').stdout
+
+
+def test_a_terminal_shows_no_free_space_of_a_node_that_is_gone(tell_clusters, tmp_path):
+    members = [{'id': 1, 'ready': True, 'disk_free_bytes': 111}, {'id': 2, 'ready': True, 'rtt_ms': 1, 'disk_free_bytes': 222},
+               {'id': 3, 'ready': False, 'reason': 'silent', 'rtt_ms': None, 'disk_free_bytes': 333}]
+    curlew = Curlew(*tell_clusters({'node': 1, 'leader': 1, 'voters': 3, 'members': members}), home=tmp_path)
+    assert re.findall('111|222|333', at_terminal(curlew.environ, 'status')[1]) == ['111', '222']
+
+
+def test_the_name_of_the_cluster_comes_from_any_node_that_has_one(tell_clusters, tmp_path):
+    old = {'node': 1, 'leader': 1, 'voters': 1, 'members': []}
+    urls = tell_clusters(old, {**old, 'name': None, 'colour': None}, {**old, 'name': 'a\033b', 'colour': 'of a later release'})
+    assert at_terminal(Curlew(*urls[:2], home=tmp_path).environ, 'status') == (0, 'Node 1 serves alone.\n')
+    assert at_terminal(Curlew(*urls, urls[2], home=tmp_path).environ, 'status') == (0, 'Cluster a?b\nNode 1 serves alone.\n')
+
+
+def test_a_terminal_shows_the_name_of_the_cluster_in_its_colour(start, tmp_path):
+    curlew = Curlew(f'127.0.0.1:{start("--cluster-name", "staging:green").port}', home=tmp_path)
+    assert at_terminal(curlew.environ, 'status', colours=True)[1].startswith('Cluster \033[1;32mstaging\033[0m\nNode 1 serves alone.\n')
+    assert json.loads(at_terminal(curlew.environ, 'status', '-j')[1])['name'] == 'staging'
+    assert 'staging' not in curlew('status')
+
+
 def test_a_script_lives_through_a_restart(cluster, tmp_path):
     node = cluster[0]
     alone = Curlew(f'{node.host}:{node.port}', home=tmp_path)

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from client import wait_until
+from client import Client, expect, wait_until
 from command import Curlew
 from relay import Relay
 from terminal import Shell, at_terminal
@@ -24,6 +24,16 @@ def test_undo_takes_back_the_last_change_and_then_itself(curlew, top):
     for value in ('good', 'bad'):
         assert curlew('undo', top) == f'~ {top}/a\n'
         assert curlew('get', f'{top}/a') == value
+
+
+def test_the_log_at_a_terminal_does_not_show_replaced_values_as_new_ones(start, tmp_path):
+    port = start().port
+    curlew = Curlew(f'127.0.0.1:{port}', home=tmp_path)
+    curlew('put', '/db', 'one')
+    expect(Client(port).request('PUT', '/v1/history/db'), 201)
+    curlew('put', '/db', 'two')
+    status, shown = at_terminal(curlew.environ, 'log', '/db')
+    assert status == 0 and 'version 1' in shown and 'one' not in shown
 
 
 def test_undo_brings_a_deleted_subtree_back(curlew, top):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """curlew unlock, and curlew who for groups."""
 import json
+import re
 
 import pytest
 
@@ -40,6 +41,24 @@ def test_unlock_shows_the_holder_and_ends_its_command(curlew, top):
     assert holder.returncode == 123
     ended = curlew.run('unlock', top)
     assert (ended.returncode, ended.stderr) == (1, f'curlew: nobody holds {top}\n')
+
+
+def test_a_terminal_lists_each_lock_once_and_those_with_a_queue_first(start, tmp_path):
+    curlew = Curlew(f'127.0.0.1:{start().port}', home=tmp_path)
+    for path, value, more in (('/pool', 'a', '&slots=3'), ('/idle', 'b', ''), ('/pool', 'c', '&slots=3'), ('/report', 'd', ''),
+                              ('/pool', 'e', '&slots=3'), ('/read', '', '&shared'), ('/read', '', '&shared')):
+        enter(curlew, 'locks', path, value, more)
+    waiting = curlew.start('lock', '/report', 'true')
+    try:
+        wait_until(lambda: len(rows(curlew, '/report')) == 2)
+        shown = [re.split('  +', line) for line in at_terminal(curlew.environ, 'who')[1].splitlines()[1:]]
+        assert [(row[0], row[1], row[4]) for row in shown] == \
+            [('/report', 'd', '1'), ('/pool', 'a and 2 more', '0'), ('/idle', 'b', '0'), ('/read', '2 holders', '0')]
+        assert [line.split('\t')[0] for line in curlew('who').splitlines()] == ['/pool', '/idle', '/pool', '/report', '/pool', '/read', '/read']
+        assert at_terminal(curlew.environ, 'who', '-j')[1] == curlew('who', '-j')
+    finally:
+        waiting.kill()
+        waiting.communicate()
 
 
 def test_unlock_asks_at_a_terminal(curlew, top):
