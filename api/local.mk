@@ -114,9 +114,11 @@ api/openapi_text.c: $(srcdir)/openapi/openapi.yaml $(srcdir)/api/local.mk $(top_
 	} > $@.tmp && mv $@.tmp $@
 
 # The console likewise: each file as an array, plain and packed, and a table of them.
-CONSOLE_FILES = console/index.html console/app.js console/around.js console/base.js console/cluster.js \
-	console/edit.js console/events.js console/history.js console/icon.svg console/list.js console/locks.js console/node.js \
-	console/sessions.js console/style.css console/text.js console/tree.js console/worker.js
+CONSOLE_FILES = console/index.html console/app.js console/around.js console/base.js console/check.js console/cluster.js \
+	console/compare.js console/draft.js console/edit.js console/events.js console/history.js console/home.js \
+	console/icon.svg console/list.js console/locks.js console/node.js console/search.js \
+	console/sessions.js console/share.js console/style.css console/text.js console/tree.js console/value.js \
+	console/worker.js
 EXTRA_DIST += $(CONSOLE_FILES)
 CLEANFILES += api/console_files.c
 api/console_files.c: $(CONSOLE_FILES) $(srcdir)/api/local.mk

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame of all screens: which one the address names, keys, and what the worker tells.
+// The frame of all screens: which one the address names, the bar, the keys, and what the worker tells.
 import {drawSilence, drawTide} from './around.js';
-import {ask, below, button, copy, count, encodePath, facts, find, make, nameOf, parentOf, read, showUser, znode} from './base.js';
+import {ask, authorised, button, copy, count, facts, find, identity, input, login, make, onLogin, pathTitle, read} from './base.js';
+import {clearDrafts, receiveDrafts} from './draft.js';
+import {openSearch} from './search.js';
 
-const OTHERS_MS = 1000; // after the first screen the others come, so that they are there when the node is not
+const OTHERS_MS = 1000; // after the first screen
+const PRELOADED = ['cluster', 'edit', 'events', 'locks', 'sessions']; // so that they are there when the node is not
 const SILENT_MS = 10000; // a node that answers but has no contact with a majority
-const screens = ['cluster', 'events', 'locks', 'sessions']; // beside the tree, a module for each
+const screens = ['cluster', 'compare', 'events', 'locks', 'sessions', 'share']; // beside the tree, a module for each
+// The content policy allows no icon made by the page, so the tab shows the cluster's colour in its title.
+const DOTS = {red: '🔴', orange: '🟠', yellow: '🟡', green: '🟢', blue: '🔵', purple: '🟣', grey: '⚪'};
 
 let screen = null; // what its module's open() has answered
 let name = null; // of the screen
@@ -13,7 +18,9 @@ let turn = 0; // counts them
 let state = null;
 let recent = []; // what has happened, for a screen that opens
 let refused = ''; // why that is not told
-let here = location.href;
+let cluster = null; // as last heard
+let request = ''; // the screen's curl line
+let title = '';
 
 // ---- What each screen is given ----
 
@@ -22,23 +29,38 @@ const fixed = find('meta[name=console]')?.content === 'read-only';
 
 const shell = {
 	screen: find('#screen'),
+	locks: () => state?.locks ?? [],
 	readOnly: () => fixed || localStorage.changes === 'off',
 	watch: () => port?.postMessage({paths: screen?.paths?.() ?? {}, feed: screen?.feed ?? null, visible: !document.hidden}),
-	setRequest(line, title) {
-		find('#request').textContent = line;
-		document.title = `${title} · Curlew`;
+	// A title that is a path is cut to its last three names.
+	setRequest(line, text) {
+		request = line;
+		title = text[0] === '/' ? pathTitle(text.slice(1).split('/').slice(-3).join('/') || '/') : text;
+		drawFrame();
 	},
-	// Before what cannot be undone.
-	confirm: (what, text) => new Promise((answer) => {
-		const dialog = openDialog(what, make('p', text), make('p.choice', button(what, '', () => dialog.close('yes'), '.act.end'), button('Leave it', '', () => dialog.close(), '.act')));
+	// Before what cannot be undone. In a red cluster, a `grave` step needs the cluster's name typed.
+	confirm: (what, text, grave = false) => new Promise((answer) => {
+		const yes = button(what, '', () => dialog.close('yes'), '.act.end');
+		const name = grave && cluster?.colour === 'red' && cluster.name;
+		const typed = name && input(`Type ${name} to confirm`, {class: 'typed', autofocus: true, oninput: () => { yes.disabled = typed.value.trim() !== name; }});
+		yes.disabled = Boolean(name);
+		const dialog = openDialog(what, make('div', text), typed, make('p.choice', yes, button('Go back', '', () => dialog.close(), '.act')));
 		dialog.addEventListener('close', () => answer(dialog.returnValue === 'yes'));
 	}),
 	tell: (text) => openDialog('That did not work', make('p', text)),
 	attempt: (act) => act().catch((problem) => { shell.tell(problem.message); }),
 };
 
+function drawFrame() {
+	const {name = null, colour = null} = cluster ?? {};
+	find('#request').textContent = authorised(request);
+	find('#name').textContent = name;
+	find('header').dataset.colour = colour ?? '';
+	document.title = `${colour ? `${DOTS[colour] ?? ''} ` : ''}${title || 'Curlew'} · ${name ?? location.host}`;
+}
+
 function openDialog(title, ...parts) {
-	const dialog = make('dialog', {'aria-label': title, tabindex: -1}, make('h2', title, button('', 'esc', () => dialog.close())), parts);
+	const dialog = make('dialog', {'aria-label': title, tabindex: -1}, make('h2', title, make('button', {'aria-label': 'Close', onclick: () => dialog.close()}, make('kbd', 'esc'))), parts);
 	dialog.addEventListener('close', () => dialog.remove());
 	document.body.append(dialog);
 	dialog.showModal();
@@ -61,7 +83,7 @@ async function startWorker() {
 	port.onmessage = ({data}) => {
 		// Somebody has logged out: what he was shown goes, but for a text that he has not saved.
 		if (data.left && self.dispatchEvent(new Event('beforeunload', {cancelable: true}))) return location.reload();
-		if (data.again) screen?.again?.();
+		if (data.again) showUser(true).then(() => screen?.again?.());
 		if (data.event) screen?.onEvent?.(data.event);
 		recent = data.recent ?? recent;
 		refused = data.refused ?? refused;
@@ -81,6 +103,8 @@ function drawState() {
 	classList.toggle('silent', silent);
 	if (silent) return drawSilence(find('#tide'), state);
 	if (!state.cluster) return;
+	({cluster} = state);
+	drawFrame();
 	drawTide(find('#tide'), state);
 	find('#session-count').textContent = state.sessions && count(Number(state.sessions));
 	find('#lock-count').textContent = new Set(state.locks.map((place) => place.path)).size || '';
@@ -89,6 +113,7 @@ function drawState() {
 
 document.addEventListener('visibilitychange', () => {
 	state = null; // it is told anew
+	if (!document.hidden) screen?.onVisible?.();
 	shell.watch();
 });
 self.addEventListener('pagehide', () => port?.postMessage(null));
@@ -107,46 +132,118 @@ function decode(name) {
 
 // '#/config/a%20b' is the tree at /config/a b, with '?at=9' as it was behind that zxid; '#sessions/0x1f' is a session.
 function placeOf(hash) {
-	const [path, at] = hash.slice(1).split('?at=');
+	const [, path, text] = hash.match(/^#([^?]*)\??(.*)/s);
+	const query = new URLSearchParams(text);
 	const [wanted, ...names] = path.split('/').map(decode);
-	return screens.includes(wanted) ? {wanted, place: names.join('/')} : {wanted: 'tree', place: '/' + names.join('/'), at};
+	return screens.includes(wanted) ? {wanted, place: names.join('/'), query} : {wanted: 'tree', place: '/' + names.join('/'), query};
 }
 
 async function go() {
-	if (screen?.mayLeave && !await screen.mayLeave()) {
-		history.replaceState(null, '', here);
-		return;
-	}
-	here = location.href;
-	const {wanted, place, at} = placeOf(location.hash || '#/');
+	const asked = location.href;
+	const {wanted, place, query} = placeOf(location.hash || '#/');
 	for (const link of document.querySelectorAll('nav a')) link.setAttribute('aria-current', link.hash.slice(1).replace('/', 'tree') === wanted ? 'page' : 'false');
-	if (wanted === name) return screen?.go?.(place, at);
+	if (wanted === name) return screen?.go?.(place, query);
 	screen?.close?.();
 	screen = null;
 	name = wanted;
-	const asked = here;
 	const own = ++turn;
 	const opened = await shell.attempt(async () => {
 		const {open} = await import(`./${wanted}.js`);
-		return own === turn && open(place, shell, at); // else somebody has gone on while the module came
+		return own === turn && open(place, shell, query); // else the user has left while the module loaded
 	});
 	if (!opened && own === turn) name = null; // the next click tries again
 	if (!opened || own !== turn) return opened?.close?.();
 	screen = opened;
 	screen.onFeed?.(recent, refused);
-	find('#keys').replaceChildren(...[...ALL_KEYS.filter(([key]) => key[0] in (screen.keys ?? {})).slice(0, 4), ALL_KEYS.at(-1)].flatMap(([key, does]) => [make('kbd', key), does]));
+	drawKeys();
 	drawState();
 	shell.watch();
 	// The user may have followed a link while this screen loaded. Tests hit that only by chance.
-	if (here !== asked) go();
+	if (location.href !== asked) go();
 }
 
-self.addEventListener('hashchange', go);
+// The state of each entry in the browser's history is its number. So a step that the user takes back is undone by a step, and no entry is lost.
+let shown = history.state ?? 0; // the entry that the screen shows
+let entry = shown; // the one in the address bar
+let address = location.href; // of the screen
+let asking = false;
+
+async function onAddress() {
+	entry = history.state ?? entry + 1;
+	history.replaceState(entry, '');
+	if (asking || (entry === shown && location.href === address)) return;
+	asking = true;
+	const leaves = await screen?.mayLeave?.() ?? true;
+	asking = false;
+	if (!leaves) return entry === shown ? history.replaceState(entry, '', address) : history.go(shown - entry);
+	[shown, address] = [entry, location.href];
+	await go();
+	drawKeys();
+}
+
+// Not hashchange: two steps in a row report the second address twice. And two entries can have the same address.
+self.addEventListener('popstate', onAddress);
 
 // ---- Keys ----
 
-const ALL_KEYS = [['/', 'go to a path, session or action'], ['j k', 'move'], ['h l', 'fold, unfold'], ['↵', 'open'], ['f', 'find a name'],
+const NO_KEYS = {};
+const keysNow = () => screen?.busy?.() ? null : screen?.keys ?? NO_KEYS; // none while the user edits
+const SECOND_LETTER_MS = 400;
+const MOVES = 'jkhl'; // They change no data, so they do not wait for a second letter.
+
+const ALL_KEYS = [['/', 'search, or just type'], ['j k', 'move'], ['h l', 'fold, unfold'], ['↵', 'open'], ['f', 'filter'],
 	['e', 'edit'], ['n', 'new child'], ['c', 'copy as curl'], ['y', 'copy the path'], ['p', 'pause'], ['ctrl-s', 'save'], ['esc', 'cancel, close'], ['?', 'all keys']];
+
+// One letter is a shortcut; two in a row begin a search.
+function listenToKeys(search) {
+	let typed = ''; // letters that may begin a name
+	let waiting = null; // the shortcut of the only one
+	let timer = 0;
+
+	function settle() {
+		const act = waiting;
+		clearTimeout(timer);
+		typed = '';
+		waiting = null;
+		act?.();
+	}
+
+	function onLetter(key, keys, repeated) {
+		const moves = [...typed + key].every((each) => MOVES.includes(each) && keys[each]);
+		if (repeated && !moves) return;
+		const shortcut = moves || (!typed && keys[key]);
+		const text = typed + key;
+		waiting = null;
+		settle();
+		if (!shortcut) return search(text);
+		if (moves) keys[key]();
+		else waiting = () => keysNow() === keys && !find('dialog') && keys[key]();
+		typed = text.slice(-3);
+		timer = setTimeout(settle, SECOND_LETTER_MS);
+	}
+
+	document.addEventListener('pointerdown', () => { waiting = null; settle(); });
+	document.addEventListener('keydown', (event) => {
+		const {key, target} = event;
+		const keys = keysNow();
+		const altGraph = event.getModifierState('AltGraph');
+		if (((event.ctrlKey || event.altKey) && !altGraph) || event.metaKey || key === 'Shift' || find('dialog') || target.matches('input, textarea, select') || !keys) return;
+		const letter = /^\S$/u.test(key) && key !== '?' && (key !== '/' || typed !== '');
+		if (localStorage.letters === 'off' && (letter || key === '/')) return;
+		if (key === 'Escape') waiting = null;
+		if (!letter) settle();
+		const free = key === 'Escape' || target === document.body; // elsewhere, these keys scroll or follow a link
+		const act = letter ? () => onLetter(key, keys, event.repeat) : {'/': search, '?': showKeys}[key] ?? (free && keys[key]);
+		if (!act) return;
+		event.preventDefault();
+		act();
+	});
+}
+
+function drawKeys() {
+	const own = ALL_KEYS.filter(([key]) => key[0] in (screen?.keys ?? {})).slice(0, 4);
+	find('#keys').replaceChildren(...[...own, ALL_KEYS.at(-1)].flatMap(([key, does]) => [make('kbd', key), does]));
+}
 
 function setting(text, key) {
 	const box = make('input', {type: 'checkbox', checked: !isOff(key), onchange: () => {
@@ -158,75 +255,43 @@ function setting(text, key) {
 
 function showKeys() {
 	openDialog('All keys', facts(ALL_KEYS.map(([key, does]) => [make('kbd', key), does])),
-		make('p.choice', setting('Single letters are keys', 'letters'), !fixed && setting('Offer changes', 'changes')));
+		make('p.choice', setting('Keys and typing work outside fields', 'letters'), !fixed && setting('Offer changes', 'changes')));
 }
 
 // The worker, which other tabs may keep, has streams that began with his token.
 async function logOut() {
 	await ask('DELETE', 'v1/login');
+	clearDrafts();
 	port?.postMessage('left');
 	location.reload();
 }
 
 // What one may do here, and the way out.
 async function showGrants() {
-	const {user, grants} = await read('v1/whoami');
-	openDialog(user, make('p.soft', 'You may, at and below each path:'), facts(Object.entries(grants)), make('p.choice', button('Log out', '', () => shell.attempt(logOut), '.act')));
+	const {user, grants} = await identity(true);
+	const way = user === 'anonymous' ? button('Log in', '', () => { dialog.close(); login(); }, '.act') : button('Log out', '', () => shell.attempt(logOut), '.act');
+	const dialog = openDialog(user, make('p.soft', 'You may, at and below each path:'), facts(Object.entries(grants)), make('p.choice', way));
 }
-
-const common = {'/': () => find('#go').focus(), '?': showKeys};
-
-document.addEventListener('keydown', (event) => {
-	const {key, target} = event;
-	if (event.ctrlKey || event.metaKey || event.altKey || find('dialog')) return;
-	if (target.matches('input, textarea, select')) return;
-	if (key.length > 1 && key !== 'Escape' && target !== document.body) return; // they scroll, or follow a link
-	const act = key.length === 1 && isOff('letters') && key !== '?' ? null : common[key] ?? screen?.keys?.[key];
-	if (act) event.preventDefault();
-	if (act) act();
-	else if (/^\S$/.test(key)) screen?.keys?.f?.(); // typing goes on there
-});
-
-// ---- Going by name ----
-
-const field = find('#go');
-const words = {Tree: '#/', Sessions: '#sessions', Locks: '#locks', Events: '#events', Cluster: '#cluster', 'All keys': ''};
-
-async function offer() {
-	const text = field.value;
-	let offers = Object.keys(words);
-	if (text.startsWith('/')) {
-		const parent = parentOf(text);
-		const query = `view=children&limit=50&match=${encodeURIComponent(nameOf(text).replace(/[*?]/g, '?'))}*`;
-		const {children} = await read(`${znode(parent)}?${query}`).catch(() => ({children: []}));
-		offers = children.map((child) => below(parent, child));
-	}
-	if (text === field.value) find('#places').replaceChildren(...offers.map((value) => make('option', {value})));
-}
-
-function goTo(text) {
-	field.value = '';
-	field.blur();
-	if (text.startsWith('/')) location.hash = encodePath(text);
-	else if (/^0x[0-9a-f]+$/.test(text)) location.hash = `#sessions/${text}`;
-	else if (words[text]) location.hash = words[text];
-	else if (text) showKeys();
-}
-
-field.onfocus = field.oninput = offer;
-field.onkeydown = ({key}) => {
-	if (key === 'Enter') goTo(field.value.trim());
-	if (key === 'Escape') goTo('');
-};
 
 // ---- The frame ----
 
+async function showUser(again = false) {
+	find('#me').textContent = (await identity(again)).user;
+	drawFrame();
+}
+
 find('#place').textContent = location.host;
-find('#copy-request').onclick = () => copy(find('#request').textContent);
+find('#copy-request').onclick = () => copy(find('#request').textContent, 'the command');
 find('#colours').value = localStorage.colours ?? 'auto';
 find('#colours').onchange = ({target}) => { localStorage.colours = target.value; };
 find('#me').onclick = () => shell.attempt(showGrants);
 startWorker();
-go();
+history.replaceState(entry, '');
+listenToKeys(openSearch({'All keys': showKeys}, shell.locks));
+onLogin(() => showUser(true).then(() => screen?.again?.()));
+receiveDrafts().then(() => {
+	address = location.href;
+	go();
+});
 showUser();
-setTimeout(() => screens.forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);
+setTimeout(() => PRELOADED.forEach((each) => import(`./${each}.js`).catch(() => {})), OTHERS_MS);

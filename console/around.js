@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // What happens around a screen: the line below the bar with ten minutes of changes, and the tree's right column.
-import {button, clock, count, drawing, encodePath, gigabytes, linkTo, make, since, span} from './base.js';
+import {button, clock, count, drawing, encodePath, gigabytes, linkTo, linkToTime, make, now, pathText, read, redraw, resource, since, span, timeOf} from './base.js';
+import {goOnAt} from './draft.js';
 
 const LEAST_MS = 60000; // on the axis of a curve
+const PAST_ENTRIES = 200; // changes that are read for the past of a lock
 const WIDTH = 1200; // of a curve's box
 
 // ---- Curves ----
@@ -39,6 +41,18 @@ export const timeText = (ms) => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`
 
 // ---- The line below the bar ----
 
+const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
+
+// The cluster's health in one sentence.
+export function healthOf({members, leader, tolerates, voters}) {
+	const [well, ill] = [true, false].map((ready) => members.filter((member) => member.ready === ready));
+	const full = members.filter((member) => member.disk_full && member.ready);
+	if (leader === null) return 'There is no leader, so writes are not possible.';
+	if (full.length) return `The disk of ${named(full)} is full.`;
+	if (!ill.length) return members.length === 1 ? `n${leader} serves alone.` : `All ${members.length} nodes serve.`;
+	return `${named(ill)} ${ill.length === 1 ? 'is' : 'are'} not ready. ${named(well)} ${well.length === 1 ? 'serves' : 'serve'}${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
+}
+
 function agreement({members, leader, voters}) {
 	const voting = members.filter((member) => member.role !== 'spare');
 	const ready = voting.filter((member) => member.ready).length;
@@ -56,7 +70,12 @@ function water(state) {
 	const mark = state.marks.at(-1);
 	const shape = line(rates, scaleOf(rates, 10), 30);
 	const first = rates[0] ? WIDTH * placeOf(rates[0][0]) : WIDTH;
-	return make('figure', drawing(30, 'Changes per second', shape && `${shape}H1210V40H${first.toFixed(1)}Z`), mark && at('figcaption', mark.time, mark.text));
+	// Not a click: the figure may be replaced between press and release.
+	const onpointerdown = ({clientX, currentTarget}) => {
+		const {right, width} = currentTarget.getBoundingClientRect();
+		location.hash = linkToTime(now() - spanOf() * (right - clientX) / width);
+	};
+	return make('figure', {title: 'Click to see what changed before that moment', onpointerdown}, drawing(30, 'Changes per second', shape && `${shape}H1210V40H${first.toFixed(1)}Z`), mark && at('figcaption', mark.time, mark.text));
 }
 
 export function drawTide(tide, state) {
@@ -71,11 +90,14 @@ export function drawTide(tide, state) {
 export function drawSilence(tide, state) {
 	const {cluster, heard, asked, failed} = state;
 	const others = (cluster?.members ?? []).filter((member) => member.id !== cluster.node && member.client?.startsWith('http'));
-	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a', {href: `${member.client}/console/${location.hash}`}, `n${member.id}`)]);
+	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a', {href: `${member.client}/console/${location.hash}`,
+		onclick: (event) => goOnAt(event.target.href) && event.preventDefault()}, `n${member.id}`)]);
+	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has known no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
+	// The links stay, because one that is replaced between press and release gets no click.
+	if (tide.querySelector('.mid a')?.href === links[1]?.href && tide.querySelector('.mid')) return tide.querySelector('.mid span').replaceWith(waited);
 	tide.replaceChildren(
 		make('p', make('span.ill', make('b', heard ? `Last heard ${clock(heard)}` : 'Not heard yet'))),
-		make('p.mid', make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has known no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`),
-			links.length > 0 && make('span', 'Go on at ', links)));
+		make('p.mid', waited, links.length > 0 && make('span', 'Go on at ', links)));
 }
 
 // ---- Sessions and locks ----
@@ -87,12 +109,19 @@ export const keptBy = ({bound, node, timeout_ms: timeout}, ends) => ['Kept by', 
 export function holderOf(place) {
 	try {
 		const {host, pid, user, command} = JSON.parse(place.value);
-		if (host && typeof host === 'string') return {name: host, where: [host, pid && `process ${pid}`, user && `user ${user}`].filter(Boolean).join(', '), command: command && String(command)};
+		if (host && typeof host === 'string') return {name: host, pid, where: [host, pid && `process ${pid}`, user && `user ${user}`].filter(Boolean).join(', '), command: command && String(command)};
 	} catch {} // it is a word
 	return {name: place.value || 'somebody'};
 }
 
-// Several places may hold one lock; the newest first.
+// The names of a lock's entries. Two on one host are told apart by their processes.
+export function holdersOf(places) {
+	const holders = places.map(holderOf);
+	const alike = new Set(holders.map(({name}) => name)).size < holders.length;
+	return holders.map(({name, pid}) => alike && pid ? `${name} (${pid})` : name);
+}
+
+// Several entries may hold one lock. Locks with the most waiting clients are first, then the newest.
 export function locksOf(places) {
 	const locks = new Map();
 	for (const place of places) {
@@ -100,12 +129,32 @@ export function locksOf(places) {
 		lock.held.push(place);
 		locks.set(place.path, lock);
 	}
-	return [...locks.values()].reverse();
+	return [...locks.values()].sort((one, other) => other.waits - one.waits || other.held[0].ctime - one.held[0].ctime);
+}
+
+// The earlier holders of a lock, from the history of its entries: {turns: [{begin, length}], newest first; usual: their median length}.
+// The history does not say who held a lock with several holders, so such a lock has no turns. Nor has one whose holder is older than the history.
+export async function turnsOf({path, held, waits}) {
+	const {changes} = await read(`${resource('history', path)}?limit=${PAST_ENTRIES}`).catch(() => ({changes: []}));
+	const entries = changes.filter((change) => change.event !== 'changed' && /^\/[^/]*\d{10}$/.test(change.path.slice(path.length))).reverse();
+	const created = new Set(entries.filter(({event}) => event === 'created').map((entry) => entry.path));
+	const queue = entries.map((entry) => entry.path).filter((entry) => !created.has(entry));
+	const turns = [];
+	let [begin, crowded] = [null, false];
+	for (const {event, path: entry, time} of entries) {
+		if (event === 'deleted' && entry === queue[0] && begin) turns.unshift({begin, length: time - begin});
+		if (event === 'created' ? !queue.length : entry === queue[0]) begin = time;
+		if (event === 'created') crowded = queue.push(entry) > 1 || crowded;
+		else queue.splice(queue.indexOf(entry), 1);
+	}
+	const known = held.length === 1 && held[0].ctime >= entries[0]?.time && (!crowded || waits > 0) && !entries.some((entry) => /__rlock__|__READ__/.test(entry.path));
+	const lengths = turns.map(({length}) => length).sort((a, b) => a - b);
+	return known ? {turns, usual: lengths.length >= 3 && lengths[lengths.length >> 1]} : {turns: []};
 }
 
 function lockLine({path, held, waits}) {
-	return make('li', make('p', make('a.mono', {href: `#locks${encodePath(path)}`}, path), make('span', since(held[0].ctime))),
-		make('p', make('b.own', held.map((place) => holderOf(place).name).join(', ')), make('span', waits ? `${waits} wait` : `token ${held[0].token}`)));
+	return make('li', make('p', make('a.mono', {href: `#locks${encodePath(path)}`}, pathText(path)), make('span', since(held[0].ctime))),
+		make('p', make('b.own', holdersOf(held).join(', ')), make('span', waits ? `${waits} wait` : `token ${held[0].token}`)));
 }
 
 // ---- The right column ----
@@ -115,14 +164,17 @@ export const signs = {created: ['+', 'made'], changed: ['~', 'set'], deleted: ['
 function eventLine(event) {
 	if (event.event === 'skipped') return make('li', make('time', clock(event.time)), make('b'), make('span.soft', event.count ? `${count(event.count)} more` : 'more'));
 	const [sign, kind] = signs[event.event];
-	return make('li', make('time', clock(event.time)), make(`b.${kind}`, {title: event.event}, sign),
-		make('a', {href: linkTo(event.path), title: event.path}, make('bdi', event.path.slice(1).replace(/[^/]*__lock__\d+$/, '…') || '/')));
+	return make('li', timeOf(event.time, clock(event.time)), make(`b.${kind}`, {title: event.event}, sign),
+		make('a', {href: linkTo(event.path), title: event.path}, make('bdi', {dir: 'ltr'}, pathText(event.path.slice(1).replace(/[^/]*__lock__\d+$/, '…') || '/'))));
 }
 
+// A member that this node does not hear has no round trip, and its other figures are those of its last report.
+export const figuresOf = (member, {node}) => ({rtt: member.rtt_ms, free: member.id === node || member.rtt_ms !== null ? member.disk_free_bytes : null});
+
 function nodeLine(member, cluster) {
-	const free = member.disk_free_bytes;
+	const {rtt, free} = figuresOf(member, cluster);
 	return make('tr', make('th', `n${member.id}`), make(member.ready ? 'td' : 'td.own', {title: member.reason}, !member.ready ? 'not ready' : member.id === cluster.leader ? 'leads' : 'in step'),
-		make('td', member.rtt_ms === null ? '' : timeText(member.rtt_ms)),
+		make('td', rtt === null ? '' : timeText(rtt)),
 		make(member.disk_full ? 'td.own' : 'td', free === null ? '' : `${gigabytes(free)} ${member.disk_full ? 'left' : 'free'}`));
 }
 
@@ -156,7 +208,7 @@ export function openAround() {
 			nodes.replaceChildren(...cluster.members.map((member) => nodeLine(member, cluster)));
 			const all = locksOf(locks);
 			held.hidden = !all.length;
-			held.replaceChildren(make('h2', 'Held and waited for ', make('a', {href: '#locks'}, `All ${count(all.length)}`)), make('ul.held', all.slice(0, 4).map(lockLine)));
+			redraw(held, make('h2', 'Held and waited for ', make('a', {href: '#locks'}, `All ${count(all.length)}`)), make('ul.held', all.slice(0, 4).map(lockLine)));
 		},
 	};
 }

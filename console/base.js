@@ -25,7 +25,11 @@ function give(element, name, value) {
 	else if (value !== false && value != null) element.setAttribute(name, value === true ? '' : value);
 }
 
-export const button = (text, key, act, kind = '') => make(`button${kind}`, {onclick: act}, text, key && make('kbd', key));
+// The hint for a key. A screen reader would take it for the end of the control's name.
+export const hint = (key) => make('kbd', {'aria-hidden': true}, key);
+const shortcut = (key) => key.replace('ctrl-', 'Control+').replace('esc', 'Escape') || null;
+// The second click of a double click is ignored, because another button may be there by then.
+export const button = (text, key = '', act, kind = '') => make(`button${kind}`, {onclick: (event) => { if (event.detail < 2) act?.(event); }, 'aria-keyshortcuts': shortcut(key)}, text, key && hint(key));
 export const input = (label, more) => make('input', {type: 'text', 'aria-label': label, placeholder: label, spellcheck: 'false', autocomplete: 'off', ...more});
 
 export const facts = (pairs) => make('dl.facts', pairs.filter(Boolean).map(([name, text]) => [make('dt', name), make('dd', text)]));
@@ -39,7 +43,7 @@ export function redraw(element, ...parts) {
 	const drawn = element.cloneNode();
 	drawn.append(...parts.flat(Infinity).filter(Boolean));
 	if (element.isEqualNode(drawn)) return; // what is replaced between press and release gets no click
-	const wordsOf = (control) => control.href ?? (control.closest('tr') ?? control.closest('button'))?.textContent;
+	const wordsOf = (control) => control.href ?? control.getAttribute('aria-label') ?? (control.closest('tr') ?? control.closest('button'))?.textContent;
 	const words = wordsOf(document.activeElement);
 	const alike = () => [...element.querySelectorAll('a, button, [tabindex]')].filter((control) => wordsOf(control) === words);
 	const at = alike().indexOf(document.activeElement);
@@ -64,17 +68,24 @@ export function say(sentence) {
 	find('#said').textContent = sentence;
 }
 
-// Without a secure context there is no clipboard, but there is this.
-export function copy(text) {
-	const field = make('textarea.unseen');
-	const before = document.activeElement;
-	field.value = text;
-	document.body.append(field);
-	field.select();
-	document.execCommand('copy');
-	field.remove();
-	before?.focus();
-	say('Copied');
+// Shows a short confirmation where the user looks: below the control, if one was used.
+export function confirmBriefly(sentence) {
+	const box = document.activeElement?.closest('button')?.getBoundingClientRect();
+	const note = make('p.brief', {role: 'status'}, box && {style: {left: `${box.left + box.width / 2}px`, top: `${Math.min(box.bottom + 4, innerHeight - 64)}px`}}, sentence);
+	find('.brief')?.remove();
+	document.body.append(note);
+	setTimeout(() => note.remove(), 2000);
+}
+
+// navigator.clipboard needs a secure context, and a text field would change line ends.
+export function copy(text, what) {
+	const put = (event) => {
+		event.clipboardData.setData('text/plain', text);
+		event.preventDefault();
+	};
+	document.addEventListener('copy', put);
+	confirmBriefly(document.execCommand('copy') ? `Copied ${what}` : 'The browser refused to copy');
+	document.removeEventListener('copy', put);
 }
 
 // ---- Paths ----
@@ -85,6 +96,11 @@ export const nameOf = (path) => path.slice(path.lastIndexOf('/') + 1);
 export const below = (parent, name) => (parent === '/' ? '/' : parent + '/') + name;
 export const isWithin = (path, top) => top === '/' || path === top || path.startsWith(top + '/');
 export const linkTo = (path) => '#' + encodePath(path);
+export const linkToTime = (time) => `#/?time=${new Date(time).toISOString().slice(0, 19)}Z`;
+// Each name is isolated, or a path with Arabic or Hebrew names would show its leaf first.
+export const pathText = (path) => path.split('/').flatMap((name, i) => [i > 0 && '/', name && make('bdi', name)]).filter(Boolean);
+// The same for a title, which has no elements.
+export const pathTitle = (path) => path.replace(/[^/]*[\u0590-\u08ff][^/]*/g, '\u2068$&\u2069');
 export const resource = (kind, path) => `v1/${kind}${path === '/' ? '' : encodePath(path)}`;
 export const znode = (path) => resource('znodes', path);
 
@@ -104,7 +120,7 @@ export class Problem extends Error {
 }
 
 let ahead = 0; // of this machine's clock, in milliseconds
-const now = () => Date.now() - ahead;
+export const now = () => Date.now() - ahead;
 
 async function readProblem(reply) {
 	return new Problem(reply.status, await reply.json().catch(() => ({detail: `The answer was ${reply.status}.`})));
@@ -112,9 +128,9 @@ async function readProblem(reply) {
 
 // A node that asks who comes is told once for all that wait, above what was typed; then everything goes on.
 let asked = null;
-const login = () => asked ??= new Promise((done) => {
+export const login = () => asked ??= new Promise((done) => {
 	const token = input('Token', {type: 'password', placeholder: 'clw_…; on the machine of the node `curlewd token` prints one'});
-	const note = make('span', 'A token, please.');
+	const note = make('span', 'This node requires a token.');
 	find('#tide').after(make('form.login', {async onsubmit(event) {
 		event.preventDefault();
 		const reply = await fetch(urlOf('v1/login'), {method: 'POST', headers: {Authorization: `Bearer ${token.value.trim()}`}}).catch(() => null);
@@ -122,30 +138,64 @@ const login = () => asked ??= new Promise((done) => {
 		this.remove();
 		asked = null;
 		done();
-		showUser();
-	}}, make('b', 'Who comes?'), note, token, button('Go on')));
+		loggedIn();
+	}}, make('b', 'Log in'), note, token, button('Continue')));
 	// Keep the focus in an editor, or the user's text goes into the token field and Enter sends it. No
 	// test; to check by hand, delete the cookie while you type.
 	if (!document.activeElement?.matches('textarea:read-write')) token.focus();
 });
 
+// A node that works begins its reply within WAIT_S, so a later one hangs. An upload gets more time.
+const WAIT_S = 5;
+const REPLY_MS = 8000;
+const SLOW_BYTES_A_MS = 20;
+
+/** @returns {never} */
+function silence() {
+	throw new Problem(0, {});
+}
+
 // Answers {data, etag, zxid}, or throws a Problem; status 0 is no answer at all.
 /** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options */
 export async function ask(method, target, {headers, body} = {}) {
-	const reply = await fetch(urlOf(target), {method, headers, body}).catch(() => {
-		throw new Problem(0, {});
-	});
+	const late = new AbortController();
+	const timer = setTimeout(() => late.abort(), REPLY_MS + (body?.length ?? 0) / SLOW_BYTES_A_MS);
+	const reply = await fetch(urlOf(target), {method, headers: {...headers, Prefer: `wait=${WAIT_S}`}, body, signal: late.signal}).catch(silence).finally(() => clearTimeout(timer));
 	const difference = Date.now() - Date.parse(reply.headers.get('Date'));
 	ahead = Math.abs(difference) > 2000 ? difference : 0;
 	if (reply.status === 401) return login().then(() => ask(method, target, {headers, body}));
 	if (!reply.ok) throw await readProblem(reply);
-	const data = reply.headers.get('Content-Type')?.includes('json') ? await reply.json() : await reply.text();
+	const data = await (reply.headers.get('Content-Type')?.includes('/json') ? reply.json() : reply.text()).catch(silence);
 	return {data, etag: reply.headers.get('ETag'), zxid: Number(reply.headers.get('X-Zxid'))};
 }
 
 export const read = async (target) => (await ask('GET', target)).data;
 
-export const showUser = () => read('v1/whoami').then(({user}) => { find('#me').textContent = user ?? ''; }, () => {});
+// ---- The user ----
+
+let user = null; // the last reply of whoami
+let known = null; // its promise
+let loggedIn = () => {};
+export const onLogin = (act) => { loggedIn = act; };
+
+// Returns {user, grants, access}. It is read once, or `again`; a node that does not answer is asked until it does.
+export function identity(again = false) {
+	const look = () => read('v1/whoami').then((reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? login().then(look) : user = reply,
+		() => new Promise((done) => setTimeout(done, 2000)).then(look));
+	if (again && user) user = known = null;
+	return known ??= look();
+}
+
+// A `curl` line with the header that this user needs.
+export const authorised = (line) => user?.user && user.user !== 'anonymous' ? line.replace(/^curl/, 'curl -H "Authorization: Bearer $$CURLEW_TOKEN"') : line;
+
+// The longest grant that covers a path decides.
+export const levelAt = (grants, path) => grants[Object.keys(grants).filter((top) => isWithin(path, top)).sort().at(-1)] ?? 'none';
+
+// The paths that a user may read, but cannot reach from their parents.
+export const rootsOf = ({grants}) => Object.keys(grants).filter((path) => grants[path] !== 'none' && (path === '/' || levelAt(grants, parentOf(path)) === 'none')).sort();
+
+// ---- Changes and lists ----
 
 const passes = new Set(['silent', 'starting', 'draining', 'no-leader', 'overloaded', 'behind', 'outcome-unknown']);
 const PATIENCE_MS = 60000;
@@ -206,4 +256,7 @@ export function span(ms) {
 export const since = (time) => span(now() - time);
 export const clock = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
 export const lately = (time) => now() - time < 43200000 ? clock(time) : new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'short'});
+// Logs are in UTC, so the title of a time says that too.
+export const utc = (time) => `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
+export const timeOf = (time, text = lately(time)) => make('time', {title: utc(time)}, text);
 export const gigabytes = (bytes) => `${(bytes / 1e9).toFixed(bytes < 1e10 ? 1 : 0)} GB`;

@@ -1,30 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The nodes: how they are in a sentence, a line for each, up to ten minutes as curves.
-import {at, lastOf, line, ratesOf, rateText, scaleOf, spanOf, timeText} from './around.js';
+import {at, figuresOf, healthOf, lastOf, line, ratesOf, rateText, scaleOf, spanOf, timeText} from './around.js';
 import {button, change, clock, count, curl, drawing, gigabytes, make, plural, redraw, table} from './base.js';
 
 const HEIGHT = 40; // of a curve's box
-
-const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
-
-// What one wants to know first.
-function sentence({members, leader, tolerates, voters}) {
-	const [well, ill] = [true, false].map((ready) => members.filter((member) => member.ready === ready));
-	if (leader === null) return 'Nobody leads, so nothing can be written.';
-	if (!ill.length) return members.length === 1 ? `n${leader} serves alone.` : `All ${members.length} nodes serve.`;
-	return `${named(ill)} ${ill.length === 1 ? 'is' : 'are'} not ready. ${named(well)} ${well.length === 1 ? 'serves' : 'serve'}${tolerates || voters === 1 ? '' : ', and no voter may fail now'}.`;
-}
 
 const roles = {leader: 'leads', follower: 'votes', spare: 'spare'};
 
 function row(member, cluster) {
 	const ill = member.ready ? '' : '.own';
+	const {rtt, free} = figuresOf(member, cluster);
 	const name = member.client?.startsWith('http') && member.id !== cluster.node ? make('a', {href: `${member.client}/console/#cluster`}, `n${member.id}`) : `n${member.id}`;
 	return make('tr', make('td', make('b', name)), make('td', roles[member.role]),
 		make(`td.long${ill}`, member.ready ? 'in step' : member.reason),
 		make(`td.num${member.ready ? '' : '.own'}`, member.lag_zxids ? plural(member.lag_zxids, 'change') : '0'),
-		make('td.num', member.rtt_ms === null ? '–' : timeText(member.rtt_ms)),
-		make(member.disk_full ? 'td.own' : 'td', member.disk_free_bytes === null ? '–' : `${gigabytes(member.disk_free_bytes)} ${member.disk_full ? 'left: only reads and deletes' : 'free'}`),
+		make('td.num', rtt === null ? '–' : timeText(rtt)),
+		make(member.disk_full ? 'td.own' : 'td', free === null ? '–' : `${gigabytes(free)} ${member.disk_full ? 'left: only reads and deletes' : 'free'}`),
 		make('td', member.version ?? '–'));
 }
 
@@ -76,7 +67,7 @@ export async function open(place, shell) {
 
 	function onState(state) {
 		if (!state.cluster) return;
-		redraw(article, make('div.title', make('h1.word', sentence(state.cluster))), make('p.soft', `Cluster ${state.cluster.cluster_id}, as n${state.cluster.node} sees it.`),
+		redraw(article, make('div.title', make('h1.word', healthOf(state.cluster))), make('p.soft', `Cluster ${state.cluster.cluster_id}, as n${state.cluster.node} sees it.`),
 			state.cluster.upgrade && make('p.soft', `Upgrade: ${state.cluster.upgrade.detail}.`),
 			...state.cluster.warnings.map((text) => make('p.own', `Warning: ${text}.`)),
 			table('', ['Node', 'Role', 'State', ['Behind'], ['Answers in'], 'Disk', 'Version'], make('tbody', state.cluster.members.map((member) => row(member, state.cluster)))), curves(state));

@@ -1,155 +1,288 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes a value or makes a znode. Nothing that was typed is lost, neither to others nor to a lost reply.
-import {ask, below, button, change, clock, curl, input, linkTo, make, nameOf, parentOf, znode} from './base.js';
-import {apply, drawPieces, isJson, linesOf, merge} from './text.js';
+// Changes a value or creates a znode.
+import {ask, below, button, change, clock, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
+import {check, kindByLook, kindByName} from './check.js';
+import {editor, keepDraft} from './draft.js';
+import {apply, changesOf, drawPieces, indexIn, isJson, merge, onlySpace, packerOf, setOut} from './text.js';
 
-// `what` is {path, node, etag} or {path, create}; `done` is called with the path when it was left.
+const ROW = 20; // pixels, as in style.css
+const LONG = 20000; // characters
+
+// Browsers are slow with a long text in a field, so the field holds only the part between `head` and `tail`.
+function makeSheet() {
+	const field = make('textarea.field', {'aria-label': 'Value', spellcheck: 'false', wrap: 'off', onscroll: draw});
+	const numbers = make('div.numbers', {'aria-hidden': true});
+	const slider = input('Part', {type: 'range', onchange: () => show(whole(), whole().length * slider.value / 100 | 0)});
+	const part = make('label.own', 'Only a part of this long text is shown: ', slider);
+	const whole = () => head + field.value + tail;
+	let head = '';
+	let tail = '';
+	let marked = 0;
+
+	function draw() {
+		const top = Math.floor(field.scrollTop / ROW);
+		const first = top + head.split('\n').length;
+		numbers.style.top = `${12 - field.scrollTop % ROW}px`;
+		numbers.replaceChildren(...field.value.split('\n').slice(top, top + 200).map((_, i) => make(first + i === marked ? 'p.gone' : 'p', first + i)));
+	}
+
+	function mark(line) {
+		marked = line;
+		draw();
+	}
+
+	function show(text, at = 0) {
+		const cut = (i) => i > 0 ? i + (text.slice(i, i + 200).indexOf('\n') + 1 || Number(/[\udc00-\udfff]/.test(text[i]))) : 0;
+		part.hidden = text.length < 10 * LONG;
+		head = part.hidden ? '' : text.slice(0, cut(at - LONG));
+		tail = part.hidden ? '' : text.slice(cut(at + LONG));
+		field.value = text.slice(head.length, text.length - tail.length);
+		slider.value = 100 * at / text.length;
+		draw();
+	}
+
+	function jump(at) {
+		if (!part.hidden) show(whole(), at);
+		at -= head.length;
+		field.blur();
+		field.setSelectionRange(at, at);
+		field.focus();
+		field.scrollTop = field.value.slice(0, at).split('\n').length * ROW - field.clientHeight / 2;
+	}
+
+	return {field, whole, show, mark, jump, sheet: [part, make('div.sheet', numbers, field)]};
+}
+
+// `what` is {page, path, node, etag} or {page, path, create}, maybe with `text` and `select`. `done` gets the path if it was saved.
 export function openEdit(article, shell, what, done) {
-	const {create} = what;
-	const field = make('textarea.field', {'aria-label': 'Value', spellcheck: 'false'});
-	const nameField = create && input('name', {class: 'name', value: nameOf(what.path)});
+	const {create, page, etag} = what;
+	const {field, whole, show, mark, jump, sheet} = makeSheet();
+	const nameField = create && input('name', {class: 'name', value: what.name ?? nameOf(what.path)});
 	const note = make('p.soft', {role: 'status'});
-	const base = what.node; // which was there when the writing began
-	const before = base?.data ?? '';
+	const question = make('section.clash', {role: 'alert'});
+	const ahead = make('section.ahead', {'aria-label': 'Save changes'});
+	const version = what.node?.stat.version;
+	const resumed = 'name' in what;
 	const parent = parentOf(what.path);
 	const over = new AbortController();
+	let before = what.node?.data ?? '';
+	let pack = !what.formatted && before.length > 60 && packerOf(before); // for JSON in one line
+	let trusted = !what.from;
+	let unsure = what.unsure; // it may have been saved
 	let saving = false;
 	let other = 'somebody else';
+	let asking = null;
+	let old = null;
+	let timer = 0;
 
 	const path = () => create ? below(parent, nameField.value) : what.path;
-	const text = () => field.value.replace(/\n/g, before.includes('\r\n') ? '\r\n' : '\n'); // a field knows one kind of line end
+	const shown = (value) => pack && isJson(value) ? setOut(value) : value.replace(/\r\n/g, '\n');
+	const text = () => pack ? pack(whole()) : whole().replace(/\n/g, before.includes('\r\n') ? '\r\n' : '\n');
 	const touched = () => text() !== before;
+	const kind = () => kindByName(path()) || kindByLook(path(), before || whole());
+	const draft = (now = text()) => now !== before && {page, path: what.path, create, etag, node: what.node && {data: before, stat: {version}},
+		name: create ? nameField.value : '', text: now, formatted: !pack, from: what.from, unsure: unsure || saving};
 
 	function title(...buttons) {
-		const heading = make('h1', parent === '/' ? '/' : [make('a', {href: linkTo(parent)}, parent), '/'], create ? nameField : nameOf(what.path));
+		const heading = make('h1', parent === '/' ? '/' : [make('a', {href: linkTo(parent)}, pathText(parent)), '/'], create ? nameField : make('bdi', nameOf(what.path)));
 		return make('div.title', heading, button('Cancel', 'esc', leave, '.quiet'), buttons);
 	}
 
 	function drawEditor() {
-		if (over.signal.aborted) return; // another znode is there now
-		note.textContent = create ? 'Nothing of this is stored yet.' : `You began with version ${base.stat.version}. Nothing of this is saved yet.`;
-		article.replaceChildren(title(button('Format', '', format), button(create ? 'Create' : 'Save', 'ctrl-s', save, '.main')), note, field);
+		if (over.signal.aborted) return;
+		note.textContent = (what.from ? `This draft came from ${what.from}. ` : resumed ? 'Your draft is back. ' : '')
+			+ (create ? '' : `You began with version ${version}. `) + (unsure ? 'It may have been saved.' : 'Nothing is saved yet.');
+		article.replaceChildren(title(button('Format', '', format), button(create ? 'Create' : 'Save', 'ctrl-s', save, '.main')), note, ...sheet, ahead, question);
 		(create && !nameField.value ? nameField : field).focus();
-		drawRequest();
+		onInput(null);
 	}
 
-	const drawRequest = () => shell.setRequest(curl(znode(path()), create ? '-X POST' : `-X PUT -H 'If-Match: ${what.etag}'`, '--data-binary @FILE'), nameOf(path()));
+	function onInput(event) {
+		question.replaceChildren();
+		clearTimeout(timer);
+		if (event && before.length + whole().length > LONG) timer = setTimeout(refresh, 500);
+		else refresh();
+	}
+
+	function refresh() {
+		if (over.signal.aborted) return;
+		const value = whole();
+		old ??= shown(before);
+		const now = draft();
+		const changes = changesOf(old.split('\n'), (now ? value : old).split('\n'));
+		const changed = changes.pieces.reduce((sum, {from, to, lines}) => sum + Math.max(to - from, lines.length), 0);
+		const mistake = value && check(kind(), value);
+		mark(mistake?.line);
+		ahead.replaceChildren(make('div', mistake && button(`Line ${mistake.line}: ${mistake.why}`, '', () => jump(mistake.at), '.gone'),
+			!keepDraft(page, now) && make('p.own', 'The browser cannot keep a draft: a reload loses your text.'),
+			make('p.soft', !now ? !create && 'No change.' : `Save changes ${onlySpace(old, value) ? 'only white space in ' : ''}${plural(changed, 'line')}.`,
+				pack && (mistake ? ' It will be saved in lines.' : ' It will stay in one line.'))), drawPieces(changes, {}, 0));
+		shell.setRequest(curl(znode(path()), create ? '-X POST' : `-X PUT -H 'If-Match: ${etag}'`, '--data-binary @FILE'), path());
+	}
 
 	function format() {
-		if (isJson(field.value)) field.value = linesOf(field.value).join('\n');
-		else note.textContent = 'This is no JSON, so it stays as it is.';
+		if (saving) return;
+		if (!isJson(whole())) return note.replaceChildren('This is not valid JSON.');
+		pack = old = null;
+		show(setOut(whole()));
+		onInput(null);
+	}
+
+	function drawWaiting() {
+		if (over.signal.aborted || find('.login') || note.firstElementChild) return;
+		if (!field.isConnected) drawEditor();
+		note.replaceChildren('No answer yet. It is sent again, and saved only once.', button('Copy your text', '', () => copy(text(), 'your text')));
 	}
 
 	function waits(problem) {
-		if (over.signal.aborted) throw problem; // he has left, and was told that it may be saved
-		note.textContent = 'No answer yet. It is asked again with the same key, so it is done once.';
+		if (over.signal.aborted) throw problem;
+		unsure ||= problem.outcome === 'unknown';
+		drawWaiting();
 	}
 
-	// What was typed meanwhile would not be saved, and be gone with the field.
+	// Text that is typed during a save would be lost with the field.
 	function hold(now) {
 		saving = field.readOnly = now;
 		if (create) nameField.readOnly = now;
+		onInput(null);
 	}
 
-	async function store(body, etag) {
+	async function store(body, match) {
 		if (saving) return;
+		if (shell.readOnly()) return note.replaceChildren('Not saved: this console is read-only.');
+		if (/\/\.\.?(\/|$)/.test(path())) return note.replaceChildren('Not saved: "." and ".." are not names.');
 		hold(true);
 		note.textContent = 'Saving…';
+		const late = setTimeout(drawWaiting, 2000);
 		try {
-			if (create) await change('POST', `${znode(path())}?parents`, {body}, waits);
-			else if (etag) await change('PUT', znode(path()), {body, headers: {'If-Match': etag}}, waits);
-			else await change('PUT', `${znode(path())}?parents`, {body, headers: {'If-None-Match': '*'}}, waits);
+			if (match) await change('PUT', znode(path()), {body, headers: {'If-Match': match}}, waits);
+			else await change('POST', `${znode(path())}?parents`, {body}, waits);
 			finish(path());
 		} catch (problem) {
 			await refuse(problem);
 		} finally {
+			clearTimeout(late);
 			hold(over.signal.aborted);
 		}
 	}
 
-	const save = () => create || touched() ? store(text(), what.etag) : finish();
-
-	async function refuse(problem) {
-		if (create || ![404, 412].includes(problem.status)) {
-			if (!field.isConnected) drawEditor();
-			note.textContent = `${problem.outcome === 'unknown' ? 'It may have been saved' : 'Not saved'}: ${problem.message}.`;
-			return;
-		}
-		try {
-			drawClash(await ask('GET', znode(path())));
-		} catch (missing) {
-			if (missing.status === 404) return drawDeleted();
-			drawEditor();
-			note.textContent = `Not saved: somebody else was first. ${missing.message}`;
-		}
+	// The question has neither the focus nor a key, so typing cannot answer it.
+	function checkAndStore(body, match, visible) {
+		const type = kind();
+		const mistake = !saving && (before ? !check(type, before) : kindByName(path())) && check(type, visible);
+		if (!mistake) return store(body, match);
+		question.replaceChildren(make('p', make('b', `Not saved: this is not valid ${type}.`), ` Line ${mistake.line}: ${mistake.why}.`),
+			make('p.choice', button('Save anyway', '', () => {
+				(field.isConnected ? field : find('.clash')).focus();
+				store(body, match);
+			}, '.act.end')));
 	}
 
-	// ---- Somebody else was first ----
+	async function save() {
+		if (!trusted) await resume();
+		if (!trusted || over.signal.aborted) return;
+		if (create || touched()) checkAndStore(text(), etag, whole());
+		else finish();
+	}
+
+	const current = () => ask('GET', znode(path())).catch((problem) => problem);
+	const holds = ({data: node}, value) => node && node.encoding !== 'base64' && (node.data ?? '') === value;
+
+	async function refuse(problem) {
+		unsure ||= problem.outcome === 'unknown';
+		const reply = (unsure || !create) && [404, 409, 412].includes(problem.status) && await current();
+		if (holds(reply, text())) return finish(path()); // its reply was lost
+		if (!create && reply.data) return drawClash(reply);
+		if (!create && reply.status === 404) return drawDeleted();
+		if (!field.isConnected) drawEditor();
+		note.textContent = `${unsure ? 'It may have been saved' : 'Not saved'}: ${problem.message.replace(/\.$/, '')}.`;
+	}
+
+	// A draft from another page may be wrong about the old value.
+	async function resume() {
+		const reply = await current();
+		if (over.signal.aborted || saving) return;
+		if (unsure && holds(reply, text())) {
+			confirmBriefly('Your text was saved');
+			return finish(path());
+		}
+		if (reply.data && reply.etag === etag) [before, old] = [reply.data.data ?? '', null];
+		trusted ||= create || reply.data || reply.status === 404;
+		refresh();
+		if (!trusted) note.textContent = `Not saved: ${reply.message}`;
+		else if (reply.data && reply.etag !== etag) note.append(` Version ${reply.data.stat.version} was saved meanwhile.`);
+	}
 
 	const choice = (kind, text, key, does, act) => make('div', button(text, key, act, kind), make('p', does));
 
 	function drawRefusal(why, more, choices, below = '') {
 		if (over.signal.aborted) return;
+		note.textContent = `You began with version ${version}.`;
 		article.replaceChildren(title(), note, make('section.clash', {'aria-label': 'Not saved', tabindex: -1}, make('p', make('b', `Not saved: ${why}`), more),
-			make('div.choices', choices, choice('', 'Go on writing', '', 'Saves nothing, keeps your text.', drawEditor))), below);
-		article.querySelector('.clash').focus(); // at a button the next space that he types would choose
+			make('div.choices', choices, choice('', 'Go on writing', '', 'Saves nothing, keeps your text.', drawEditor))), question, below);
+		find('.clash').focus(); // on a button, the next typed space would choose it
 	}
 
-	const drawDeleted = () => drawRefusal('the znode was deleted', ' while you were writing.', [choice('.main', 'Make it again', '', 'With what you have written.', () => store(text(), null))]);
+	const drawDeleted = () => drawRefusal('the znode was deleted', ' while you were writing.', [choice('.main', 'Make it again', '', 'Creates it with your text.', () => store(text(), null))]);
 
-	function drawClash({data: theirs, etag}) {
+	function drawClash(reply) {
+		const {data, stat, encoding} = reply.data;
 		const mine = text();
-		if (theirs.encoding !== 'base64' && (theirs.data ?? '') === mine) return finish(path()); // a save of his own, whose answer was lost, say
-		const merged = merge(before, mine, theirs.data ?? '');
-		const both = apply(merged);
-		const broken = isJson(before) && isJson(mine) && !isJson(both);
-		const takes = !merged.clash && !broken && theirs.encoding !== 'base64';
-		const reason = merged.clash ? 'You both have changed the same lines.' : broken ? 'Together they are no JSON any more.' : 'No line was changed by both of you.';
-		const [began, his] = [base, theirs].map(({stat}) => `version ${stat.version}`);
-		note.textContent = `You began with ${began}.`;
-		drawRefusal(`${other} was first.`, ` That was ${his} at ${clock(theirs.stat.mtime)}, while you were writing. ${reason}`,
-			[takes && choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', () => store(both, etag)),
-				choice('', 'Mine only', '', `Undoes what ${his} changed.`, () => store(mine, etag))],
-			drawPieces(merged, {base: began, mine: 'you', his}));
+		const merged = merge(before, mine, data ?? '');
+		const lines = apply(merged);
+		const both = (packerOf(mine) && packerOf(data) || String)(lines);
+		const takes = !merged.clash && encoding !== 'base64';
+		if (takes && unsure && holds(reply, both)) return finish(path());
+		const his = `version ${stat.version}`;
+		drawRefusal(`${other} was first.`, ` That was ${his} at ${clock(stat.mtime)}, while you were writing. ${merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.'}`,
+			[takes && choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', () => checkAndStore(both, reply.etag, lines)),
+				choice('', 'Mine only', '', `Undoes what ${his} changed.`, () => store(mine, reply.etag))],
+			drawPieces(merged, {base: `version ${version}`, mine: 'you', his}));
 	}
-
-	// ---- The way out ----
 
 	function finish(target) {
 		if (over.signal.aborted) return;
 		over.abort();
+		editor.draft = null;
+		keepDraft(page, null);
 		done(target);
 	}
 
-	const mayLeave = async () => !touched() || await shell.confirm('Throw away what you wrote',
-		saving ? 'It is being saved just now, and that may still happen.' : 'It is not saved anywhere.');
+	const mayLeave = async () => !touched() || await (asking ??= shell.confirm('Throw away what you wrote',
+		saving ? 'It is being saved, and that may still happen.' : unsure ? 'It may have been saved.' : 'It is not saved.').finally(() => { asking = null; }));
 	const leave = async () => await mayLeave() && finish();
 
 	function onKey(event) {
-		if (event.key === 'Escape') {
-			leave();
-		} else if (event.key === 's' && (event.ctrlKey || event.metaKey)) {
-			event.preventDefault();
-			article.querySelector('.main')?.click();
-		}
+		const saves = event.key === 's' && (event.ctrlKey || event.metaKey);
+		if ((!saves && event.key !== 'Escape') || find('dialog') || !event.target.matches('body, article, article *')) return;
+		event.preventDefault(); // or the same Esc closes the question
+		if (!saves) leave();
+		else if (!event.repeat) article.querySelector('.main')?.click();
 	}
-
-	field.value = before;
-	if (touched()) {
-		shell.tell('Its line ends are mixed, and a text field would change them. Change it with curl.');
-		done();
-		return null;
-	}
-	nameField?.addEventListener('input', drawRequest);
-	article.addEventListener('keydown', onKey, over);
-	self.addEventListener('beforeunload', (event) => touched() && event.preventDefault(), over);
-	drawEditor();
 
 	function onChange({event, user, stat}) {
-		if (saving || event === 'children') return;
+		if (saving || create || event === 'children') return;
 		other = user ?? other;
-		note.textContent = event === 'deleted' ? 'Somebody has deleted it meanwhile.' : `Version ${stat?.version ?? ''} was saved by ${other} meanwhile. You will see both when you save.`;
+		note.textContent = event === 'deleted' ? 'Somebody has deleted this znode.' : `Version ${stat?.version ?? ''} was saved by ${other} meanwhile. You will see both when you save.`;
 	}
 
+	if (/\r(?!\n)/.test(before) || (before.includes('\r') && /(?<!\r)\n/.test(before))) {
+		shell.tell('Its line ends are mixed, and a field would change them. Change it with curl.');
+		finish();
+		return null;
+	}
+	show(shown(what.text ?? before));
+	editor.draft = draft;
+	article.addEventListener('input', onInput, over);
+	document.addEventListener('keydown', onKey, over);
+	self.addEventListener('beforeunload', (event) => {
+		refresh();
+		if (touched()) event.preventDefault();
+	}, over);
+	drawEditor();
+	const found = indexIn(whole(), what.select);
+	// The cursor goes to the end of a short line: the user has searched for a name, and wants to change its value.
+	if (found >= 0 || whole().length > 500) jump(found < 0 ? 0 : found + (whole().slice(found).match(/^.{0,200}?(?=,?(\n|$))/)?.[0].length ?? 0));
+	if (resumed) resume();
 	return {onChange, mayLeave: async () => await mayLeave() && (finish(), true)};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What changes, as it happens, below a path and of the kinds that one wants to see.
 import {signs} from './around.js';
-import {button, clock, count, facts, input, linkTo, make, plural, span} from './base.js';
+import {button, clock, count, facts, identity, input, isWithin, linkTo, make, pathText, plural, rootsOf, span, timeOf} from './base.js';
 import {whatChanged} from './history.js';
 import {openList} from './list.js';
 
@@ -10,7 +10,7 @@ function cells(event) {
 		return [make('td', clock(event.time)), make('td'), make('td', {colspan: 3}, make('b', event.count ? `${count(event.count)} skipped` : 'Some skipped'),
 			` in ${span(event.until - event.time + 1000)}, more than 20 a second. A narrower path shows them.`)];
 	const [sign, kind] = signs[event.event];
-	return [make('td.soft', clock(event.time)), make(`td.${kind}`, sign), make('td.mono.long', make('a', {href: linkTo(event.path)}, event.path)),
+	return [make('td.soft', timeOf(event.time, clock(event.time))), make(`td.${kind}`, sign), make('td.mono.long', make('a', {href: linkTo(event.path)}, pathText(event.path))),
 		make('td', event.user), make('td.soft', event.event === 'changed' ? `version ${count(event.stat?.version ?? event.version)}` : event.event)];
 }
 
@@ -20,13 +20,14 @@ export async function open(place, shell) {
 	const form = make('form.filters', {onsubmit: (event) => event.preventDefault()}, make('h2', 'Below'), below,
 		make('h2', 'Kinds'), boxes.map((box) => make('label', box, make(`b.mono.${signs[box.value][1]}`, signs[box.value][0]), box.value)));
 	const pauseButton = button('Pause', 'p', () => pause());
-	let feed = '/';
+	const roots = rootsOf(await identity());
+	let feed = roots.length ? roots : ['/'];
 	let recent = [];
 	let why = ''; // nothing is told
 	let held = null; // what was shown when it was paused
 
 	const idOf = ({zxid, path}) => `${zxid}${path}`;
-	const load = () => (held ?? recent).filter(({event}) => boxes.every((box) => box.checked || box.value !== event));
+	const load = () => (held ?? recent).filter(({event, path}) => (!path || feed.some((top) => isWithin(path, top))) && boxes.every((box) => box.checked || box.value !== event));
 
 	function sentence({length}) {
 		if (!held) return length ? 'Live, at most 20 a second. What is more is counted.' : why || 'Live. Nothing has happened lately.';
@@ -38,7 +39,7 @@ export async function open(place, shell) {
 		const event = recent.find((each) => idOf(each) === id);
 		if (!event?.path) return [];
 		const changes = event.event === 'changed' && await whatChanged(event).catch(() => null);
-		return [make('section', make('h2', make('b.mono', event.path)),
+		return [make('section', make('h2', make('b.mono', pathText(event.path))),
 			facts([['At', clock(event.time)], ['Zxid', count(event.zxid)], event.user && ['By', event.user], event.stat && ['Version', `${count(event.stat.version)}, ${plural(event.stat.dataLength, 'byte')}`]]),
 			make('p', make('a.act', {href: linkTo(event.path) + (changes ? `?at=${event.zxid}` : '')}, changes ? 'Open this version' : 'Open the znode'))),
 		changes?.length > 0 && make('section', make('h2', 'What changed'), changes)];
@@ -47,7 +48,7 @@ export async function open(place, shell) {
 	const screen = await openList(place, shell, {
 		name: 'events', title: 'Events', filter: 'Path or user contains', form, more: pauseButton, load, idOf, cells, details, sentence,
 		heads: ['Time', '', 'Znode', 'By', 'What'], words: ({path, user}) => [path, user],
-		option: '-N', target: () => `v1/watch?path=${encodeURIComponent(feed)}&recursive&sample=20`,
+		option: '-N', target: () => `v1/watch?${feed.map((path) => `path=${encodeURIComponent(path)}&`).join('')}recursive&sample=20`,
 	});
 
 	function pause() {
@@ -63,7 +64,8 @@ export async function open(place, shell) {
 	}
 
 	function follow() {
-		screen.feed = feed = '/' + below.value.replace(/^\/+|\/+$/g, '');
+		const top = '/' + below.value.replace(/^\/+|\/+$/g, '');
+		screen.feed = feed = top === '/' && roots.length ? roots : [top];
 		screen.go('');
 		shell.watch();
 	}

@@ -1,84 +1,135 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a znode was: who has changed what, a version of then beside what is there now, and the way back.
-import {ask, button, change, lately, linkTo, make, read, resource, znode} from './base.js';
-import {differences, drawPieces, linesOf} from './text.js';
+// The past of a znode: who changed what, an old version beside the current one, and the way back.
+import {ask, button, change, lately, linkTo, make, pathText, plural, read, resource, timeOf, znode} from './base.js';
+import {apply, differences, drawDifference, isJson, linesOf, merge, packerOf} from './text.js';
 
 const SHOWN = 20; // changes
-const TOLD_MAX = 20000; // characters of a value; of a longer one it is not told what has changed in it
+const TOLD_MAX = 40000; // characters of two values; longer ones are not compared in a list
+const PIECE_MAX = 200; // characters of an old or new part in a list
 const NAMED = 10; // paths
 
-const textOf = (data) => linesOf(data ?? '');
+// ---- What a change did ----
 
-// Of `"limit": 200,` the name and the value; of other lines all is value.
-const partsOf = (lines) => lines.join(' ').match(/^\s*(?:"((?:[^"\\]|\\.)*)": )?(.*?),?$/s).slice(1);
+// Splits `"limit": 200,` and `limit: 200` into name and value. Other lines have no name.
+function partsOf(lines) {
+	const [, quoted, plain, value] = lines.join(' ').match(/^\s*(?:"((?:[^"\\]|\\.)*)": |([\w.-]+)(?:: | ?= ?))?(.*)/s);
+	return [quoted ?? plain, value];
+}
 
-// What a change has made of a value.
+function pieceOf(before, after, at) {
+	const [[old, was], [name, is]] = [before, after].map(partsOf);
+	const renamed = before.length && after.length && old !== name;
+	return renamed ? {at, was: before.join(' ').trim(), is: after.join(' ').trim()} : {at, name: name ?? old, was, is};
+}
+
 function changesIn(before, after) {
 	if (`${before}${after}`.length > TOLD_MAX) return [];
-	const old = textOf(before);
-	const told = (before, now, at) => {
-		const [[name, was], [same, is]] = [before, now].map(partsOf);
-		return {at, name: same ?? name, was, is};
-	};
-	return differences(old, textOf(after)).flatMap(({from, to, at, lines}) => to - from === lines.length
-		? lines.map((line, i) => told([old[from + i]], [line], at + i)) : told(old.slice(from, to), lines, at));
+	const [old, now] = [before, after].map((text) => linesOf(text ?? '').map((line) => line.replace(/,$/, '')));
+	return differences(old, now).flatMap(({from, to, at, lines}) => to - from === lines.length
+		? lines.map((line, i) => pieceOf([old[from + i]], [line], at + i)) : pieceOf(old.slice(from, to), lines, at)).filter(({was, is}) => was !== is);
 }
 
-const tell = ({name, was, is}, i) => [i > 0 && ', ', name && make('span.soft', `${name} `), was && make('s', was), ` ${is}`];
+const short = (text) => text.length > PIECE_MAX ? `${text.slice(0, PIECE_MAX)}…` : text;
+const tell = ({name, was, is}, i) => [i > 0 && ', ', name && make('span.soft', `${name} `), was && make('s', short(was)), ` ${short(is)}`];
+const tellFirst = (pieces) => [...pieces.slice(0, 3).map(tell), ...pieces.length > 3 ? [make('span.soft', ` and ${pieces.length - 3} more`)] : []];
+const isText = (...values) => values.every((value) => value && value.encoding !== 'base64');
 
-// The same of one change, in lines, where old values are kept.
-export async function whatChanged({path, zxid}) {
-	const [was, is] = await Promise.all([zxid - 1, zxid].map((at) => read(`${znode(path)}?at=${at}`)));
-	return is.encoding === 'base64' ? [] : changesIn(was.data, is.data).map((piece) => make('p.mono', tell(piece, 0)));
+// The differences of a change in a summary, for one line. None if its values are not known.
+export const describe = ({before, after}) => isText(before, after) ? tellFirst(changesIn(before.data, after.data)) : [];
+
+const valuesAround = ({path, zxid}) => Promise.all([zxid - 1, zxid].map((at) => read(`${znode(path)}?at=${at}`)));
+
+// The same of any change, in lines, where old values are kept.
+export async function whatChanged(event) {
+	const [was, is] = await valuesAround(event);
+	return isText(was, is) ? changesIn(was.data, is.data).map((piece) => make('p.mono', tell(piece, 0))) : [];
 }
 
-function compare(then, now) {
-	const base = textOf(then);
-	return drawPieces({base, pieces: differences(base, textOf(now)).map((piece) => ({...piece, by: 'mine'}))}, {base: 'then', mine: 'now'});
-}
+// ---- The way back ----
 
-// Makes everything at and below a path what it was behind a zxid, after a question that tells what this means. What others have
-// written before the answer would be undone with it, so then there is another question.
+// Makes everything at and below a path what it was after a zxid. If that changes while the question is open, it asks again.
 const restore = (path, zxid, shell, done) => shell.attempt(async () => {
-	const target = `${resource('history', path)}?at=${zxid}`;
-	for (let agreed = null; ;) {
-		const {data: {created, changed, deleted, paths}} = await ask('POST', `${target}&dry`);
-		if (!paths.length) return shell.tell('It is as it was then.');
-		const plan = JSON.stringify([created, changed, deleted, paths]);
-		if (plan === agreed) break;
-		const names = paths.slice(0, NAMED).join(', ') + (paths.length > NAMED ? ` and ${paths.length - NAMED} more` : '');
-		if (!await shell.confirm('Restore', `Then ${created} znodes are made again, ${changed} changed, ${deleted} deleted: ${names}.`)) return;
-		agreed = plan;
+	const target = `${resource('history', path)}?at=${zxid}&inexact`;
+	for (let again = false; ; again = true) {
+		const {data: {created, changed, deleted, paths, zxid: seen}} = await ask('POST', `${target}&dry`);
+		if (!paths.length) return shell.tell('Nothing to restore: the data is the same as it was then.');
+		const names = paths.slice(0, NAMED).map((each, i) => [i > 0 && ', ', pathText(each)]);
+		const text = [again && make('p.own', 'Nothing was restored, because the data has just changed.'), make('p', 'This undoes all later changes at and below ', pathText(path), '.'),
+			`${plural(created, 'znode')} created again, ${changed} changed, ${deleted} deleted: `, names, paths.length > NAMED && ` and ${paths.length - NAMED} more`, '.'];
+		if (!await shell.confirm('Restore', text, deleted > 0)) return;
+		if (await change('POST', `${target}&seen=${seen}`).catch((problem) => problem.status !== 412 && Promise.reject(problem))) return done();
 	}
-	await change('POST', target);
-	done();
 });
 
-// What was at a path and below, for who looks at its `node`, as it is now or was at the zxid `at`: a section with all changes, and
-// of the last one of its value `version`, `user`, `time` and `marks`, a Map of line -> what stood there. `before` is what one has
-// seen there before; `done` is called after a change.
-export async function lookBack({path, at, node, before}, shell, done) {
-	const target = resource('history', path);
-	const [{changes, kept, next}, {may}, now] = await Promise.all([read(`${target}?limit=${SHOWN}`), read(`v1/whoami?path=${encodeURIComponent(path)}`),
-		at ? read(znode(path)).catch(() => null) : node]);
-	const mayWrite = !shell.readOnly() && ['write', 'admin'].includes(may);
-	const own = changes.filter((each) => each.path === path);
-	// Else there was another value between.
-	const follows = before && node?.stat.czxid === before.stat.czxid && own[0]?.version === before.stat.version + 1;
-	if (follows) own[0].data ??= before.data;
-	own.forEach((each, i) => { each.pieces = each.event === 'changed' && each.data !== undefined ? changesIn(each.data, i ? own[i - 1].data : now?.data) : []; });
-	if (kept && !next && changes.length && own.at(-1)?.event !== 'created') changes.push({path, event: 'before', zxid: changes.at(-1).zxid - 1});
+// Undoes one change of a summary. Later changes of other lines stay, if its values are known.
+export function undo(item, shell, done) {
+	const {path, zxid} = item;
+	return shell.attempt(async () => {
+		const [before, after] = item.before && item.after ? [item.before, item.after] : await valuesAround(item).catch(() => []);
+		if (!isText(before, after)) return restore(path, zxid - 1, shell, done);
+		const {data: node, etag} = await ask('GET', znode(path));
+		const [old, then, now] = [before, after, node].map(({data}) => data ?? '');
+		const merged = merge(then, old, now);
+		const whole = now === then || merged.clash || !isText(node) || (isJson(old) && !isJson(apply(merged)));
+		const body = whole ? old : (packerOf(now) || String)(apply(merged));
+		if (body === now) return shell.tell('Nothing to undo: the value does not have this change.');
+		const later = now !== then && (whole ? 'It was changed again in the same place. Those later changes are undone too.' : 'Later changes of other lines stay.');
+		if (!await shell.confirm('Undo the change', [make('p.mono', pathText(path)), make('p', later), drawDifference(now, body, ['now', 'after undo'])])) return;
+		await change('PUT', znode(path), {body, headers: {'If-Match': etag}});
+		done();
+	});
+}
 
-	const addressOf = ({path: changed, event, zxid}) => linkTo(changed) + (kept ? `?at=${event === 'deleted' ? zxid - 1 : zxid}` : '');
-	const row = (each, i) => make('tr', {'aria-current': String(each.zxid) === at}, make('td', each.version), make('td', each.time && lately(each.time)), make('td', each.user),
-		make('td.mono', make('a', {href: addressOf(each)}, each.pieces?.length ? each.pieces.slice(0, 3).map(tell) : each.event, each.path !== path && ` ${each.path}`)),
-		make('td', i === 0 ? 'now' : kept && mayWrite && each.zxid < changes[i - 1].zxid && button('Restore', '', () => restore(path, each.zxid, shell, done))));
-	const more = kept ? own[1] && make('a', {href: addressOf(own[1])}, 'Compare versions')
-		: mayWrite && button('Keep old values', '', () => shell.attempt(() => change('PUT', target).then(done)));
+// ---- The section of a znode ----
+
+let format = null; // of the cluster: from 19 on, every znode has old values
+const hasOldValues = () => format ??= read('v1/cluster/format').then((upgrade) => upgrade.format >= 19, () => format = null);
+
+// Gives each change of the znode its `pieces`. `known` maps zxids to {before, after}. A summary fills it once, because that is costly.
+async function addPieces(own, {path, node, before, known}, now) {
+	const follows = before && node?.stat.czxid === before.stat.czxid && own[0]?.version === before.stat.version + 1 && own[0].zxid === node.stat.mzxid;
+	if (follows) known.set(own[0].zxid, {before, after: node});
+	if (!known.size && own.some(({event, data}) => event === 'changed' && data === undefined) && !node?.stat.ephemeralOwner) {
+		const {changes} = await read(`${resource('history', path)}?summary&limit=1000`).catch(() => ({changes: []}));
+		known.set(0, {});
+		for (const each of changes) if (each.path === path) known.set(each.zxid, each);
+	}
+	own.forEach((each, i) => {
+		const values = each.data !== undefined ? {before: each, after: i ? own[i - 1].data !== undefined && own[i - 1] : now?.stat.mzxid === each.zxid && now} : known.get(each.zxid) ?? {};
+		each.pieces = each.event === 'changed' && isText(values.before, values.after) ? changesIn(values.before.data, values.after.data) : [];
+	});
+	for (const zxid of known.keys()) if (zxid && zxid < own.at(-1)?.zxid) known.delete(zxid);
+}
+
+// The history at and below `path`, whose `node` is shown as it is now, or as it was at the zxid `at`. `before` is the node that was
+// shown before. Returns the `section` and, of the znode's last change, `version`, `user`, `time` and `marks`: a Map of line -> old text.
+// `done` is called after a change.
+export async function lookBack({path, at, node, before, known = new Map()}, shell, done) {
+	const target = resource('history', path);
+	const [{changes, kept, next, from}, rights, now, linked] = await Promise.all([read(`${target}?limit=${SHOWN}`), read(`v1/whoami?path=${encodeURIComponent(path)}`),
+		at ? read(znode(path)).catch(() => null) : node, hasOldValues()]);
+	const mayWrite = !shell.readOnly() && ['write', 'admin'].includes(rights.may);
+	// A recorded history begins when it is started. Another one may go back further.
+	if (kept && !next && changes.length < SHOWN) changes.push(...(await read(`${target}?at=${from}&limit=${SHOWN - changes.length}`)).changes);
+	const own = changes.filter((each) => each.path === path);
+	await addPieces(own, {path, node, before, known}, now);
+	if (kept && !next && changes.at(-1)?.zxid > from && own.at(-1)?.event !== 'created') changes.push({path, event: 'before', zxid: changes.at(-1).zxid - 1});
+
+	// Entries of locks and groups, and ephemeral znodes, have no old values.
+	const recorded = (each) => kept && each.zxid >= from;
+	const lasts = (each) => recorded(each) || !(node?.stat.ephemeralOwner || /\d{10}$/.test(each.path));
+	const addressOf = (each) => linkTo(each.path) + ((recorded(each) || linked) && lasts(each) ? `?at=${each.event === 'deleted' ? each.zxid - 1 : each.zxid}` : '');
+	const back = (each) => make('button', {'aria-label': `Restore the state ${each.time ? `of ${lately(each.time)}, zxid ${each.zxid}` : 'before these changes'}`,
+		onclick: () => restore(path, each.zxid, shell, done)}, 'Restore');
+	const row = (each, i) => make('tr', {'aria-current': String(each.zxid) === at}, make('td', each.version), make('td', each.time && timeOf(each.time)), make('td', each.user),
+		make('td.mono', make('a', {href: addressOf(each)}, each.pieces?.length ? tellFirst(each.pieces) : each.event, each.path !== path && [' ', pathText(each.path)])),
+		make('td', i === 0 ? 'now' : mayWrite && lasts(each) && each.zxid < changes[i - 1].zxid && back(each)));
+	const more = make('span', own[1] && (recorded(own[1]) || linked) && make('a', {href: addressOf(own[1])}, 'Compare versions'),
+		!kept && mayWrite && (rights.access === 'open' || rights.grants['/'] === 'admin') && path !== '/' && button('Keep old values', '', () => shell.attempt(() => change('PUT', target).then(done))));
 
 	return {
-		...own[0], mayWrite, marks: new Map(at ? [] : own[0]?.pieces.map((piece) => [piece.at, piece.was])),
-		compare: at && (() => compare(node.data, now?.data)), restore: () => restore(path, at, shell, done),
+		...own[0], mayWrite, marks: new Map(at || own[0]?.zxid !== node?.stat.mzxid ? [] : own[0]?.pieces.map((piece) => [piece.at, short(piece.was)])),
+		compare: at && (() => drawDifference(node.data ?? '', now?.data ?? '', ['then', 'now'])), restore: () => restore(path, at, shell, done),
 		section: make('section.history', make('h2', changes.length ? 'History' : 'No changes lately', more), make('table', changes.map(row))),
 	};
 }

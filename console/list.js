@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A screen with a list that is read again every few seconds, and on the right what is chosen in it.
-import {count, curl, encodePath, find, input, make, redraw, table} from './base.js';
+import {count, curl, encodePath, find, hint, input, make, pathTitle, redraw, table} from './base.js';
 
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
@@ -13,7 +13,7 @@ export async function openList(place, shell, kind) {
 	const note = make('p.soft');
 	const rest = make('p.rest');
 	const body = make('tbody', {onclick: ({target}) => target.closest('a') || target.closest('tr').querySelector('a').click()});
-	const article = make(kind.form ? 'article' : 'article.wide', make('div.title', make('h1.word', kind.title), make('label.search', filter, make('kbd', 'f')), kind.more), note,
+	const article = make(kind.form ? 'article' : 'article.wide', make('div.title', make('h1.word', kind.title), make('label.search', filter, hint('f')), kind.more), note,
 		table(`.${kind.name}`, kind.heads, body), rest);
 	const aside = make('aside.one');
 	let items = [];
@@ -21,7 +21,7 @@ export async function openList(place, shell, kind) {
 
 	const addressOf = (id) => `#${kind.name}${id && `/${encodePath(id)}`}`;
 	const choose = (id) => { location.hash = addressOf(id); };
-	const shown = () => items.filter((item) => !filter.value || kind.words(item).some((word) => word?.includes(filter.value)));
+	const shown = () => items.filter((item) => !filter.value || kind.words(item).some((word) => word?.toLowerCase().includes(filter.value.toLowerCase())));
 
 	function row(item) {
 		const id = kind.idOf(item);
@@ -50,7 +50,7 @@ export async function openList(place, shell, kind) {
 		const told = id ? await kind.details(id, reload).catch((problem) => [make('section', make('p', problem.message))]) : [];
 		if (chosen !== id) return;
 		const sections = told.flat(Infinity).filter(Boolean);
-		sections[0]?.querySelector('h2')?.append(make('a', {href: `#${kind.name}`}, 'Close ', make('kbd', 'esc')));
+		sections[0]?.querySelector('h2')?.append(make('a', {href: `#${kind.name}`}, 'Close ', hint('esc')));
 		redraw(aside, sections);
 	}
 
@@ -59,7 +59,7 @@ export async function openList(place, shell, kind) {
 
 	async function go(id) {
 		chosen = id;
-		shell.setRequest(curl(kind.target(id), kind.option ?? ''), id || kind.title);
+		shell.setRequest(curl(kind.target(id), kind.option ?? ''), id ? pathTitle(id) : kind.title);
 		draw();
 		await drawDetails(id);
 	}
@@ -76,7 +76,7 @@ export async function openList(place, shell, kind) {
 	await load();
 	await go(place);
 	return {
-		go, close: () => clearInterval(timer), again,
+		go, close: () => clearInterval(timer), again, onVisible: again,
 		keys: {j: () => move(1), k: () => move(-1), f: () => filter.focus(), Escape: () => choose('')},
 	};
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Who is there, the newest first, and what the chosen session owns and takes along when it ends.
 import {keptBy} from './around.js';
-import {button, change, count, facts, lately, linkTo, make, plural, read, readAll, since, span} from './base.js';
+import {button, change, count, facts, lately, linkTo, make, pathText, plural, read, readAll, since, span} from './base.js';
 import {openList} from './list.js';
 
 const targetOf = (id) => `v1/sessions${id && `/${id}`}`;
@@ -29,8 +29,8 @@ export function open(place, shell) {
 		return [make('section', make('h2', make('b', session.name ?? session.id)), facts([['Session', id], ['From', session.address ?? 'not known'],
 			['Open for', `${since(session.ctime)}, since ${lately(session.ctime)}`], keptBy(session, 'ends')])),
 			make('section', make('h2', owns ? `Owns ${owns}` : 'Owns nothing'),
-				make('ol', session.paths.map((path) => make('li', make('a.mono', {href: linkTo(path)}, path)))), session.next && make('p.soft', 'and more')),
-			!shell.readOnly() && make('section', make('p', owns && 'Ending it deletes what it owns at once. ', 'Its holder is told, and may open another one.'),
+				make('ol', session.paths.map((path) => make('li', make('a.mono', {href: linkTo(path)}, pathText(path))))), session.next && make('p.soft', 'and more')),
+			!shell.readOnly() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its holder is told, and may open another one.'),
 				make('p', button(owns ? `End it, with ${owns}…` : 'End it…', '', () => end(session, reload), '.act.end')))];
 	}
 

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Texts in lines: JSON set out, what differs between two, and what two people have made of one.
-import {make} from './base.js';
+// Texts in lines: formatted JSON, differences and merges.
+import {make, plural} from './base.js';
 
 const SET_OUT_MAX = 300000; // characters; what is longer is shown as it is
+const COLOURED_MAX = 2000; // characters of a line; each coloured token is an element
 const DEPTH_MAX = 40; // of indentation
 const WIDTH = 72; // of a list in one line
-const COMPARED = 4000000; // pairs of lines; beyond that what differs is one piece
+const STEPS_MAX = 2000000; // of a comparison; beyond that what differs is one piece
+const DRAWN = 300; // lines, and characters of a long line
 
-// ---- JSON in lines: only white space changes, so numbers keep their digits ----
-
+// Only white space changes, so numbers keep their digits.
 const tokensOf = (text) => text.match(/\s+|"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+|"/g) ?? [];
 
-// Where what is empty ends, or a list that fits into the line; 0: it goes on in others.
+// The end of an empty object, or of a list that fits into the line; else 0.
 function endOfShort(tokens, start) {
 	let end = start + 1;
 	while (!'{}[]'.includes(tokens[end])) end++;
@@ -19,7 +20,7 @@ function endOfShort(tokens, start) {
 	return fits || (end === start + 1 && '}]'.includes(tokens[end])) ? end : 0;
 }
 
-function setOut(text) {
+export function setOut(text) {
 	const tokens = tokensOf(text).filter((token) => token.trim());
 	const turn = (depth) => '\n' + '  '.repeat(Math.min(depth, DEPTH_MAX));
 	let lines = '';
@@ -47,43 +48,46 @@ export function isJson(text) {
 
 export const linesOf = (text) => (text.length <= SET_OUT_MAX && isJson(text) ? setOut(text) : text).split('\n');
 
+// A function that writes JSON in one line, as the model is.
+export const packerOf = (model) => isJson(model) && ['', ' '].map((space) => (text) => !isJson(text) ? text
+	: tokensOf(text).map((token) => token === ',' || token === ':' ? token + space : token.trim()).join('') + model.slice(model.trimEnd().length))
+	.find((pack) => pack(model) === model);
+
 function kindOf(token, next) {
 	if (token[0] === '"' && next !== ':') return 's';
 	return /^(-?\d.*|true|false|null)$/.test(token) ? 'n' : /["\w]/.test(token) ? 'k' : '';
 }
 
-export const colour = (line) => tokensOf(line).map((token, i, all) => make(`span.${kindOf(token, all[i + 1])}`, token));
+export const colour = (line) => line.length > COLOURED_MAX ? line : tokensOf(line).map((token, i, all) => make(`span.${kindOf(token, all[i + 1])}`, token));
 
-// ---- What differs ----
-
-// How long the longest common part of what follows is, for each pair of lines.
-function lengths(a, b) {
-	const rows = Array.from({length: a.length + 1}, () => new Uint32Array(b.length + 1));
-	for (let i = a.length - 1; i >= 0; i--)
-		for (let j = b.length - 1; j >= 0; j--) rows[i][j] = a[i] === b[j] ? rows[i + 1][j + 1] + 1 : Math.max(rows[i + 1][j], rows[i][j + 1]);
-	return rows;
+// Myers: a step removes or adds a line to get to (x, y), then follows equal lines to (i, j).
+function lastStep(a, b) {
+	let left = a.length && b.length && STEPS_MAX;
+	const step = (before, x, y) => {
+		let i = x, j = y;
+		for (left--; i < a.length && a[i] === b[j]; left--) i++, j++;
+		return {before, x, y, i, j};
+	};
+	for (let row = [step(null, 0, 0)]; left > 0;) {
+		const last = row.find(({i, j}) => i === a.length && j === b.length);
+		if (last) return last;
+		row = [...row, null].map((own, k) => !own || row[k - 1]?.i >= own.i ? step(row[k - 1], row[k - 1].i + 1, row[k - 1].j) : step(own, own.i, own.j + 1));
+	}
+	return {before: {i: 0, j: 0}, x: a.length, y: b.length};
 }
 
-// The pieces that make b of a: instead of the lines `from` to `to` of a stand `lines`, which begin at `at` of b.
+// Each piece replaces the lines `from` to `to` of a with `lines`, which begin at `at` of b.
 export function differences(a, b) {
 	let start = 0;
 	while (start < a.length && a[start] === b[start]) start++;
 	let end = 0;
 	while (end < Math.min(a.length, b.length) - start && a.at(-1 - end) === b.at(-1 - end)) end++;
 	const [left, right] = [a, b].map((lines) => lines.slice(start, lines.length - end));
-	if (left.length * right.length > COMPARED) return [{from: start, to: start + left.length, at: start, lines: right}];
-	const rows = lengths(left, right);
 	const pieces = [];
-	for (let i = 0, j = 0, open = null; i < left.length || j < right.length;) {
-		if (left[i] === right[j]) {
-			open = null;
-			i++;
-			j++;
-			continue;
-		}
-		if (!open) pieces.push(open = {from: start + i, to: start + i, at: start + j, lines: []});
-		if (j === right.length || (i < left.length && rows[i + 1][j] >= rows[i][j + 1])) open.to = start + ++i;
-		else open.lines.push(right[j++]);
+	for (let step = lastStep(left, right); step.before && left.length + right.length;) {
+		const {x, y} = step;
+		do step = step.before; while (step.before && step.x === step.i);
+		pieces.unshift({from: start + step.i, to: start + x, at: start + step.j, lines: right.slice(step.j, y)});
 	}
 	return pieces;
 }
@@ -102,30 +106,71 @@ function mergeLines(base, mine, theirs) {
 	return {base, clash, pieces: [...others, ...own].sort((one, other) => one.from - other.from || one.to - other.to)};
 }
 
-// What both have made of a text: {base, clash, pieces}. A clash is a line that both have changed, differently.
-// JSON that somebody has written in other lines is compared as it is set out.
+// JSON.parse keeps only the last member of a name.
+const countTokens = (text) => tokensOf(text).filter((token) => token.trim()).length;
+export const hasNameTwice = (text) => isJson(text) && countTokens(text) !== countTokens(JSON.stringify(JSON.parse(text)));
+
+// A clash is a line that both have changed differently, or a JSON member that both have added. JSON in other lines is compared as it is set out.
 export function merge(...texts) {
-	const merged = mergeLines(...texts.map((text) => text.split('\n')));
-	return merged.clash && texts.every(isJson) ? mergeLines(...texts.map(linesOf)) : merged;
+	let merged = mergeLines(...texts.map((text) => text.split('\n')));
+	if (merged.clash && texts.every(isJson)) merged = mergeLines(...texts.map(linesOf));
+	return {...merged, clash: merged.clash || (hasNameTwice(apply(merged)) && !texts.some(hasNameTwice))};
 }
 
-export function apply({base, pieces}) {
-	const lines = [...base];
-	for (const piece of [...pieces].reverse()) lines.splice(piece.from, piece.to - piece.from, ...piece.lines);
-	return lines.join('\n');
+export const apply = ({base, pieces}) => pieces.flatMap(({from, lines}, i) => base.slice(pieces[i - 1]?.to, from).concat(lines))
+	.concat(base.slice(pieces.at(-1)?.to)).join('\n');
+
+const fold = (text, draw) => make('button.fold', {onclick({target}) {
+	target.closest('pre').focus({preventScroll: true});
+	target.replaceWith(...draw());
+}}, `… ${text}`);
+
+function drawLine(text, other = '') {
+	if (text.length < 2 * DRAWN) return text.length < DRAWN / 2 ? colour(text) : text;
+	let at = 0;
+	while (at < text.length && text[at] === other[at]) at++;
+	at = Math.max(0, at - 30);
+	const hide = (part) => part && fold(plural(part.length, 'character'), () => [part]);
+	return [hide(text.slice(0, at)), text.slice(at, at + DRAWN), hide(text.slice(at + DRAWN))];
 }
+
+const drawRows = (rows) => rows.slice(0, DRAWN).map((row) => row()).concat(rows.length > DRAWN ? fold('more lines', () => drawRows(rows.slice(DRAWN))) : []);
 
 // `names` says what the base is called, and who has made a piece.
-export function drawPieces({base, pieces}, names) {
-	const drawn = [];
+export function drawPieces({base, pieces}, names, near = 3) {
 	let at = 0;
-	const common = (to) => drawn.push(...base.slice(at, to).map((text) => make('span.l', colour(text))));
-	for (const {from, to, lines, by} of pieces) {
-		common(from);
-		drawn.push(...base.slice(from, to).map((text) => make(`span.l.off.${by}`, make('span.by.soft', names.base), make('span', text))),
-			...lines.map((text) => make(`span.l.on.${by}`, make('span.by', names[by]), colour(text))));
+	let number = 0;
+	const row = (kind, name, text, other) => {
+		const style = {'counter-set': `line ${kind.startsWith('.off') ? number : ++number}`};
+		return () => make(`span.l${kind}`, {style}, name && make('span.by', name), make('span', drawLine(text, other)));
+	};
+	const common = (to, tail) => {
+		const head = number && near;
+		const rows = base.slice(at, to).map((text) => row('', '', text));
+		const hidden = rows.slice(head, Math.max(0, rows.length - tail));
+		if (hidden.length > 3 * near) rows.splice(head, hidden.length, ...near ? [() => fold(plural(hidden.length, 'unchanged line'), () => drawRows(hidden))] : []);
+		return rows;
+	};
+	const rows = pieces.flatMap(({from, to, lines, by}) => {
+		const all = common(from, near).concat(base.slice(from, to).map((text, i) => row(`.off.${by}`, names.base, text, lines[i])),
+			lines.map((text, i) => row(`.on.${by}`, names[by], text, base[from + i])));
 		at = Math.max(at, to);
-	}
-	common(base.length);
-	return make('pre.diff', {tabindex: 0}, drawn);
+		return all;
+	});
+	return make('pre.diff', {tabindex: 0}, drawRows(rows.concat(common(base.length, 0))));
 }
+
+export const changesOf = (base, lines) => ({base, pieces: differences(base, lines).map((piece) => ({...piece, by: 'mine'}))});
+export const onlySpace = (one, other) => one !== other && one.replace(/\s/g, '') === other.replace(/\s/g, '');
+
+// What differs between two values. `names` are what to call them.
+export function drawDifference(before, after, [base, mine] = ['', '']) {
+	const space = onlySpace(before, after);
+	const split = space ? (text) => text.split('\n') : linesOf;
+	const drawn = drawPieces(changesOf(split(before), split(after)), {base, mine});
+	if (space) drawn.prepend(make('span.fold', 'Only white space differs.'));
+	return drawn;
+}
+
+// Where a text begins in another one, ignoring case; else -1.
+export const indexIn = (text, sought) => sought ? text.search(RegExp(sought.replace(/\W/g, '\\$&'), 'i')) : -1;

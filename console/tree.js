@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first screen: the tree, of which only the rows in sight are in the page, the open znode, and what happens around it.
-import {ask, below, count, input, isWithin, linkTo, make, ownerOf, parentOf, readAll, znode} from './base.js';
+// The first screen: the tree, of which only the rows in sight are in the page, the open znode or the first page, and what happens around it.
+import {ask, below, count, hint, identity, input, isWithin, linkTo, make, ownerOf, parentOf, pathText, readAll, rootsOf, znode} from './base.js';
 import {holderOf, locksOf, openAround} from './around.js';
+import {openHome} from './home.js';
 import {openNode} from './node.js';
 
 const ROW = 24; // pixels, as in style.css
+const TAIL = 12; // characters at the end of a long name, which stay in sight
 const DOTS = 200; // at most, for changes
 const DECORATED = 1000; // children of which more than the name is asked
 const AGAIN_MS = 2000; // to a node that has not answered
 const folders = new Map(); // path -> {names, stats: Map of name -> stat, zxid, took: ms}
-const unfolded = new Set(JSON.parse(sessionStorage.unfolded ?? '["/"]'));
+const unfolded = new Set(JSON.parse(sessionStorage.unfolded ?? '[]'));
 let changed = []; // paths of changes that nobody has looked at
+let roots = []; // the paths at which the user's grants begin
 let rows = []; // {path, name, level, place, of, stat}
 let cursor = '/';
 let chosen = '/';
@@ -74,7 +77,7 @@ const reloadSoon = (path) => folders.has(path) && reloadIn(Math.max(50, 10 * fol
 function addRows(parent, level) {
 	const folder = folders.get(parent);
 	if (!folder) return;
-	const names = filter?.folder === parent ? folder.names.filter((name) => name.includes(filter.text)) : folder.names;
+	const names = filter?.folder === parent ? folder.names.filter((name) => name.toLowerCase().includes(filter.text)) : folder.names;
 	names.forEach((name, i) => {
 		const path = below(parent, name);
 		rows.push({path, name, level, place: i + 1, of: names.length, stat: folder.stats.get(name)});
@@ -84,8 +87,13 @@ function addRows(parent, level) {
 
 function layOut() {
 	rows = [];
-	addRows('/', 1);
-	sessionStorage.unfolded = JSON.stringify([...unfolded].slice(0, 200));
+	roots.forEach((path, i) => {
+		if (path !== '/') rows.push({path, name: path, level: 1, place: i + 1, of: roots.length});
+		if (unfolded.has(path) || path === '/') addRows(path, path === '/' ? 1 : 2);
+	});
+	try {
+		sessionStorage.unfolded = JSON.stringify([...unfolded].slice(0, 200));
+	} catch {} // drafts can fill the storage
 	if (!list) return;
 	room.style.setProperty('height', `${rows.length * ROW}px`);
 	draw();
@@ -102,13 +110,21 @@ function beside({path, stat}) {
 // Of a long folder's znodes only the names are known: each may have children.
 const mayUnfold = ({stat}) => !stat || stat.numChildren > 0;
 
+// A long name loses its middle first, because names in one folder often differ at their ends.
+function drawName({name}) {
+	const split = name.length > 2 * TAIL && /^[ -~]*$/.test(name);
+	return split ? [make('span', name.slice(0, -TAIL)), name.slice(-TAIL)] : make('span', pathText(name));
+}
+
 function drawRow(row, index) {
 	const marked = changed.some((path) => path === row.path || (!unfolded.has(row.path) && isWithin(path, row.path)));
+	const remark = beside(row);
 	return make('li', {
 		id: `row-${index}`, role: 'treeitem', 'aria-level': row.level, 'aria-setsize': row.of, 'aria-posinset': row.place,
 		'aria-selected': row.path === chosen, 'aria-expanded': mayUnfold(row) ? String(unfolded.has(row.path)) : null,
 		class: `row${marked ? ' new' : ''}${row.path === cursor ? ' cursor' : ''}`, style: {top: `${index * ROW}px`, '--deep': row.level - 1},
-	}, row.name, beside(row));
+		title: row.name, 'aria-label': [row.name, remark?.textContent].filter(Boolean).join(' '),
+	}, drawName(row), remark);
 }
 
 // A row that is as it was stays: one that is replaced between the press of a button and its release gets no click, and where a lot
@@ -160,7 +176,7 @@ function goIn() {
 
 function goOut() {
 	if (unfolded.has(cursor)) fold(cursor);
-	else if (parentOf(cursor) !== '/') moveTo(indexOf(parentOf(cursor)));
+	else if (indexOf(parentOf(cursor)) >= 0) moveTo(indexOf(parentOf(cursor)));
 }
 
 const moves = {
@@ -185,24 +201,37 @@ function onClick(event) {
 
 let watch = () => {};
 
-// Unfolds what is above it.
+// Unfolds what is above a path. In a narrow window the tree has few rows, so it begins with the path and its children.
 async function reveal(path) {
+	const root = roots.filter((each) => isWithin(path, each)).at(-1);
+	const narrow = matchMedia('(max-width: 720px)').matches;
 	const above = [];
-	for (let parent = parentOf(path); ; parent = parentOf(parent)) {
-		above.unshift(parent);
-		if (parent === '/') break;
-	}
-	for (const parent of above) {
+	for (let parent = path; root && parent !== root;) above.unshift(parent = parentOf(parent));
+	for (const parent of narrow && root ? [...above, path] : above) {
 		unfolded.add(parent);
 		if (!folders.has(parent)) await reload(parent);
 	}
 	layOut();
+	if (list && narrow) list.scrollTop = ROW * indexOf(path);
 	if (list) moveTo(indexOf(path));
+}
+
+// The edge of the tree, which the user drags, or moves with the arrow keys.
+function makeEdge() {
+	const set = (width) => {
+		localStorage.width = edge.ariaValueNow = Math.round(Math.max(200, Math.min(innerWidth / 2, width)));
+		document.body.style.setProperty('--tree', `${localStorage.width}px`);
+	};
+	const edge = make('div.edge', {role: 'separator', tabindex: 0, 'aria-label': 'Width of the tree', 'aria-orientation': 'vertical', 'aria-valuenow': 300, 'aria-valuemax': 2000,
+		onpointerdown: ({pointerId}) => edge.setPointerCapture(pointerId), onpointermove: ({pointerId, clientX}) => edge.hasPointerCapture(pointerId) && set(clientX),
+		onkeydown: ({key}) => /Left|Right/.test(key) && set(list.offsetWidth + (key === 'ArrowLeft' ? -40 : 40))});
+	if (localStorage.width) set(Number(localStorage.width));
+	return edge;
 }
 
 function makeTree() {
 	const narrow = () => {
-		filter = field.value ? {folder: filter?.folder ?? (unfolded.has(cursor) ? cursor : parentOf(cursor)), text: field.value} : null;
+		filter = field.value ? {folder: filter?.folder ?? (unfolded.has(cursor) ? cursor : parentOf(cursor)), text: field.value.toLowerCase()} : null;
 		layOut();
 		if (filter) moveTo(rows.findIndex((row) => parentOf(row.path) === filter.folder));
 	};
@@ -221,33 +250,50 @@ function makeTree() {
 			event.stopPropagation();
 			moves[event.key]();
 		}}, room);
-	return make('div.tree', make('label.filter', field, make('kbd', 'f')), list);
+	return make('div.tree', make('label.filter', field, hint('f')), list, makeEdge());
 }
 
-export function open(place, shell, zxid) {
+// Reads the user's grants, and the folders that are unfolded below them. A new root is unfolded.
+async function readRoots() {
+	const before = roots;
+	roots = rootsOf(await identity());
+	for (const root of roots) if (!before.includes(root)) unfolded.add(root);
+	for (const path of unfolded) if (!roots.some((root) => isWithin(path, root))) unfolded.delete(path);
+	await Promise.all(roots.filter((root) => unfolded.has(root)).map(reload));
+	for (const path of unfolded) if (!folders.has(path)) reload(path).then(() => watch());
+	layOut();
+}
+
+export function open(place, shell, query) {
 	const tree = makeTree();
-	const node = openNode(shell);
+	const [node, home] = [openNode(shell), openHome(shell)];
 	const around = openAround();
-	shell.screen.replaceChildren(tree, node.article, around.aside);
+	shell.screen.replaceChildren(tree, home.article, around.aside);
 	const size = new ResizeObserver(draw);
 	size.observe(list);
 	watch = shell.watch;
 	let newest = Infinity; // that was seen
-	const begun = reload('/').then(() => {
-		newest = folders.get('/')?.zxid ?? Infinity;
-		for (const path of unfolded) if (!folders.has(path)) reload(path).then(watch);
-	});
+	const begun = readRoots().then(() => { newest = Math.min(...roots.map((root) => folders.get(root)?.zxid ?? Infinity)); });
+	const atHome = () => home.article.isConnected;
+	const filterKey = {f: () => tree.querySelector('input').focus()};
+	const [homeKeys, nodeKeys] = [home.keys, {...node.keys, ...filterKey}].map((own) => ({...moves, ...own, p: around.pause}));
 
-	async function go(path, moment) {
+	// '#/' is the first page, and '#/?znode' the znode '/'.
+	async function go(path, query) {
+		const first = path === '/' && !['znode', 'new', 'at', 'find'].some((name) => query.has(name));
+		const {article} = first ? home : node;
+		if (!article.isConnected) tree.nextSibling.replaceWith(article);
 		chosen = path;
 		changed = changed.filter((each) => each !== path);
-		await Promise.all([node.show(path, moment), begun.then(() => reveal(path))]);
+		await Promise.all([first ? home.show(query.get('time')) : node.show(path, query), begun.then(() => reveal(path))]);
 		watch();
 	}
 
 	function onEvent(event) {
 		if (event.event !== 'changed' && event.zxid > folders.get(event.path)?.zxid) reloadSoon(event.path);
-		node.onEvent(event);
+		const above = event.event === 'children' && folders.get(parentOf(event.path)); // it shows the number of children
+		if (above && above.names.length <= DECORATED && event.zxid > above.zxid) reloadSoon(parentOf(event.path));
+		if (!atHome()) node.onEvent(event);
 	}
 
 	function onFeed(recent, refused) {
@@ -255,29 +301,34 @@ export function open(place, shell, zxid) {
 		changed = [...new Set([...news, ...changed])].slice(0, DOTS);
 		newest = Math.max(newest, recent.find((event) => event.zxid)?.zxid ?? 0);
 		around.onFeed(recent, refused);
+		(atHome() ? home : node).onFeed(recent);
 		draw();
 	}
 
 	function paths() {
-		const wanted = {...node.paths()};
-		for (const path of unfolded) if (folders.has(path)) wanted[path] ??= folders.get(path).zxid;
+		const wanted = atHome() ? {} : node.paths();
+		for (const path of unfolded) if (folders.has(path)) wanted[path] = Math.min(wanted[path] ?? Infinity, folders.get(path).zxid);
 		return wanted;
 	}
 
-	go(place, zxid);
+	go(place, query);
 	return {
-		go, paths, onEvent, onFeed, feed: '/',
+		go, paths, onEvent, onFeed, mayLeave: node.mayLeave, busy: node.busy,
+		get feed() { return roots; },
+		get keys() { return atHome() ? homeKeys : nodeKeys; },
 		onState(state) {
 			locks = new Map(locksOf(state.locks).map((lock) => [lock.path, lock]));
 			around.onState(state);
+			home.onState(state);
 			draw();
 		},
 		again() {
 			[...folders.keys()].forEach(reloadSoon);
-			node.follow().then(watch);
+			readRoots().then(watch);
+			if (atHome()) home.loadSoon();
+			else node.follow().then(watch);
 		},
-		mayLeave: node.mayLeave,
+		onVisible: () => atHome() && home.loadSoon(),
 		close: () => { size.disconnect(); list = null; },
-		keys: {...moves, ...node.keys, f: () => tree.querySelector('input').focus(), p: around.pause},
 	};
 }

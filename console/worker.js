@@ -7,11 +7,13 @@ const POLL_MS = 2000;
 const METRICS_EVERY = 5; // polls
 const KEPT_MS = 600000; // of curves
 const URL_MAX = 7000; // of a stream: the node takes 8 KiB
+const LOCKS_MAX = 5000;
+const FEW_LOCKS = 200; // are read with every poll
 const FEED_A_SECOND = 20;
 const FEED_KEPT = 200;
 const FEED_BEGINS = 15; // with so many changes of before
 
-const tabs = new Map(); // port -> {paths: {path: zxid}, feed: path or null, visible}
+const tabs = new Map(); // port -> {paths: {path: zxid}, feed: paths or null, visible}
 const visible = () => [...tabs.values()].filter((wish) => wish.visible);
 const tell = (message) => tabs.forEach((wish, port) => wish.visible && port.postMessage(message));
 
@@ -32,6 +34,15 @@ function listener(onEvent) {
 	};
 }
 
+function queryOf(paths) {
+	let query = '';
+	for (const path of paths) {
+		const more = `path=${encodeURIComponent(path)}&`;
+		if (query.length + more.length < URL_MAX) query += more;
+	}
+	return query;
+}
+
 // ---- What is on screen ----
 
 const listen = listener(onChange);
@@ -43,11 +54,7 @@ function follow() {
 	const paths = new Map();
 	for (const [path, zxid] of visible().flatMap((wish) => Object.entries(wish.paths))) paths.set(path, Math.min(zxid, paths.get(path) ?? zxid));
 	const fresh = [...paths].filter(([path, zxid]) => watched.get(path) !== zxid).map(([, zxid]) => zxid);
-	let query = '';
-	for (const path of paths.keys()) {
-		const more = `path=${encodeURIComponent(path)}&`;
-		if (query.length + more.length < URL_MAX) query += more;
-	}
+	const query = queryOf(paths.keys());
 	position = query ? Math.min(position, ...fresh) : Infinity;
 	watched = paths;
 	// A tab that read before the newest event may have missed it, so the stream starts again.
@@ -64,10 +71,10 @@ function onChange(event) {
 	if (event.event === 'reset' || event.event === 'bookmark') position = event.zxid;
 }
 
-// ---- The feed: what happens anywhere, or below one path ----
+// ---- The feed: what happens below the paths that the tabs name ----
 
 const listenAll = listener(onFeed);
-let feedPath = '';
+let feedQuery = '';
 let feedBegan = null; // the zxid; null: it is not known yet
 let reading = null; // what there was before, as long as that is still wanted
 let recent = []; // newest first
@@ -75,36 +82,35 @@ let refused = ''; // why nothing is told
 
 // What there was before is read from the history, which begins with the newest, and the stream goes on from there. It would begin
 // with the oldest, and count the others behind a large transaction.
-async function beginFeed(path) {
-	const own = reading = path && {};
-	feedPath = path;
+async function beginFeed(paths, query) {
+	const own = reading = query && {};
+	feedQuery = query;
 	feedBegan = null;
 	recent = [];
 	refused = '';
-	if (!path) return;
-	const names = path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/');
-	const reply = await get(`v1/history${names}?limit=${FEED_BEGINS}`);
-	const page = await reply?.json().catch(() => null);
+	if (!query) return;
+	const replies = await Promise.all(paths.map((path) => get(`v1/history${path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/')}?limit=${FEED_BEGINS}`)));
+	const pages = await Promise.all(replies.map((reply) => reply?.json().catch(() => null)));
 	if (reading !== own) return;
-	if (reply?.status === 401) { // the page asks for a token; the next poll begins anew
-		feedPath = '';
+	if (replies.some((reply) => reply?.status === 401)) { // the page asks for a token; the next poll begins again
+		feedQuery = '';
 		return;
 	}
-	if (reply?.status >= 400 && reply.status < 500) refused = page?.detail ?? '';
-	const told = reply?.ok && page;
-	feedBegan = told ? Number(reply.headers.get('X-Zxid')) : state.cluster.zxid;
-	recent = (told ? page.changes : []).map(({zxid, time, user, event, path: changed, version}) => ({zxid, time, until: time, user, event, path: changed, version}));
+	refused = pages.find((page) => page?.status < 500)?.detail ?? '';
+	feedBegan = Math.min(...replies.map((reply, i) => pages[i]?.changes ? Number(reply.headers.get('X-Zxid')) : state.cluster.zxid));
+	const changes = pages.flatMap((page) => page?.changes ?? []).filter(({zxid}) => zxid <= feedBegan);
+	recent = [...new Map(changes.map(({zxid, time, user, event, path, version}) => [zxid + event + path, {zxid, time, until: time, user, event, path, version}])).values()]
+		.sort((one, other) => other.zxid - one.zxid).slice(0, FEED_BEGINS);
 	later();
 	followFeed();
 }
 
 function followFeed() {
 	if (!state.cluster) return;
-	const [path = '', another] = new Set(visible().map((wish) => wish.feed).filter(Boolean));
-	const wanted = another ? '/' : path;
-	if (wanted !== feedPath) beginFeed(wanted);
-	const query = wanted && feedBegan !== null ? `path=${encodeURIComponent(wanted)}&recursive&sample=${FEED_A_SECOND}&` : '';
-	listenAll(query, Math.max(feedBegan, recent[0]?.zxid ?? 0));
+	const paths = [...new Set(visible().flatMap((wish) => wish.feed ?? []))].sort();
+	const query = queryOf(paths);
+	if (query !== feedQuery) beginFeed(paths, query);
+	listenAll(query && feedBegan !== null ? `${query}recursive&sample=${FEED_A_SECOND}&` : '', Math.max(feedBegan, recent[0]?.zxid ?? 0));
 }
 
 function onFeed(event) {
@@ -141,7 +147,7 @@ let polling = null;
 const pollOnce = () => polling ??= poll().finally(() => { polling = null; });
 
 async function poll() {
-	if (visible().length === 0) return state.asked = 0;
+	if (visible().length === 0) return state.asked = polls = 0; // the next poll also reads the locks
 	state.asked ||= Date.now();
 	const reply = await get('v1/cluster');
 	state.failed = reply ? 0 : state.failed + 1;
@@ -149,7 +155,8 @@ async function poll() {
 	if (state.stranger) state.asked = Date.now(); // the page asks for a token
 	if (reply?.ok) note(await reply.json());
 	if (follow() && !state.stranger) tell({again: true}); // one of the paths may be closed to him by now
-	if (reply?.ok && polls++ % METRICS_EVERY === 0) await measure();
+	const all = reply?.ok && polls++ % METRICS_EVERY === 0;
+	await Promise.all([all && measure(), (all || (reply?.ok && state.locks.length <= FEW_LOCKS)) && readLocks()]);
 	tell({state});
 }
 
@@ -188,8 +195,18 @@ async function measure() {
 	const [write, flush] = look.map((buckets, i) => slowest(before?.[i] ?? buckets, buckets));
 	state.times.push({time: Date.now(), write, flush});
 	before = look;
-	const locks = await get('v1/locks?limit=1000');
-	if (locks?.ok) state.locks = (await locks.json()).locks;
+}
+
+// All pages, up to a bound: a lock that is waited for can be on any of them.
+async function readLocks() {
+	const locks = [];
+	for (let cursor = ''; cursor !== undefined && locks.length < LOCKS_MAX;) {
+		const page = await (await get(`v1/locks?limit=${LOCKS_MAX}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`))?.json().catch(() => null);
+		if (!page?.locks) return;
+		locks.push(...page.locks);
+		cursor = page.next;
+	}
+	state.locks = locks;
 }
 
 // [bound in seconds, how many were within it]
@@ -210,6 +227,7 @@ function onWish(port, wish) {
 	if (wish) tabs.set(port, wish);
 	else tabs.delete(port);
 	if (fresh) {
+		watched = new Map(); // it has missed the events that other tabs got meanwhile
 		port.postMessage({recent, refused, state});
 		if (!state.asked) pollOnce();
 	}
@@ -220,7 +238,7 @@ function onWish(port, wish) {
 // Somebody has logged out: what he was told is forgotten, and all tabs ask anew, as whoever comes next.
 function forget() {
 	for (const each of [listen, listenAll]) each('');
-	feedPath = '';
+	feedQuery = '';
 	reading = null;
 	recent = [];
 	Object.assign(state, {cluster: null, points: [], marks: [], times: [], sessions: '', locks: []});

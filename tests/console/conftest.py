@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'rest'))
 import chromium  # noqa: E402
 import proxies  # noqa: E402
 from client import Client, expect  # noqa: E402
+from daemon import Daemon  # noqa: E402
 
 HOST = 'console.example'  # over plain HTTP no secure context, as most people will have it
 numbers = itertools.count(1)
@@ -63,4 +64,30 @@ def look(nodes, browser):
     complaints = [complaint for tab in opened for complaint in tab.complaints]
     for tab in opened:
         tab.close()
+    assert not complaints
+
+
+@pytest.fixture
+def alone(tmp_path, browser):
+    """Starts a node of the test's own, with these options. Its `look` opens the console there, without the cookies of other tests."""
+    context = browser.call('Target.createBrowserContext')['browserContextId']
+    started, opened = [], []
+
+    def start(*options):
+        node = Daemon(tmp_path / f'node{len(started)}', *options).start()
+        started.append(node)
+
+        def open_tab(place, **more):
+            tab = browser.open(f'http://127.0.0.1:{node.port}/console/#{place}', window=True, context=context, **more)
+            opened.append(tab)
+            tab.show()
+            return tab
+        node.look = open_tab
+        return node
+
+    yield start
+    complaints = [complaint for tab in opened for complaint in tab.complaints]
+    browser.call('Target.disposeBrowserContext', browserContextId=context)
+    for node in started:
+        node.stop()
     assert not complaints

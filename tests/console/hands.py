@@ -69,3 +69,37 @@ def reach(tab, text):
             return
         tab.press('Tab')
     raise AssertionError(f'no way to {text!r} with the Tab key')
+
+
+def strike(tab, text):
+    """Types a text on the page, key by key. The page's timers wait meanwhile, as they do for a quick typist on an idle machine."""
+    tab.run('self.timers = []; self.realTimeout = setTimeout; self.realClear = clearTimeout;'
+            'self.setTimeout = (...what) => -self.timers.push(what); self.clearTimeout = (id) => id < 0 ? delete self.timers[-id - 1] : realClear(id); true')
+    for key in text:
+        tab.press(key)
+    tab.run('self.setTimeout = realTimeout; self.clearTimeout = realClear; self.timers.forEach((what) => setTimeout(...what))')
+
+
+def click(tab, element):
+    """Moves the mouse to the middle of an element, and clicks there."""
+    tab.wait(element)
+    x, y = tab.run(f'(() => {{ const it = {element}; it.scrollIntoView({{block: "nearest"}}); const box = it.getBoundingClientRect(); '
+                   'return [box.left + box.width / 2, box.top + box.height / 2]; })()')
+    for kind in ('mousePressed', 'mouseReleased'):
+        tab.call('Input.dispatchMouseEvent', type=kind, x=x, y=y, button='left', clickCount=1)
+
+
+def copied(tab, act):
+    """What the page puts on the clipboard when `act` is called."""
+    tab.run('self.copied = null; addEventListener("copy", (event) => { self.copied = event.clipboardData.getData("text/plain"); }, {once: true})')
+    act()
+    tab.wait('copied !== null')
+    return tab.run('copied')
+
+
+def log_in(tab, token):
+    tab.wait(has('.login input'))
+    tab.run(f'{has(".login input")}.select()')
+    tab.type(token)
+    tab.press('Enter')
+    tab.wait(f'!{has(".login")}')

@@ -80,6 +80,7 @@ def test_one_types_on_to_a_name_in_a_long_folder(api, look):
     tab.wait(has(f'[aria-setsize="{CHILDREN}"]'), 20)
     assert tab.run('document.querySelectorAll("[role=treeitem]").length') < 100
     tab.press('f')
+    tab.wait('document.activeElement.matches(".filter input")')
     tab.type(f'{CHILDREN - 1}')
     tab.press('Enter')
     tab.wait(f'location.hash.endsWith("{CHILDREN - 1}")')

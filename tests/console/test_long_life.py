@@ -108,7 +108,7 @@ def test_a_folder_above_is_read_although_it_could_not_be_at_once(api, top, look)
     tab.wait(shows('Happening now') + ' && ' + has('[role=treeitem]'))
     fail_once(tab, f'/znodes{parent}?view=children')
     tab.run(f'location.hash = "#{parent}/leaf"')
-    tab.wait('failed && [...document.querySelectorAll("[role=treeitem]")].some((row) => row.firstChild.data === "leaf")')
+    tab.wait('failed && [...document.querySelectorAll("[role=treeitem]")].some((row) => row.title === "leaf")')
 
 
 def test_a_worker_belongs_to_the_build_of_its_page(api, nodes, look, browser):

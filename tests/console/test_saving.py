@@ -179,7 +179,7 @@ def test_who_left_while_it_was_saved_is_not_called_back(api, top, look):
     button(tab, 'Throw away')
     tab.wait(f'!{has("textarea.field")}')
     tab.run(f'location.hash = "#{top}/other"')
-    tab.wait(shows('elsewhere') + ' && document.title.startsWith("other ")')
+    tab.wait(shows('elsewhere') + ' && document.title.split(" ")[0].endsWith("other")')
     tab.press('e')
     write(tab, 'kept')
     tab.run('release()')
@@ -198,3 +198,25 @@ def test_a_new_znode_may_lie_deeper(api, top, look):
     tab.press('s', control=True)
     tab.wait(f'location.hash === "#{top}/a/b"')
     assert api.children(f'{top}/a') == ['b']
+
+
+def test_a_member_that_both_have_added_is_a_conflict(api, top, look):
+    before = json.dumps(LIMITS, indent=2)
+    api.put(top, before)
+    tab = look(top)
+    tab.wait(shows('oncall'))
+    tab.press('e')
+    write(tab, before.replace('{', '{\n  "retries": 5,'))
+    api.put(top, before.replace('250000,', '250000,\n  "retries": 9,'))
+    tab.run('document.activeElement.blur()')  # the key works outside the field too
+    tab.press('s', control=True)
+    tab.wait(shows('was first'))
+    assert not tab.run(shows('Take both'))
+
+
+def test_a_double_click_on_edit_does_not_save(top, look):
+    tab = look(top)
+    button(tab, 'Edit')
+    write(tab, 'not yet')
+    tab.run(f'{has(".main")}.dispatchEvent(new MouseEvent("click", {{detail: 2}}))')
+    assert tab.run(shows('Nothing is saved yet'))

@@ -17,7 +17,7 @@ def test_the_tree_shows_a_value_and_what_others_make_of_it(api, top, look):
     api.put(path, json.dumps(LIMITS))
     tab = look(path)
     tab.wait(shows('"backoff_ms": 200'))
-    tab.wait('document.querySelector("[aria-selected=true][role=treeitem]").firstChild.data === "limits"')
+    tab.wait('document.querySelector("[aria-selected=true][role=treeitem]").title === "limits"')
     assert tab.run('document.querySelector("#request").textContent').endswith(f"/v1/znodes{path}'")
     api.put(path, json.dumps({**LIMITS, 'retry': {'attempts': 4, 'backoff_ms': 350}}))
     tab.wait(shows('"backoff_ms": 350') + ' && ' + shows('was 200'))
@@ -66,7 +66,7 @@ def test_a_subtree_is_found_by_its_name_and_deleted_after_a_question(api, top, l
     tab.wait(shows('May fail now'))
     tab.press('/')
     tab.type(top)
-    tab.wait(has(f'#places option[value="{top}"]'))
+    tab.wait(has('#found [aria-selected=true]'))
     tab.press('Enter')
     button(tab, 'Delete…')
     tab.wait(shows('everything below it: 2 znodes'))
@@ -85,7 +85,7 @@ def test_what_is_deleted_is_what_was_asked_about(api, top, look):
     button(tab, 'Delete…')
     tab.wait(shows('Its value is gone then'))
     tab.run(f'location.hash = "#{top}/b"')  # as the way back of the browser does
-    tab.wait('document.title.startsWith("b ")')
+    tab.wait('document.title.includes("/b ·")')
     button(tab, f'Delete {top}/a')
     wait_until(lambda: api.stat(f'{top}/a') is None)
     assert api.stat(f'{top}/b') is not None
@@ -114,7 +114,7 @@ def test_what_a_session_owns_is_told_as_it_is_now(api, top, look):
     tab.wait(shows('Owns 1 znode'))
     button(tab, 'End it')
     tab.wait(shows('deleted with it: 1 znode.'))
-    button(tab, 'Leave it')
+    button(tab, 'Go back')
     expect(api.request('DELETE', f'/v1/sessions/{session["id"]}', headers=owner), 204)
     tab.wait(f'!{labelled("End it")}')
 
@@ -156,7 +156,9 @@ def test_who_only_looks_is_offered_no_change(api, top, look):
     tab.wait(shows('New child'))
     tab.run('localStorage.changes = "off"; location.reload()')
     tab.wait(shows('Version 0') + ' && !' + shows('New child'))
-    tab.press('e')
+    for key in ('e', 'Tab'):  # the second key ends the wait for another letter
+        tab.press(key)
+    tab.run('import("./edit.js").then(() => new Promise((done) => setTimeout(done)))')
     assert not tab.run(shows('Delete')) and not tab.run(f'Boolean({has("textarea.field")})')
     tab.run('localStorage.clear()')
 
@@ -170,7 +172,7 @@ def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
     tab.show()
     beside = None
     try:
-        tab.wait(shows('Who comes?'))
+        tab.wait(has('.login'))
         tab.type('clw_0123456789abcdef0123456789abcdef')
         tab.press('Enter')
         tab.wait(shows('there is no such token'))
@@ -178,7 +180,7 @@ def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
         tab.run(f'{has(".login input")}.select()')
         tab.type(token)
         tab.press('Enter')
-        tab.wait(shows('hello') + ' && !' + shows('Who comes?'))
+        tab.wait(shows('hello') + ' && !' + has('.login'))
         tab.wait('document.querySelector("#me").textContent === "root"')
         expect(api.put('/greeting', 'once more', headers=headers), 200)
         tab.wait(shows('once more'))
@@ -190,10 +192,10 @@ def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
         beside.wait(shows('once more') + ' && ' + shows('Happening now') + ' && ' + has('.feed a'))
         button(tab, 'Log out')
         # Nor is the next one told what happens, or what he has seen.
-        beside.wait(shows('Who comes?') + ' && !' + has('.feed a') + ' && !' + shows('once more'))
+        beside.wait(has('.login') + ' && !' + has('.feed a') + ' && !' + shows('once more'))
         expect(api.put('/later', 'x', headers=headers), 201)
         tab.show()
-        tab.wait(shows('Who comes?'))
+        tab.wait(has('.login'))
         beside.show()
         beside.run('new Promise((done) => setTimeout(done, 1000))')
         assert not beside.run(shows('later'))
@@ -212,14 +214,14 @@ def test_what_one_may_no_longer_read_is_gone(tmp_path, browser):
     tab = browser.open(f'http://127.0.0.1:{node.server.port}/console/#/a')
     tab.show()
     try:
-        tab.wait(shows('Who comes?'))
+        tab.wait(has('.login'))
         tab.type(user.token)
         tab.press('Enter')
         tab.wait(shows('precious'))
         node.user('somebody', {'/': 'read', '/a': 'none'})
         tab.wait(shows('somebody may not read /a') + ' && !' + shows('precious'), 20)  # a stream looks every 5 s who listens
         expect(node.root.put('/later'), 201)
-        tab.wait('[...document.querySelectorAll("[role=treeitem]")].some((row) => row.firstChild.data === "later")')
+        tab.wait('[...document.querySelectorAll("[role=treeitem]")].some((row) => row.title === "later")')
     finally:
         tab.close()
         node.server.stop()
@@ -233,30 +235,30 @@ def test_whose_token_has_ended_is_asked_on_every_screen(tmp_path, browser):
     tab.show()
     try:
         for _ in range(2):
-            tab.wait(shows('Who comes?'))
+            tab.wait(has('.login'))
             tab.type(user.token)
             tab.press('Enter')
-            tab.wait(shows('serves alone') + ' && !' + shows('Who comes?'))
+            tab.wait(shows('serves alone') + ' && !' + has('.login'))
             tab.run('fetch("../v1/login", {method: "DELETE"}).then(() => true)')  # as its cookie goes after twelve hours
     finally:
         tab.close()
         node.server.stop()
 
 
-def test_who_may_not_know_what_happens_is_told_so(tmp_path, browser):
-    """That nothing happens would not be true. Below a path that he may read he is told."""
+def test_events_are_shown_where_the_user_may_read(tmp_path, browser):
+    """Elsewhere the page says why it shows none."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('web', {'/web': 'read'})
     expect(node.root.put('/web'), 201)
     tab = browser.open(f'http://127.0.0.1:{node.server.port}/console/#events')
     tab.show()
     try:
-        tab.wait(shows('Who comes?'))
+        tab.wait(has('.login'))
         tab.type(user.token)
         tab.press('Enter')
-        tab.wait(shows('web may not read /') + ' && !' + shows('Nothing has happened lately'))
-        tab.run('(() => { const field = document.querySelector(".filters [type=text]"); field.value = "/web"; field.dispatchEvent(new Event("change")); })()')
         tab.wait(shows('Live, at most 20 a second'))
+        tab.run('(() => { const field = document.querySelector(".filters [type=text]"); field.value = "/db"; field.dispatchEvent(new Event("change")); })()')
+        tab.wait(shows('web may not read /db') + ' && !' + shows('Nothing has happened lately'))
     finally:
         tab.close()
         node.server.stop()
@@ -272,11 +274,11 @@ def test_who_comes_back_is_told_what_has_happened(tmp_path, browser):
     tab.show()
     try:
         for hide in (True, False):
-            tab.wait(shows('Who comes?'))
+            tab.wait(has('.login'))
             tab.run(f'{has(".login input")}.focus()')
             tab.type(user.token)
             tab.press('Enter')
-            tab.wait(has('.feed a') + ' && !' + shows('Who comes?'))
+            tab.wait(has('.feed a') + ' && !' + has('.login'))
             if hide:
                 tab.run('fetch("../v1/login", {method: "DELETE"}).then(() => true)')
                 tabs.append(browser.open('about:blank'))

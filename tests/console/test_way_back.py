@@ -55,7 +55,7 @@ def test_nothing_is_undone_that_was_not_asked_about(api, kept, look):
     tab.run('document.querySelector("dialog .end").click()')
     tab.wait(shows(f'1 changed, 1 deleted: {kept}/a, {kept}/b.'))
     assert api.data(f'{kept}/b') == b'by somebody'
-    button(tab, 'Leave it')
+    button(tab, 'Go back')
 
 
 def test_who_is_at_a_button_stays_at_it(api, kept, look):
@@ -86,20 +86,28 @@ def test_an_event_tells_what_has_changed(api, kept, look):
     tab.wait(shows('Beside now') + ' && ' + shows('"daily": 200'))
 
 
-def test_a_change_is_not_told_with_the_value_before_another_one(api, top, look):
-    """Who sees the third value behind the first does not know what the last change was."""
+def test_a_change_is_shown_with_the_value_just_before_it(api, top, look):
+    """Also where no old values are recorded, and if the page saw an older value last."""
     seen = []
     for value in ('one', 'two', 'three'):
         expect(api.put(top, value), 200)
         seen.append(expect(api.get(top), 200).json)
     tab = look(top)
-    tab.wait(shows('Version 3'))
+    tab.wait(shows('was two') + ' && ' + shows('one two'))
+    what = json.dumps({'path': top, 'at': '', 'node': seen[2], 'before': seen[0]})
+    assert tab.run('import("./history.js").then(({lookBack}) => '
+                   f'lookBack({what}, {{readOnly: () => true}})).then(({{marks}}) => [...marks.values()])') == ['two']
 
-    def marks(before):
-        what = json.dumps({'path': top, 'at': '', 'node': seen[2], 'before': before})
-        return tab.run('import("./history.js").then(({lookBack}) => '
-                       f'lookBack({what}, {{readOnly: () => true}})).then(({{marks}}) => marks.size)')
-    assert (marks(seen[0]), marks(seen[1])) == (0, 1)
+
+def test_a_version_is_restored_where_no_history_is_recorded(api, top, look):
+    for value in ('one', 'two'):
+        expect(api.put(top, value), 200)
+    tab = look(top)
+    button(tab, 'Restore')
+    tab.wait(shows('1 changed'))
+    tab.run('document.querySelector("dialog .end").click()')
+    tab.wait(shows('Version 3'))
+    assert api.data(top) == b'one'
 
 
 def test_a_deleted_subtree_comes_back(api, kept, look):
@@ -109,7 +117,7 @@ def test_a_deleted_subtree_comes_back(api, kept, look):
     tab.wait(shows('There is no such znode') + ' && ' + shows('deleted'))
     tab.wait(labelled('Restore'))
     button(tab, 'Restore')
-    tab.wait(shows('2 znodes are made again'))
+    tab.wait(shows('2 znodes created again'))
     tab.run('document.querySelector("dialog .end").click()')
     tab.wait(shows('with one child'))
     assert api.data(f'{kept}/a/b') == b'deep'
@@ -118,11 +126,44 @@ def test_a_deleted_subtree_comes_back(api, kept, look):
 def test_old_values_are_kept_from_now_on(api, top, look):
     api.put(top, 'one')
     tab = look(top)
-    tab.wait(shows('History') + f' && !({labelled("Restore")})')
+    tab.wait(shows('History'))
     button(tab, 'Keep old values')
     tab.wait(f'!({labelled("Keep old values")})')
     try:
         api.put(top, 'two')
-        tab.wait(labelled('Restore'))
+        tab.wait(shows('one two') + ' && ' + labelled('Restore'))
+        assert api.request('GET', '/v1/history' + top).json['kept']
+    finally:
+        expect(api.request('DELETE', '/v1/history' + top), 204)
+
+
+def test_a_value_that_changes_during_the_question_is_not_overwritten(api, top, look):
+    for value in ('one', 'two'):
+        expect(api.put(top, value), 200)
+    tab = look(top)
+    button(tab, 'Restore')
+    tab.wait(shows('This undoes all later changes'))
+    expect(api.put(top, 'by a colleague'), 200)
+    tab.run('document.querySelector("dialog .end").click()')
+    tab.wait(shows('the data has just changed'))
+    assert api.data(top) == b'by a colleague'
+
+
+def test_the_history_of_a_folder_follows_its_children(api, top, look):
+    expect(api.put(f'{top}/a'), 201)
+    tab = look(top)
+    tab.wait(shows(f'created {top}/a') + ' && ' + has('.feed a'))
+    expect(api.put(f'{top}/a', 'x'), 200)
+    tab.wait(f'{has(".history tr")}.textContent.endsWith("changed {top}/anow")')
+
+
+def test_changes_from_before_a_recording_stay_listed(api, top, look):
+    for value in ('{"a": 1}', '{"a": 1, "b": 2}'):
+        expect(api.put(top, value), 200)
+    expect(api.request('PUT', '/v1/history' + top), 201)
+    try:
+        expect(api.put(top, '{"a": 1, "b": 3}'), 200)
+        rows = '[...document.querySelectorAll(".history .mono")].map((cell) => cell.textContent)'
+        look(top).wait(f'{rows}.length === 4 && {rows}.slice(0, 2).join() === "b 2 3,b  2"')
     finally:
         expect(api.request('DELETE', '/v1/history' + top), 204)

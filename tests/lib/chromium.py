@@ -21,7 +21,7 @@ OPTIONS = ('--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run', 
            '--disable-background-networking', '--disable-extensions')
 DEADLINE_S = 10
 KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp': (38, ''), 'Tab': (9, ''),
-        'End': (35, '')}
+        'End': (35, ''), 'ArrowRight': (39, '')}
 
 
 @contextlib.contextmanager

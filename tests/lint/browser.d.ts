@@ -7,7 +7,9 @@ interface Window {
 // The console finds elements by selectors, which do not say what an element can do.
 interface Element {
 	dateTime: string;
+	dataset: DOMStringMap;
 	hash: string;
+	href: string;
 	focus(): void;
 }
 interface EventTarget {

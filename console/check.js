@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds the first mistake in JSON or YAML.
+import {isJson} from './text.js';
+
+const QUOTE = 'a quote is not closed, or has a wrong escape';
+const COLON = 'a colon is missing';
+const INDENT = 'the indentation is wrong';
+
+const fail = (why, at) => {
+	throw {why, at};
+};
+
+function checkJson(text) {
+	const token = /[ \t\n\r]*("(?:[^"\\\0-\x1f]|\\["\\/bfnrt]|\\u[\da-fA-F]{4})*"|[^\s"{}[\],:]+|.|$)/sy;
+	const open = [];
+	for (let want = 'value', last = ''; ;) {
+		const end = token.lastIndex;
+		const [, word] = token.exec(text);
+		const at = token.lastIndex - word.length;
+		const closer = open.at(-1);
+		const sign = '{}[],:'.includes(word);
+		if (word === '"') fail(QUOTE, at);
+		if (want === 'comma' && !closer) return word && fail('text follows after the end', at);
+		if (word === closer && last === ',') fail(`remove the comma before ${word}`, end);
+		if (word === closer && (want === 'comma' || '{['.includes(last))) want = open.pop() && 'comma';
+		else if (want === 'comma') want = word !== ',' ? fail(`a comma or ${closer} is missing`, end) : closer === '}' ? 'name' : 'value';
+		else if (want === 'colon') want = word === ':' ? 'value' : fail(COLON, end);
+		else if (want === 'name') want = word[0] === '"' ? 'colon' : fail('a name in double quotes is missing', at);
+		else if (word === '{' || word === '[') {
+			open.push(word === '{' ? '}' : ']');
+			want = word === '{' ? 'name' : 'value';
+		} else if (/^"|^(true|false|null|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$/.test(word)) want = 'comma';
+		else fail(sign ? 'a value is missing' : 'a wrong number, or text without double quotes', sign ? end : at);
+		last = word;
+	}
+}
+
+function checkYaml(source) {
+	const text = source.replace(/\r|^\ufeff/g, '').replace(/[^\S \t\n]/g, '_') + '\n';
+	let at = 0;
+
+	function take(pattern) {
+		pattern.lastIndex = at;
+		const found = pattern.exec(text)?.[0] ?? '';
+		at += found.length;
+		return found;
+	}
+
+	const gap = () => take(/(\s|#.*)*/y);
+	const tags = () => take(/((!<.*?>|[&!][^\s,[\]{}]*)[ \t]*)*/y);
+	const plain = () => take(/.*?(?=:\s|\s#|\n)/y);
+	const colon = () => take(/[ \t]*:(?=\s)/y);
+	const lead = () => text.slice(text.lastIndexOf('\n', at - 1) + 1, at);
+
+	// -1 at the end of a document.
+	function column() {
+		gap();
+		if (/^ *\t\s*$/.test(lead())) fail('indent with spaces, not with tabs', at);
+		return lead().length || -/^((---|\.\.\.)\s|$)/.test(text.slice(at, at + 4));
+	}
+
+	function enclosed() {
+		const start = at;
+		const opener = take(/[[{]/y);
+		const closer = opener === '{' ? '}' : ']';
+		if (opener) {
+			do {
+				item();
+				if (take(/:/y)) item();
+			} while (take(/,/y));
+			if (text[at++] !== closer) fail(`a comma or ${closer} is missing`, start);
+		} else if (/["']/.test(text[at])) {
+			const quoted = take(/"([^"\\]|\\[\s0abtnvfre"/\\N_LP]|\\[xuU][\da-fA-F]{2})*"|'([^']|'')*'/y);
+			if (!quoted || (quoted.includes('\n') && /[^\s,:\]}]/.test(text[at]))) fail(QUOTE, start);
+		} else if (!take(/\*\w[^\s,:[\]{}]*/y) && /[*@`%]/.test(text[at])) fail(`a value that starts with ${text[at]} needs quotes`, at);
+		return at > start;
+	}
+
+	function item() {
+		do gap(); while (tags() || take(/\?\s/y));
+		if (!enclosed()) take(/.*?(?=:?[,[\]{}]|:\s|\s#|$)/sy);
+		gap();
+	}
+
+	// After a key, a list may have the indentation of its parent.
+	function block(parent, afterKey) {
+		const own = column();
+		const inline = lead().trim();
+		const dash = () => /-\s/.test(text.slice(at, at + 2));
+		if (own < 0 || (!inline && own <= parent - Number(afterKey && dash()))) return;
+		const list = dash();
+		const keys = new Set();
+		for (let first = true; first || column() === own; first = false) {
+			const start = at;
+			if (dash() !== list) return own === parent || fail(INDENT, at);
+			const mark = take(/[-?:](?=\s)/y);
+			if (!mark) {
+				const tagged = tags();
+				if (first && tagged && /[#\n]/.test(text[at])) return block(parent, afterKey);
+				const header = first && take(/[|>][-+\d]*[ \t]*(#.*)?\n/y);
+				if (header) {
+					const indent = parent + Number(header.match(/^.[-+]?(\d)/)?.[1]) || text.slice(at).match(/^(?: *\n)*( *)/)[1].length;
+					return take(RegExp(`( {${Math.max(indent, parent + 1)}}.*\n| *\n)*`, 'y'));
+				}
+				const bare = !enclosed() && plain();
+				const key = text.slice(start, at).trim();
+				if (!colon()) {
+					if (!first) fail(`${COLON}, or the space after it`, start);
+					while (bare && !gap().includes('#') && column() > parent && plain())
+						if (colon()) fail(inline ? INDENT : `${COLON}, or the space after it`, inline ? at : start);
+					return;
+				}
+				if (keys.has(key) && key !== '<<') fail(`the key ${key.slice(0, 40)} is there twice`, start);
+				keys.add(key);
+			}
+			if (first && inline && afterKey && !/^[ ?:-]*$/.test(inline)) fail(`a value with "${mark || ':'} " needs quotes`, start);
+			block(own, mark !== '-');
+			end(own);
+		}
+	}
+
+	const end = (own) => column() > own && fail(lead().trim() ? 'text follows after the end' : INDENT, at);
+	while (at < text.length) {
+		do gap(); while (take(/%.*|(---|\.\.\.)(?=\s)/y));
+		block(-1, false);
+		end(-1);
+	}
+}
+
+export function check(kind, text) {
+	try {
+		if (kind) (kind === 'JSON' ? checkJson : checkYaml)(text);
+	} catch ({why, at}) { // no `why`: too deep
+		return why && {why, at, line: text.slice(0, at).split('\n').length};
+	}
+}
+
+export const kindByName = (name) => /\.json$/i.test(name) ? 'JSON' : /\.ya?ml$/i.test(name) ? 'YAML' : '';
+
+// Logs can have a colon or an object in each line.
+export function kindByLook(name, text) {
+	if (/\.(log|txt|md|properties|jsonl)$/i.test(name)) return '';
+	if (/^\s*\{\s*"/.test(text) ? !/^\{.*\}\s*\n\S/.test(text) : isJson(text)) return 'JSON';
+	const start = text.slice(0, 4000).replace(/^ *(#.*)?\r?\n/gm, '');
+	return /^(---\s+)?(- )?(?!(info|warn|warning|error):)[a-z_][\w-]*:(.*\n)+? *(- |[\w-]+:\s)/.test(start) && !check('YAML', text) ? 'YAML' : '';
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Reads a side of a comparison from this cluster, a file or another cluster, and sends a subtree to another console.
+import {button, encodePath, isWithin, make, pathText, plural, read, znode} from './base.js';
+import {isJson} from './text.js';
+
+export const ZNODES_MAX = 5000;
+const BYTES_MAX = 8000000;
+
+export function fail(text) {
+	throw new Error(text);
+}
+
+const decode = (bytes, encoding = 'utf-8') => new TextDecoder(encoding, {fatal: true, ignoreBOM: true}).decode(bytes);
+const isPath = (path) => typeof path === 'string' && (path === '/' || path[0] === '/' && !/\/\.{0,2}(\/|$)/.test(path));
+const parentKey = (key) => key.slice(0, key.lastIndexOf('/'));
+
+// Returns the cluster's name and the lines of an export, with only what another console may get.
+async function load(top) {
+	if (!isPath(top)) fail(`${top} is not a path.`);
+	const cluster = await read('v1/cluster').catch(() => ({}));
+	const name = cluster.name ?? location.host;
+	const lines = [];
+	let bytes = 0;
+	let cursor = '';
+	do {
+		const page = await read(`${znode(top)}?view=tree&detail=data${cursor && `&cursor=${encodeURIComponent(cursor)}`}`).catch((problem) => {
+			if (cursor || ![403, 404].includes(problem.status)) throw problem;
+			return {nodes: problem.status === 403 ? [{path: top, denied: true}] : []};
+		});
+		for (const {path, data, encoding, denied, ephemeral, acl, ttl_ms, stat} of page.nodes) {
+			bytes += path.length + (data?.length ?? 0);
+			if (bytes > BYTES_MAX || lines.length === ZNODES_MAX) return {name, lines};
+			lines.push({path, data: ephemeral ? '' : data, encoding, denied, ephemeral, acl: Boolean(acl), ttl_ms, stat: {mzxid: stat?.mzxid, numChildren: stat?.numChildren}});
+		}
+		cursor = page.next;
+	} while (cursor);
+	return {name, lines};
+}
+
+function isLine({path, data, encoding, denied, ephemeral}) {
+	const hasValue = data === undefined ? denied || ephemeral : data === null || typeof data === 'string';
+	return isPath(path) && hasValue && ['utf8', 'base64'].includes(encoding ?? 'utf8');
+}
+
+// An export may have text in base64, too.
+function valueOf({data, encoding}) {
+	if (!data || encoding !== 'base64') return {data};
+	try {
+		return {data: decode(Uint8Array.from(atob(data), (letter) => letter.charCodeAt(0)))};
+	} catch {
+		return {data, binary: true};
+	}
+}
+
+// A side has its znodes by key: the path below the top. `unread` counts the children that have no line.
+function sideOf({name, lines}, top = lines[0]?.path) {
+	const nodes = new Map();
+	lines.forEach((line, i) => {
+		const refuse = () => fail(`Entry ${i + 1} is not a line of an export: {"path":…,"data":…}.`);
+		if (!line || !isLine(line) || !isWithin(line.path, top)) refuse();
+		const {path, denied, ephemeral, acl, ttl_ms, stat} = line;
+		const key = path === top ? '' : path.slice(top === '/' ? 0 : top.length);
+		if (nodes.has(key)) refuse();
+		const unread = stat?.numChildren - (path === '/' ? 1 : 0); // /zookeeper has no line
+		nodes.set(key, {...valueOf(line), denied, skip: ephemeral, acl, ttl_ms, mzxid: stat?.mzxid, unread});
+	});
+	for (const key of nodes.keys()) {
+		if (!key) continue;
+		const parent = nodes.get(parentKey(key));
+		if (parent) parent.unread--;
+		else nodes.set(parentKey(key), {skip: true}); // it exists, but its value is unknown
+		if (nodes.size > lines.length + ZNODES_MAX) fail('Too many parents have no line.');
+	}
+	return {name, top, nodes};
+}
+
+// A znode without a line is missing only if all children of its nearest ancestor were read.
+export function lookUp({nodes}, key) {
+	if (nodes.has(key)) return nodes.get(key);
+	while (key && !nodes.has(key)) key = parentKey(key);
+	const ancestor = nodes.get(key);
+	if (ancestor?.denied) return ancestor;
+	return ancestor?.unread > 0 ? {skip: true} : null;
+}
+
+export const readPath = async (path) => sideOf(await load(path), path);
+
+export async function readFile(file) {
+	if (file.size > BYTES_MAX) fail('The file has more than 8 MB.');
+	const bytes = new Uint8Array(await file.arrayBuffer());
+	const text = decode(bytes, bytes[0] === 255 ? 'utf-16' : 'utf-8');
+	const lines = text.split('\n').map((line) => line.trim()).filter((line) => line && line[0] !== '#');
+	if (!lines.length) fail('The file is empty.');
+	return sideOf({name: file.name, lines: lines.map((line) => isJson(line) && JSON.parse(line))});
+}
+
+// The content policy allows no request to another cluster, so its console sends the subtree from a window.
+// `receive` gets a function that returns the side.
+export function drawAsk(base, path, {signal, tell}, receive) {
+	const hint = 'If that console is too old or off, use a file from `curlew export`.';
+	const {origin} = new URL(base);
+	let popup;
+	const timer = setInterval(() => {
+		if (!popup?.closed) return;
+		popup = null;
+		tell(`The window was closed. ${hint}`);
+	}, 300);
+	signal.addEventListener('abort', () => {
+		clearInterval(timer);
+		popup?.close();
+	});
+	self.addEventListener('message', (event) => {
+		if (!popup || event.source !== popup || event.origin !== origin) return;
+		const {data} = event;
+		const fits = Array.isArray(data?.lines) && data.lines.length <= ZNODES_MAX && JSON.stringify(data).length < 8 * BYTES_MAX;
+		receive(() => fits ? sideOf(data, path) : fail('The reply is not an export.'));
+	}, {signal});
+	return button(`Ask ${base}`, '', () => {
+		popup?.close();
+		popup = self.open(`${base}/console/#share${encodePath(path)}?to=${location.origin}`, '', 'width=640,height=480');
+		tell(popup ? `Agree in the other window. ${hint}` : 'The browser blocked the window. Allow it, and ask again.');
+	}, '.main');
+}
+
+async function drawConsent(article, path, to, shell) {
+	const {origin} = new URL(to);
+	const subtree = await load(path);
+	if (!article.isConnected) return;
+	const send = button(`Send to ${origin}`, '', () => {
+		if (!self.opener) return shell.tell('The page that asked is closed.');
+		self.opener.postMessage(subtree, origin);
+		send.replaceWith('Sent.');
+	}, '.main');
+	// The delay prevents a click that was meant for another page.
+	let timer;
+	function delay() {
+		send.disabled = true;
+		clearTimeout(timer);
+		timer = setTimeout(() => { send.disabled = !document.hasFocus(); }, 1000);
+	}
+	self.onfocus = self.onblur = delay;
+	delay();
+	article.append(make('div.title', make('h1', origin)), make('p', `A page of this address asks for the paths and values of ${plural(subtree.lines.length, 'znode')} at `,
+		make('b', pathText(path)), ` in ${subtree.name}. Send them only if you trust it.`), make('p.choice', send));
+}
+
+export function open(firstPlace, shell, firstQuery) {
+	const go = (place, query) => shell.attempt(async () => {
+		const article = make('article.wide.compare');
+		shell.screen.replaceChildren(article);
+		await drawConsent(article, `/${place}`, query.get('to'), shell);
+	});
+	go(firstPlace, firstQuery);
+	return {go};
+}
