@@ -106,7 +106,7 @@ def test_a_long_folder_is_read_once_at_a_time(api, top, look):
     tab.wait(has('[aria-setsize="2005"]'))
 
 
-@pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Locks'), ('events', 'Live'), ('cluster', 'May fail now')])
+@pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Next in line'), ('events', 'Live'), ('cluster', 'May fail now')])
 def test_a_screen_reader_has_a_name_for_each_control(api, look, place, words):
     expect(api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}'), 201)
     tab = look(place)

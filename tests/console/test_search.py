@@ -83,14 +83,14 @@ def test_the_list_of_keys_stays_open_after_enter(top, look):
 
 def test_arrows_choose_a_result_and_words_narrow_the_search(api, top, look):
     word = f'needle{top[1:]}x'
-    for name, value in (('a/one', f'x\n{word} = 1\n{word} = 2'), ('b/two', f'{word} = 3'), (f'c/{word}', '')):
+    for name, value in (('a/one', f'x\n{word} = first\n{word} = second'), ('b/two', f'{word} = third'), (f'c/{word}', '')):
         expect(api.put(f'{top}/{name}', value, parents=True), 201)
     tab = look(top)
-    assert search(tab, f'{word} below:{top}/b/') == [f'{top}/b/two{word} = 3']
-    assert search(tab, f'{top[1:]}/b/ = 3') == search(tab, f'= {top}/b') == [f'{top}/b/two{word} = 3']
-    assert search(tab, f'{word} = 2') == [f'{top}/a/one{word} = 2']
+    assert search(tab, f'{word} below:{top}/b/') == [f'{top}/b/two{word} = third']
+    assert search(tab, f'{top[1:]}/b/ third') == search(tab, f'= {top}/b') == [f'{top}/b/two{word} = third']
+    assert search(tab, f'{word} = second') == [f'{top}/a/one{word} = second']
     assert search(tab, f'{word} since:0s') == [] and tab.run(shows('Nothing found'))
-    assert search(tab, f'{word} since:1d') == [f'{top}/c/{word}', f'{top}/a/one{word} = 1', f'{top}/b/two{word} = 3']
+    assert search(tab, f'{word} since:1d') == [f'{top}/c/{word}', f'{top}/a/one{word} = first', f'{top}/b/two{word} = third']
     for key in ('ArrowUp', 'Enter'):
         tab.press(key)
     tab.wait(f'location.hash.startsWith("#{top}/b/two")')
