@@ -2,17 +2,23 @@
 """This build beside another curlewd, such as that of an earlier commit. Each load runs on both in turn, several times.
 A row shows both medians, the median ratio of the pairs, and the range of the middle half of these ratios."""
 import contextlib
+import itertools
 import statistics
+import sys
 import tempfile
 
 import access
+import beside_zookeeper
+import distant
 from measure import ROUNDS, SECONDS, curlewd, load, program, request, row, setting
 from nodes import Cluster, priced
 
 PAIRS, LOAD_S = 5 * ROUNDS, SECONDS / 4  # many short ones, because the machine drifts
 READ, WRITE = ("GET", "/v1/znodes/r"), ("PUT", "/v1/znodes/w/k%u?parents", 100)
 LOCAL = ("GET", "/v1/znodes/r?consistency=local")
-FIGURES = {"rate": ("rate", "req/s", 1), "cost_s": ("processor for each", "us", 10), "p50_us": ("p50", "us", 1)}
+FIGURES = {"rate": ("rate", "req/s", 1), "cost_s": ("processor", "us", 10), "p50_us": ("p50", "us", 1),
+           "p99_us": ("p99", "us", 1)}
+PARTS = ["single", "reads", "writes", "distant"]  # the last one runs only if it is named
 
 
 def pair(name, both, load_once, keys=("rate", "cost_s")):
@@ -22,7 +28,7 @@ def pair(name, both, load_once, keys=("rate", "cost_s")):
     for key in keys:
         what, unit, factor = FIGURES[key]
         ours, other = (statistics.median(result[key] for result in column) * factor for column in zip(*results))
-        low, middle, high = statistics.quantiles(our[key] / their[key] for our, their in results)
+        low, middle, high = statistics.quantiles(our[key] / max(their[key], 1e-9) for our, their in results)
         row(f"{name}: {what}", ours, unit, other, middle, f"{low:.2f} to {high:.2f}")
 
 
@@ -59,18 +65,67 @@ def one_node(both):
     pair("new connection with TLS", both, lambda server: call(server, "tls", 1))
 
 
-def three_nodes(both):
+def reads(both):
     for cluster in both:
         request(cluster.nodes[0].port, "PUT", "/v1/znodes/r", b"x" * 100)
     pair("3 nodes, read at the leader", both, lambda cluster: ask(cluster.leader().port, 64, READ))
     pair("3 nodes, read at a follower", both, lambda cluster: ask(cluster.follower().port, 64, READ))
-    pair("3 nodes, write", both, lambda cluster: ask(cluster.ports(), 64, WRITE))
-    pair("3 nodes, write, 1 connection", both, lambda cluster: ask(cluster.leader().port, 1, WRITE), ["p50_us"])
 
 
-def table(directory, other):
-    files = access.certificate(directory)
-    with started(other, lambda name: curlewd(f"{directory}/{name}", "--tls-certificate", files[0], "--tls-key", files[1])) as both:
-        one_node(both)
-    with started(other, lambda name: Cluster(tempfile.mkdtemp(prefix=name, dir=directory), 3)) as both:
-        three_nodes(both)
+def write(protocol, ports, clients, depth=1):
+    """These loads are longer, because the sessions of ZooKeeper's clients count in the processor time."""
+    if protocol == "HTTP":
+        return load(ports, clients, *WRITE, seconds=2 * LOAD_S, keys=10000)
+    return beside_zookeeper.load(ports, clients, "set", 100, depth, seconds=2 * LOAD_S)
+
+
+def writes(both):
+    for cluster in both:
+        beside_zookeeper.fill(cluster.ports()[0])
+        load(cluster.ports(), 256, *WRITE, seconds=2 * SECONDS, keys=10000)  # fills the history
+    for protocol, clients in itertools.product(("ZooKeeper", "HTTP"), (1, 16, 64, 256)):
+        pair(f"3 nodes, {protocol}, {clients} write", both, lambda cluster: write(protocol, cluster.ports(), clients), FIGURES)
+    with setting(RATE=8000):
+        pair("3 nodes, HTTP, 8,000 writes/s", both, lambda cluster: write("HTTP", cluster.ports(), 64), ["p50_us", "p99_us"])
+    with setting(BURSTS=1):
+        pair("3 nodes, ZooKeeper, bursts of 100", both, lambda cluster: write("ZooKeeper", cluster.ports(), 1, 100), ["p50_us", "p99_us"])
+
+
+def distant_writes(both, delay_ms):
+    """A follower's clients wait twice as long as the leader's. The median of both together would be that of either."""
+    def at(nodes, protocol, clients):
+        def load_once(cluster):
+            ports = cluster.ports()[nodes]
+            with cluster.entered():
+                return write(protocol, ports, clients)
+        return load_once
+
+    for cluster in both:
+        port = cluster.ports()[0]
+        with cluster.entered():
+            beside_zookeeper.fill(port)
+    for (where, nodes), (protocol, clients) in itertools.product(
+            (("leader", slice(1)), ("followers", slice(1, 3))), (("HTTP", 1), ("HTTP", 16), ("HTTP", 256), ("ZooKeeper", 64))):
+        pair(f"{delay_ms} ms, {protocol}, {clients} at the {where}", both, at(nodes, protocol, clients), ["p50_us", "p99_us"])
+
+
+def table(directory, other, only):
+    def place(name):
+        return tempfile.mkdtemp(prefix=name, dir=directory)
+
+    if only in (None, "single"):
+        files = access.certificate(directory)
+        with started(other, lambda name: curlewd(place(name), "--tls-certificate", files[0], "--tls-key", files[1])) as both:
+            one_node(both)
+    if only in (None, "reads", "writes"):
+        with started(other, lambda name: Cluster(place(name), 3)) as both:
+            if only != "writes":
+                reads(both)
+            if only != "reads":
+                writes(both)
+    if only == "distant":
+        if (reason := distant.why_not()) is not None:
+            sys.exit(f"distant nodes cannot be measured here: {reason}")
+        for delay_ms in (0.5, 5):
+            with started(other, lambda name: distant.Distant(place(name), delay_ms)) as both:
+                distant_writes(both, delay_ms)

@@ -222,7 +222,7 @@ def million(directory, nodes):
     row("  RSS", server.resident_mib(), "MiB")
     server.stop()
     server = curlewd(f"{directory}/big")
-    row("  restart until it listens", server.start_seconds, "s", aim="<= 3")
+    row("  restart until it listens", server.start_seconds, "s", aim="<= 3" if nodes <= 1000000 else "<= 10")
     check_million(server.port, nodes)
     row("  RSS after the restart", server.resident_mib(), "MiB")
     page = load(server.port, 1, "GET", "/v1/znodes/big/p0?view=children&limit=1000")
@@ -255,6 +255,13 @@ def table(directory, memory, arguments, most_files):
         million(directory, arguments.znodes)
 
 
+def parts_of(arguments):
+    tables = ((arguments.zookeeper, beside_zookeeper.PARTS), (arguments.against, against.PARTS), (arguments.adopt, []),
+              (arguments.watch, watch.PARTS), (arguments.access, access.PARTS), (arguments.locks, locks.PARTS),
+              (arguments.nodes > 1, nodes.PARTS))
+    return next((parts for chosen, parts in tables if chosen), ["small", "connections", "live", "undo", "checkpoints", "million"])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--nodes", type=int, choices=range(1, 8), default=1, metavar="1..7",
@@ -263,24 +270,27 @@ def main():
     parser.add_argument("--watch", action="store_true", help="the table of watches and sessions")
     parser.add_argument("--access", action="store_true", help="the table of access control and TLS")
     parser.add_argument("--zookeeper", action="store_true",
-                        help="ZooKeeper's clients at three nodes of Curlew, and at three ZooKeepers")
+                        help="ZooKeeper's clients at three nodes of Curlew, at three ZooKeepers and at the limit")
     parser.add_argument("--adopt", action="store_true", help="the silence while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
     parser.add_argument("--against", metavar="CURLEWD", help="reads, writes and connections, beside another daemon")
-    parser.add_argument("--only", choices=["small", "connections", "live", "undo", "checkpoints", "million", *nodes.PARTS,
-                                           *watch.PARTS, *access.PARTS, *locks.PARTS])
+    parser.add_argument("--only", metavar="PART", help="one part of the chosen table")
     arguments = parser.parse_args()
+    parts = parts_of(arguments)
+    if arguments.only not in (None, *parts):
+        parser.error(f"--only: this table has these parts: {', '.join(parts) or 'none'}")
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     directory = tempfile.mkdtemp(prefix="bench-", dir=ROOT / "build")
     memory = tempfile.mkdtemp(prefix="curlew-bench-", dir="/dev/shm")
-    beside = "ZooKeeper" if arguments.zookeeper else "other" if arguments.against else "limit"
-    print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {'pairs' if arguments.against else 'aim'}")
+    beside = "ZooKeeper" if arguments.zookeeper else "other" if arguments.against else "baseline"
+    last = f"{'aim':8} {'limit':>12} {'ratio':>6}  aim" if arguments.zookeeper else "pairs" if arguments.against else "aim"
+    print(f"{'':46} {'curlewd':>12} {'':8} {beside:>12} {'ratio':>6}  {last}")
     try:
         if arguments.zookeeper:
-            beside_zookeeper.table(directory)
+            beside_zookeeper.table(directory, arguments.only)
         elif arguments.against:
-            against.table(directory, arguments.against)
+            against.table(directory, arguments.against, arguments.only)
         elif arguments.adopt:
             adopt.table(directory, arguments.znodes)
         elif arguments.watch:

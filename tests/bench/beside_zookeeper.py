@@ -1,23 +1,30 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of ZooKeeper's clients: the same load at three nodes of Curlew and at three ZooKeepers, in turn, on one machine."""
+"""The table of ZooKeeper's clients: the same load at three nodes of Curlew, at three ZooKeepers and at the limit
+(limit.c), in turn, on one machine. A ratio is the median of the ratios in each turn."""
+import contextlib
 import json
 import os
+import statistics
 import subprocess
 import sys
 import time
 
-from measure import BUILD, ROOT, SECONDS, addresses, processor_s, resident_mib, row, setting
-from nodes import Cluster, priced, revive, side_by_side
+from limit import Limit
+from measure import BUILD, ROOT, ROUNDS, SECONDS, address, addresses, processor_s, resident_mib, row, setting
+from nodes import Cluster, leader_first, priced, revive
 
 sys.path[:0] = [str(ROOT / "tests" / name) for name in ("lib", "zookeeper")]
 
 import ensemble  # noqa: E402
 from raw import SET, Raw, create, put  # noqa: E402
 
+PARTS = ["requests", "crowds", "failover"]
 NODES = 3
 ROOM = ("--max-connections", "20000", "--max-connections-per-address", "20000")
 KEYS = 10000
 CROWD = 10000
+FIGURES = {"rate": ("req/s", 1), "p50_us": ("us", 1), "p99_us": ("us", 1), "open_ms": ("ms", 1),
+           "cost_s": ("us", 10), "load_s": ("us", 10), "session_s": ("us", 10)}
 FAILOVERS = int(os.environ.get("BENCH_FAILOVERS", "5"))
 
 
@@ -28,7 +35,7 @@ class Ensemble:
         self.nodes = ensemble.ensemble(directory, count)
 
     def ports(self):
-        return [node.port for node in self.nodes]
+        return leader_first(self)
 
     def leader(self):
         return next(node for node in self.nodes if ensemble.state(node.port) == "leader")
@@ -62,7 +69,7 @@ def load(ports, connections, operation, size=0, depth=1, seconds=SECONDS):
 
 def fill(port):
     """The znodes that the loads read and write, sent in groups."""
-    client = Raw(port)
+    client = Raw(*reversed(address(port)))
     client.hello(timeout_ms=40000)
     requests = [(1, 1, create("/w")), *((1, 1, create(f"/w/k{number:05}", "x" * 100)) for number in range(KEYS))]
     for at in range(0, len(requests), 500):
@@ -74,11 +81,24 @@ def fill(port):
     client.close()
 
 
-def compare(both, name, figures, *arguments, **more):
-    """Rows of (what, key, unit, aim) of one load."""
-    ours, theirs = side_by_side(*(lambda one=one: priced(one, lambda: load(one.ports(), *arguments, **more)) for one in both))
-    for what, key, unit, aim in figures:
-        row(f"{name}{what}", ours[key], unit, theirs[key], ours[key] / max(theirs[key], 1e-9), aim)
+def row_of_three(name, unit, turns, aims=("", "")):
+    """`turns`: for each turn the figures of Curlew, ZooKeeper and the limit."""
+    ours, theirs, limit = (statistics.median(column) for column in zip(*turns))
+    to_theirs, to_limit = (statistics.median(turn[0] / max(turn[other], 1e-9) for turn in turns) for other in (1, 2))
+    row(name, ours, unit, theirs, to_theirs, f"{aims[0]:8} {limit:12,.1f} {to_limit:6.2f}  {aims[1]}")
+
+
+def compare(clusters, name, figures, connections, *arguments, **more):
+    """Rows of one load. A figure has a name, a key of FIGURES, and its aims beside ZooKeeper and beside the limit."""
+    def once(cluster):
+        ports = cluster.ports()
+        result = priced(cluster, lambda: load(ports, connections, *arguments, **more))
+        return {**result, "session_s": result["cost_s"] / connections}
+
+    turns = [[once(cluster) for cluster in clusters] for _ in range(ROUNDS)]
+    for what, key, *aims in figures:
+        unit, factor = FIGURES[key]
+        row_of_three(what.format(name), unit, [[result[key] * factor for result in turn] for turn in turns], aims or ("", ""))
 
 
 # ---- Fail-over ---------------------------------------------------------------------------------
@@ -117,6 +137,7 @@ def outage_ms(cluster):
 
 
 def failovers(both):
+    """The limit has no elections."""
     ours, theirs = (sorted(outage_ms(one) for _ in range(FAILOVERS)) for one in both)
     for what, at in (("median", FAILOVERS // 2), ("longest", -1)):
         row(f"the leader is killed, next write: {what}", ours[at], "ms", theirs[at], ours[at] / theirs[at], "<= 0.05")
@@ -124,40 +145,47 @@ def failovers(both):
 
 # ---- The table ---------------------------------------------------------------------------------
 
-def rows(both):
-    rate, p50, p99 = ("rate", "req/s"), ("p50_us", "us"), ("p99_us", "us")
-    cost = ("  processor of the servers, 100,000", "cost_s", "s", "")
-    load_cost = ("  processor of the load, 100,000", "load_s", "s", "")
-
-    def memory(when):
-        for name, kind, aim in (("own memory", "RssAnon", "<= 0.10"), ("  with pages of files", "VmRSS", "")):
-            ours, theirs = (max(resident_mib(node.process, kind) for node in one.nodes) for one in both)
-            row(f"{name} of a node, {when}", ours, "MiB", theirs, ours / theirs, aim)
-
-    for one in both:
-        fill(one.ports()[0])
-        load(one.ports(), 64, "set", 100, seconds=3 * SECONDS)  # Java is slow until it has compiled what it runs
-        load(one.ports(), 64, "get", seconds=3 * SECONDS)
-    compare(both, "write, 1 client", [(": p50", *p50, "<= 0.60"), cost], 1, "set", 100)
-    for clients in (64, 256):
-        compare(both, f"writes, {clients} clients", [("", *rate, ">= 4.00"), (": p99", *p99, ""), cost, load_cost], clients, "set", 100)
-    compare(both, "reads, 64 clients", [("", *rate, ">= 4.00"), (": p99", *p99, ""), cost, load_cost], 64, "get")
-    compare(both, "reads, 1 client", [(": p50", *p50, "")], 1, "get")
-    compare(both, "reads, 1 client, 100 under way", [("", *rate, ">= 3.00")], 1, "get", depth=100)
-    memory("after that")
-    compare(both, f"{CROWD:,} sessions", [(": opened in", "open_ms", "ms", "")], CROWD, "open", seconds=0)
-    compare(both, f"a change, {CROWD:,} watchers", [(": the last is told", *p50, "<= 0.40")], CROWD, "watch")
-    memory("after that")
-    failovers(both)
+def memory(clusters, when):
+    for name, kind, aim in (("own memory", "RssAnon", "<= 0.10"), ("  with pages of files", "VmRSS", "")):
+        turn = [max(resident_mib(node.process, kind) for node in cluster.nodes) for cluster in clusters]
+        row_of_three(f"{name} of a node, {when}", "MiB", [turn], (aim, ""))
 
 
-def table(directory):
-    theirs = Ensemble(directory, NODES)
-    try:
-        ours = Curlew(directory, NODES, *ROOM)
-        try:
-            rows((ours, theirs))
-        finally:
-            ours.stop()
-    finally:
-        theirs.stop()
+def requests(clusters):
+    cost, p99 = ("  processor of the servers for each", "cost_s"), ("  p99", "p99_us")
+    load_cost = ("  processor of the load for each", "load_s")
+
+    compare(clusters, "write, 1 client at the leader", [("{}: p50", "p50_us", "<= 0.60", ""), cost], 1, "set", 100)
+    compare(clusters, "writes, 16 clients", [("{}", "rate"), p99, cost], 16, "set", 100)
+    for clients, rate_aim, cost_aim in ((64, ">= 0.70", "<= 2.10"), (256, ">= 0.55", "<= 2.50")):
+        compare(clusters, f"writes, {clients} clients",
+                [("{}", "rate", ">= 4.00", rate_aim), p99, (*cost, "", cost_aim), load_cost], clients, "set", 100)
+    compare(clusters, "reads, 64 clients", [("{}", "rate", ">= 4.00", ">= 0.95"), p99, cost, load_cost], 64, "get")
+    compare(clusters, "reads, 1 client", [("{}: p50", "p50_us"), cost], 1, "get")
+    compare(clusters, "reads, 1 client, 100 under way", [("{}", "rate", ">= 3.00", ""), cost], 1, "get", depth=100)
+    memory(clusters, "after that")
+
+
+def crowds(clusters):
+    compare(clusters, f"{CROWD:,} sessions", [("{}: opened in", "open_ms"), ("  processor for each, with its end", "session_s")],
+            CROWD, "open", seconds=0)
+    compare(clusters, f"a change, {CROWD:,} watchers", [("{}: the last is told", "p50_us", "<= 0.40", "")], CROWD, "watch")
+    memory(clusters, "after that")
+
+
+def table(directory, only):
+    with contextlib.ExitStack() as stack:
+        clusters = []
+        for start in (lambda: Curlew(directory, NODES, *ROOM), lambda: Ensemble(directory, NODES), lambda: Limit(directory)):
+            clusters.append(start())
+            stack.callback(clusters[-1].stop)
+        for cluster in clusters[:2]:
+            fill(cluster.ports()[0])
+            load(cluster.ports(), 64, "set", 100, seconds=3 * SECONDS)  # Java is slow until it has compiled what it runs
+            load(cluster.ports(), 64, "get", seconds=3 * SECONDS)
+        if only in (None, "requests"):
+            requests(clusters)
+        if only in (None, "crowds"):
+            crowds(clusters)
+        if only in (None, "failover"):
+            failovers(clusters[:2])

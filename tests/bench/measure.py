@@ -25,10 +25,10 @@ START_S = 30  # for a server to print its port
 class Server:
     """A process that prints its port."""
 
-    def __init__(self, arguments, pattern):
+    def __init__(self, arguments, pattern, inherited=()):
         self.name = arguments[0]
         self.pattern = pattern
-        self.process = subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        self.process = subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, pass_fds=inherited)
 
     def wait(self):
         """Until it has printed its port."""
@@ -99,8 +99,13 @@ def setting(**variables):
         yield
 
 
+def address(port):
+    """A port is a number on loopback, or a pair of host and number."""
+    return ("127.0.0.1", port) if isinstance(port, int) else port
+
+
 def addresses(ports):
-    return ",".join(f"127.0.0.1:{port}" for port in ([ports] if isinstance(ports, int) else ports))
+    return ",".join("{}:{}".format(*address(port)) for port in ([ports] if isinstance(ports, int) else ports))
 
 
 def load(ports, connections, method, path, body=0, seconds=SECONDS, keys=100000):

@@ -28,6 +28,12 @@ def free_ports(count):
     return ports
 
 
+def leader_first(cluster):
+    """The ports of its nodes. A single client takes the first."""
+    leader = cluster.leader()
+    return [node.port for node in sorted(cluster.nodes, key=lambda node: node is not leader)]
+
+
 class Cluster:
     """Nodes on loopback that serve; the leader is asked for when it matters."""
 
@@ -60,7 +66,7 @@ class Cluster:
         return next(node for node in self.nodes if node is not leader)
 
     def ports(self):
-        return [node.port for node in self.nodes]
+        return leader_first(self)
 
     def processor_s(self):
         return sum(node.processor_s() for node in self.nodes)

@@ -8,7 +8,8 @@
 // watch     all connections watch /w, one changes it, and the latency is that of the last one to be told
 // open      nothing but the sessions
 //
-// DEPTH (environment, default 1) is how many requests each connection has under way.
+// DEPTH (environment, default 1) is how many requests each connection has under way. With BURSTS=1, a connection
+// waits for all its replies before it sends the next requests.
 #include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -51,6 +52,7 @@ struct load {
     struct connection connections[CONNECTIONS_MAX];
     unsigned count;
     size_t depth;
+    bool bursts;
     unsigned keys;
     unsigned seed;
     int epoll;
@@ -236,6 +238,8 @@ static void turn(struct load *load, bool goes_on)
     for (int i = 0; i < count; i++) {
         struct connection *connection = events[i].data.ptr;
         receive(load, connection);
+        if (load->bursts && connection->under_way > 0)
+            continue;
         while (goes_on && connection->under_way < load->depth)
             send_request(load, connection);
     }
@@ -291,6 +295,7 @@ int main(int argc, char **argv)
     load.server_count = servers_parse(argv[1], load.servers, SERVERS_MAX);
     load.count = (unsigned)strtoul(argv[2], NULL, 10);
     load.depth = number_from("DEPTH", 1);
+    load.bursts = number_from("BURSTS", 0) != 0;
     load.keys = (unsigned)number_from("KEYS", 10000);
     size_t bytes = argc > 5 ? strtoul(argv[5], NULL, 10) : 0;
     if (load.server_count == 0 || load.count == 0 || load.count > CONNECTIONS_MAX ||
