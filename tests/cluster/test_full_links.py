@@ -56,8 +56,9 @@ def test_reads_and_renewals_are_answered_beside_large_writes(make_cluster):
     askers = [Asker(f'{node} reads', lambda node=node: node.ask('GET', '/v1/znodes/small', timeout_s=PATIENCE_S))
               for node in cluster]
     askers += [Asker(f'{node} renews', lambda node=node: sessions[node].renew(node)) for node in cluster]
+    patient = {'Prefer': f'wait={PATIENCE_S - 5}'}  # beside other tests, the disk can add seconds to the links' three
     with ThreadPoolExecutor(12) as pool:
-        written = [pool.submit(write_often, cluster[1 + i % 3], f'/v1/znodes/large{i}', bytes([i]) * 1000000, 5)
+        written = [pool.submit(write_often, cluster[1 + i % 3], f'/v1/znodes/large{i}', bytes([i]) * 1000000, 5, patient)
                    for i in range(12)]
         replies = [reply for one in written for reply in one.result()]
     for asker in askers:
