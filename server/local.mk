@@ -77,6 +77,7 @@ server_libserver_a_SOURCES = \
 	server/replication/pending.c server/replication/pending.h \
 	server/replication/read_queue.c server/replication/read_queue.h \
 	server/replication/replica.c server/replication/replica.h \
+	server/replication/round.c server/replication/round.h \
 	server/replication/waiters.c server/replication/waiters.h \
 	server/sessions/departures.c server/sessions/departures.h \
 	server/sessions/heard_time.c server/sessions/heard_time.h \

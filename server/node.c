@@ -29,8 +29,8 @@ enum {
     SILENCE_HEARTBEATS = 10,
     SILENCE_MIN_MS = 1000,
     TRANSFER_ENTRIES_MAX = 200000, // further behind a checkpoint is quicker
-    ROUND_US = 1000,            // a slow disk or a long way does not hold up what comes for longer
-    TRANSFER_SILENCE_MS = 1000, // after which a range of a checkpoint is asked for again
+    ROUND_US = 1000,               // the timeout of server/replication/round.h
+    TRANSFER_SILENCE_MS = 1000,    // after which a range of a checkpoint is asked for again
 };
 
 // ---- What was stored ------------------------------------------------------------------------

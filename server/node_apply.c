@@ -65,9 +65,10 @@ void node_apply_checkpoint(void *context, paxos_slot slot)
 
 static void keep_outcome(void *context, const struct origin *origin, struct blob *result)
 {
-    struct applier *applier = context;
+    struct node *node = context;
+    struct applier *applier = node->applier;
 
-    if (result == NULL)
+    if (result == NULL || origin->node != node->identity.node)
         return;
     if (applier->outcome_count == applier->outcome_capacity) {
         applier->outcome_capacity = applier->outcome_capacity * 2 + 64;
@@ -213,7 +214,7 @@ static void execute_run(struct node *node, struct fifo *jobs)
         struct job *job = job_of(fifo_pop(jobs));
         ASSERT(slot == 0 || job->entry.slot == slot + 1);
         node->applier->committed_ns = job->committed_ns;
-        require(state_execute(state, &job->entry, keep_outcome, node->applier));
+        require(state_execute(state, &job->entry, keep_outcome, node));
         digests_note(&node->digests, state_writing_position(state));
         slot = job->entry.slot;
         blob_unref(job->entry.value);

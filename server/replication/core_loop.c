@@ -28,7 +28,8 @@ struct core_loop {
     struct core_loop_status status;
     bool signalled; // the thread that set this writes to wake_fd; taking the inbox clears it
     bool waits_for_applied; // the replica cannot go on before more is executed
-    bool in_round;          // an event will come soon, and what is submitted can wait for it
+    size_t submitted;       // in the inbox
+    size_t awaited;         // fewer can wait for the next event: see replica_awaited
     bool asking;            // an answer will come soon, and new reads must wait for it anyway
     paxos_slot applied;     // highest slot that the loop has taken
     bool changing;          // a change of the voters is not answered yet
@@ -82,16 +83,22 @@ void core_loop_free(struct core_loop *loop)
 
 void core_loop_submit(struct core_loop *loop, struct submission *submission)
 {
-    pthread_mutex_lock(&loop->lock);
-    fifo_push(&loop->inbox.submissions, &submission->link);
-    unlock_and_wake(loop, !loop->in_round);
+    struct fifo one = {0};
+
+    fifo_push(&one, &submission->link);
+    core_loop_submit_all(loop, &one);
 }
 
 void core_loop_submit_all(struct core_loop *loop, struct fifo *submissions)
 {
+    size_t count = 0;
+
+    for (const struct fifo_link *link = submissions->head; link != NULL; link = link->next)
+        count++;
     pthread_mutex_lock(&loop->lock);
     fifo_append(&loop->inbox.submissions, submissions);
-    unlock_and_wake(loop, !loop->in_round);
+    loop->submitted += count;
+    unlock_and_wake(loop, loop->submitted >= loop->awaited);
 }
 
 void core_loop_read(struct core_loop *loop, struct read_wait *read)
@@ -220,6 +227,7 @@ struct inbox core_loop_take(struct core_loop *loop)
     struct inbox inbox = loop->inbox;
     loop->inbox = (struct inbox){.stopping = inbox.stopping};
     loop->signalled = false;
+    loop->submitted = 0;
     if (inbox.applied != 0)
         loop->applied = inbox.applied;
     pthread_mutex_unlock(&loop->lock);
@@ -235,13 +243,13 @@ void core_loop_answer_change(struct core_loop *loop, bool taken)
     pthread_mutex_unlock(&loop->lock);
 }
 
-// Three kinds of events can wait: executed slots, unless the replica needs them; submissions during a
-// round; and reads while the leader is asked. Those that came during this turn went by how the turn
+// Three kinds of events can wait: executed slots, unless the replica needs them; submissions while their
+// batch waits; and reads while the leader is asked. Those that came during this turn went by how the turn
 // before had ended.
 static bool missed_something(const struct core_loop *loop)
 {
     return (loop->waits_for_applied && loop->inbox.applied != 0) ||
-           (!loop->in_round && !fifo_empty(&loop->inbox.submissions)) ||
+           (loop->submitted > 0 && loop->submitted >= loop->awaited) ||
            (!loop->asking && !fifo_empty(&loop->inbox.reads));
 }
 
@@ -257,7 +265,7 @@ void core_loop_publish(struct core_loop *loop, const struct replica *replica, ui
     loop->status.fitness = *replica_fitness(replica);
     loop->waits_for_applied =
         (status->role == PAXOS_LEADER && !status->serving) || replica_blocked(replica);
-    loop->in_round = replica_round_end_ns(replica) != UINT64_MAX;
+    loop->awaited = replica_awaited(replica);
     loop->asking = replica_is_asking(replica);
     atomic_store_explicit(&loop->serving, status->serving, memory_order_release);
     unlock_and_wake(loop, missed_something(loop));

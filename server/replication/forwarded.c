@@ -19,6 +19,7 @@ enum {
 struct batch {
     struct fifo_link link;
     struct buffer parts;
+    size_t commands;
 };
 
 static void free_batch(struct batch *batch)
@@ -73,7 +74,7 @@ static uint32_t take_known(struct forwarded *forwarded, const struct batch_part 
     return known;
 }
 
-static void copy_new(struct forwarded *forwarded, struct batch_part *part, struct buffer *into)
+static void copy_new(struct forwarded *forwarded, struct batch_part *part, struct batch *into)
 {
     uint32_t known = take_known(forwarded, part);
     struct origin origin = part->origin;
@@ -83,10 +84,11 @@ static void copy_new(struct forwarded *forwarded, struct batch_part *part, struc
     if (known == part->count)
         return;
     origin.sequence += known;
-    batch_begin_part(into, &origin, part->count - known);
+    into->commands += part->count - known;
+    batch_begin_part(&into->parts, &origin, part->count - known);
     for (uint32_t i = 0; batch_next_command(part, &data, &length) == ERROR_OK; i++) {
         if (i >= known)
-            batch_add_command(into, data, length);
+            batch_add_command(&into->parts, data, length);
     }
 }
 
@@ -104,13 +106,14 @@ void forwarded_add(struct forwarded *forwarded, const struct reader *batch, size
     struct batch *kept = memory_zalloc(sizeof *kept);
     buffer_reserve(&kept->parts, length);
     while (batch_next_part(&parts, &part) == ERROR_OK)
-        copy_new(forwarded, &part, &kept->parts);
+        copy_new(forwarded, &part, kept);
     if (kept->parts.length == 0) {
         free_batch(kept);
         return;
     }
     fifo_push(&forwarded->batches, &kept->link);
     forwarded->count++;
+    forwarded->commands += kept->commands;
     forwarded->bytes += kept->parts.length;
 }
 
@@ -129,6 +132,7 @@ static struct batch *take(struct forwarded *forwarded)
         return NULL;
     struct batch *batch = CONTAINER_OF(link, struct batch, link);
     forwarded->count--;
+    forwarded->commands -= batch->commands;
     forwarded->bytes -= batch->parts.length;
     return batch;
 }

@@ -19,6 +19,7 @@ struct forwarded_run {
 struct forwarded {
     struct fifo batches;
     size_t count;
+    size_t commands;
     size_t bytes;
     struct ballot ballot;
     struct forwarded_run runs[PAXOS_NODES_MAX];

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Submissions wait in a queue until there is somebody to take them: the core, when this node leads, or
-// the leader, to whom they are forwarded. Then all that wait become one batch, without any fixed delay:
-// while a round is under way the next batch collects by itself.
+// Submissions wait in a queue until a leader is known. Then they become one batch, which this node proposes or
+// forwards to the leader. The next batch collects during a round (round.h).
 //
 // A submission that was taken has a sequence of this node, and execution runs the sequences of a node
 // in order, each once. So after a change of leader, or when nothing comes back, everything that was
@@ -19,6 +18,7 @@
 #include "server/replication/forwarded.h"
 #include "server/replication/pending.h"
 #include "server/replication/read_queue.h"
+#include "server/replication/round.h"
 
 enum {
     WAITING_MAX = 16384,           // submissions
@@ -50,11 +50,8 @@ struct replica {
     uint64_t deadline_ns;
     uint64_t drain_ns; // when nothing may wait any more; 0: not ending
 
-    uint64_t round_ns;        // settings.round_us
-    uint64_t round_end_ns;    // the newest round is not waited for any longer
-    paxos_slot round_last;    // FOLLOWER: of the core when it began
-    paxos_slot round_decided; // likewise
-    bool in_round;            // at the end of the last replica_run
+    struct round round;
+    size_t awaited; // as round_awaits, at the end of the last replica_run
 
     struct pending *pending;
     uint64_t sent; // sequences below went to the leader that we know
@@ -93,7 +90,7 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
     replica->identity = *identity;
     replica->ports = *ports;
     replica->heartbeat_ns = settings->heartbeat_us * 1000;
-    replica->round_ns = settings->round_us * 1000;
+    replica->round.timeout_ns = settings->round_us * 1000;
     replica->random = settings->seed;
     fitness_expect(&replica->fitness.flush, settings->flush_us * 1000);
     replica->pending = pending_new();
@@ -259,22 +256,15 @@ static void step(struct replica *replica, struct paxos_input *input, struct repl
 
 // ---- Rounds ----------------------------------------------------------------------------------------
 
-static void begin_round(struct replica *replica, struct replica_time now)
+static size_t count_waiting(const struct replica *replica)
 {
-    replica->round_end_ns = now.monotonic_ns + replica->round_ns;
-    replica->round_last = replica->status.last;
-    replica->round_decided = replica->status.decided;
+    return replica->waiting_count + replica->forwarded.commands;
 }
 
-// A follower sees that the leader has had what it forwarded by the log going on.
-static bool round_under_way(const struct replica *replica, struct replica_time now)
+static size_t count_awaited(struct replica *replica, struct replica_time now)
 {
-    const struct paxos_status *status = &replica->status;
-    bool open = status->role == PAXOS_LEADER ? status->last > status->decided
-                                             : status->last == replica->round_last &&
-                                                   status->decided == replica->round_decided;
-
-    return open && now.monotonic_ns < replica->round_end_ns;
+    return round_awaits(&replica->round, &replica->status, count_waiting(replica),
+                        now.monotonic_ns);
 }
 
 static bool fills_a_batch(const struct replica *replica)
@@ -368,17 +358,20 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     size_t bytes;
     size_t least = forwarded_next(&replica->forwarded);
     size_t room = paxos_room(replica->paxos);
+    size_t waiting = count_waiting(replica);
+    bool switches = replica->next_format > atomic_load(&replica->format);
+    // A format switch must not wait: it is offered rarely, and a busy leader is always waiting.
+    bool is_urgent = fills_a_batch(replica) || (switches && waiting > 0);
 
     if (room < BATCH_OVERHEAD || !keeps_pace(replica, now.monotonic_ns) ||
         now.monotonic_ns < replica->held_until_ns ||
-        (round_under_way(replica, now) && !fills_a_batch(replica)))
+        (count_awaited(replica, now) > 0 && !is_urgent))
         return false;
     uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
     if (bytes + least > PAXOS_VALUE_MAX) {
         end = replica->sent; // the next batch is for our own commands
         bytes = BATCH_OVERHEAD;
     }
-    bool switches = replica->next_format > atomic_load(&replica->format);
     if ((end == replica->sent && least == 0 && !switches) || bytes + least > room)
         return false;
     buffer_clear(&replica->batch);
@@ -388,7 +381,8 @@ static bool propose_once(struct replica *replica, struct replica_time now)
     forwarded_move(&replica->forwarded, &replica->batch, room);
     replica->sent = end;
     note_proposed(replica, now.monotonic_ns);
-    begin_round(replica, now);
+    round_begin(&replica->round, &replica->status, waiting - count_waiting(replica),
+                now.monotonic_ns);
     struct paxos_input input = {.type = PAXOS_PROPOSE,
                                 .value = blob_copy(replica->batch.data, replica->batch.length)};
     trim_batch(replica);
@@ -412,9 +406,9 @@ static bool forward_once(struct replica *replica, struct replica_time now)
     batch_begin(&replica->batch, atomic_load(&replica->format));
     write_own_part(replica, end);
     forward_end(&replica->batch);
+    round_begin(&replica->round, &replica->status, end - replica->sent, now.monotonic_ns);
     replica->sent = end;
     flying_add(&replica->flying, end, replica->batch.length, now.monotonic_ns);
-    begin_round(replica, now);
     replica->ports.send(replica->ports.context, replica->status.leader, replica->batch.data,
                         replica->batch.length);
     trim_batch(replica);
@@ -468,12 +462,17 @@ void replica_run(struct replica *replica, struct replica_time now)
         ask_reads(replica, now);
     }
     read_queue_complete(&replica->reads, replica->status.applied);
-    replica->in_round = replica->status.leader != 0 && round_under_way(replica, now);
+    replica->awaited = count_awaited(replica, now);
+}
+
+size_t replica_awaited(const struct replica *replica)
+{
+    return replica->awaited;
 }
 
 uint64_t replica_round_end_ns(const struct replica *replica)
 {
-    return replica->in_round ? replica->round_end_ns : UINT64_MAX;
+    return round_end_ns(&replica->round);
 }
 
 static void receive_forward(struct replica *replica, uint16_t from, const uint8_t *data,
@@ -757,7 +756,7 @@ bool replica_blocked(const struct replica *replica)
 {
     bool waiting = replica->waiting_count > 0 || replica->sent < pending_next(replica->pending);
 
-    return (waiting && !replica->in_round) || !fifo_empty(&replica->reads.ready);
+    return (waiting && replica->awaited == 0) || !fifo_empty(&replica->reads.ready);
 }
 
 bool replica_is_asking(const struct replica *replica)

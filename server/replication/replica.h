@@ -46,8 +46,8 @@ struct replica_time {
 struct replica_settings {
     uint64_t heartbeat_us; // as the core's
     uint64_t seed;         // of the random numbers that the core gets
-    uint64_t round_us; // longest that a submission waits for the end of a round; see replica_run
-    uint64_t flush_us; // that a flush may take, by what the start took; 0: unknown
+    uint64_t round_us;     // the timeout of server/replication/round.h
+    uint64_t flush_us;     // that a flush may take, by what the start took; 0: unknown
 };
 
 // Takes ownership of the recovered core.
@@ -62,13 +62,11 @@ void replica_start(struct replica *replica, struct replica_time now);
 // is full, and UPGRADE_UNFINISHED when the command needs a later format than the active one.
 void replica_submit(struct replica *replica, struct submission *submission);
 // Proposes or forwards what is waiting, as much as there is room for, and asks for the reads that wait.
-//
-// A round (one slot, from its proposal to its decision) costs each node a flush and a few messages, however
-// much is in it. So what comes during a round waits for its end, unless it fills a batch of its own or the
-// round takes longer than settings.round_us.
+// A batch that is not full may wait for more: see server/replication/round.h.
 void replica_run(struct replica *replica, struct replica_time now);
-// While a round is under way: when replica_run is due although nothing has happened. What is submitted before
-// need not be followed by a replica_run at once, since an event will come. UINT64_MAX: no round is under way.
+// Fewer new submissions than this need no immediate replica_run, because their batch waits anyway.
+size_t replica_awaited(const struct replica *replica);
+// While a batch waits: when replica_run is due although nothing has happened. Otherwise UINT64_MAX.
 uint64_t replica_round_end_ns(const struct replica *replica);
 void replica_persisted(struct replica *replica, uint64_t persist_sequence, struct replica_time now);
 void replica_applied(struct replica *replica, paxos_slot slot, struct replica_time now);

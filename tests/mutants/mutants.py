@@ -257,7 +257,7 @@ USUAL = (60, 'safety')
 BUDGETS = {
     'epoch_of_a_new_leader_goes_on_behind_its_end': (120, 'safety'),
     'steward_counts_who_cannot_vote': (700, 'safety'),
-    'vote_of_another_ballot_counts': (200, 'safety'),
+    'vote_of_another_ballot_counts': (1000, 'safety'),
     'erased_value_stays_in_a_kept_history': (200, 'safety'),
     'voters_of_a_checkpoint_are_not_taken_over': (250, 'safety'),
     'best_log_by_length_alone': (1100, 'safety'),

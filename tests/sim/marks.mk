@@ -20,6 +20,7 @@ MARKED = \
 	server/replication/forwarded.c \
 	server/replication/pending.c \
 	server/replication/read_queue.c \
+	server/replication/round.c \
 	server/replication/replica.c \
 	server/sessions/renewals.c \
 	server/sessions/session_clock.c \

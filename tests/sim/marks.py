@@ -20,7 +20,7 @@ PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
               'replication'],
     'server/catchup': ['errands', 'transfer'],
-    'server/replication': ['fitness', 'flush_group', 'flying', 'forwarded', 'pending', 'read_queue', 'replica'],
+    'server/replication': ['fitness', 'flush_group', 'flying', 'forwarded', 'pending', 'read_queue', 'replica', 'round'],
     'server/sessions': ['renewals', 'session_clock', 'session_keeper', 'touch_frame'],
 }
 

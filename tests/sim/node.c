@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "paxos/net/peers.h"
@@ -238,7 +239,12 @@ void node_on_turn(struct world *world, struct event *event)
 
     node->turn_scheduled = false;
     attendance_turn(node);
-    replica_run(node->replica, node_time(node));
+    struct replica_time now = node_time(node);
+    replica_run(node->replica, now);
+    // The core loop sleeps through fewer submissions than are awaited, so their wait needs an end.
+    uint64_t end_ns = replica_round_end_ns(node->replica);
+    ASSERT((replica_awaited(node->replica) > 0) == (end_ns != UINT64_MAX));
+    ASSERT(end_ns > now.monotonic_ns);
     node_stepped(node);
 }
 

@@ -1,10 +1,16 @@
 # Unit tests of server/.
 check_PROGRAMS += tests/unit/server/test_options tests/unit/server/replication/test_replica
 tests_unit_server_test_options_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+REPLICA_FIXTURE = tests/unit/server/replication/replica_fixture.c tests/unit/server/replication/replica_fixture.h
+tests_unit_server_replication_test_replica_SOURCES = tests/unit/server/replication/test_replica.c $(REPLICA_FIXTURE)
 tests_unit_server_replication_test_replica_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/test_entrance
 tests_unit_server_test_entrance_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+
+check_PROGRAMS += tests/unit/server/replication/test_round
+tests_unit_server_replication_test_round_SOURCES = tests/unit/server/replication/test_round.c $(REPLICA_FIXTURE)
+tests_unit_server_replication_test_round_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/replication/test_core_loop
 tests_unit_server_replication_test_core_loop_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

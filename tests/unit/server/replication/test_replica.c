@@ -10,163 +10,9 @@
 #include "base/memory.h"
 #include "server/replication/core_loop.h"
 #include "server/replication/forward.h"
-#include "tests/unit/cmocka_test.h"
+#include "tests/unit/server/replication/replica_fixture.h"
 
-enum { NODE = 1, OTHER = 2, SUBMISSIONS = 3000, QUEUE = 4096, ROUND_NS = 1000000 };
-
-struct test_submission {
-    struct submission submission;
-    unsigned answers;
-    enum error error;
-};
-
-struct fixture {
-    struct replica *replica;
-    struct replica_time now;
-    uint64_t seed;
-    uint64_t persists[QUEUE]; // sequences handed to the journal, not yet durable
-    size_t persist_first, persist_count;
-    struct entry applies[QUEUE]; // entries handed to the executor, not yet executed
-    size_t apply_first, apply_count;
-    paxos_slot executed;
-    uint64_t next_sequence;  // of this node's next command, as the state would know it
-    unsigned of_others;      // commands executed
-    unsigned forwarded;      // frames
-    unsigned questions;      // READ_REQUESTs ...
-    uint64_t first_question; // ... and the number of the first
-};
-
-static uint64_t draw(struct fixture *fixture, uint64_t below)
-{
-    fixture->seed = fixture->seed * 6364136223846793005u + 1442695040888963407u;
-    return (fixture->seed >> 33) % below;
-}
-
-static void persist(void *context, const struct paxos_output *output)
-{
-    struct fixture *fixture = context;
-
-    assert_true(fixture->persist_count - fixture->persist_first < QUEUE);
-    fixture->persists[fixture->persist_count++ % QUEUE] = output->persist_sequence;
-}
-
-static void apply(void *context, const struct entry *entry)
-{
-    struct fixture *fixture = context;
-
-    assert_true(fixture->apply_count - fixture->apply_first < QUEUE);
-    struct entry *kept = &fixture->applies[fixture->apply_count++ % QUEUE];
-    *kept = *entry;
-    blob_ref(kept->value);
-}
-
-static void complete(struct submission *submission, enum error error, struct blob *result)
-{
-    struct test_submission *test = (struct test_submission *)submission;
-
-    test->answers++;
-    test->error = error;
-    assert_true((error == ERROR_OK) == (result != NULL));
-    if (result != NULL)
-        assert_memory_equal(result->data, submission->command->data, submission->command->length);
-    blob_unref(result);
-}
-
-// Executes a batch: the result of a command is the command itself.
-static void execute(struct fixture *fixture, const struct entry *entry)
-{
-    struct reader parts;
-    struct batch_part part;
-    const uint8_t *command;
-    size_t length;
-
-    assert_int_equal(entry->slot, fixture->executed + 1);
-    fixture->executed = entry->slot;
-    if (entry->type != ENTRY_BATCH)
-        return;
-    assert_int_equal(batch_open(entry->value->data, entry->value->length, &parts), ERROR_OK);
-    while (batch_next_part(&parts, &part) == ERROR_OK) {
-        if (part.origin.node != NODE) {
-            fixture->of_others += part.count;
-            continue;
-        }
-        for (uint32_t i = 0; i < part.count; i++, part.origin.sequence++) {
-            assert_int_equal(batch_next_command(&part, &command, &length), ERROR_OK);
-            assert_int_equal(part.origin.sequence, fixture->next_sequence++);
-            struct blob *result = blob_copy(command, length);
-            replica_result(fixture->replica, &part.origin, result, 0);
-            blob_unref(result);
-        }
-    }
-}
-
-static void finish_some_persists(struct fixture *fixture)
-{
-    size_t queued = fixture->persist_count - fixture->persist_first;
-
-    if (queued == 0)
-        return;
-    fixture->persist_first += 1 + draw(fixture, queued);
-    replica_persisted(fixture->replica, fixture->persists[(fixture->persist_first - 1) % QUEUE],
-                      fixture->now);
-}
-
-static void finish_some_applies(struct fixture *fixture)
-{
-    size_t queued = fixture->apply_count - fixture->apply_first;
-
-    if (queued == 0)
-        return;
-    for (size_t run = 1 + draw(fixture, queued); run > 0; run--) {
-        struct entry *entry = &fixture->applies[fixture->apply_first++ % QUEUE];
-        execute(fixture, entry);
-        blob_unref(entry->value);
-    }
-    replica_applied(fixture->replica, fixture->executed, fixture->now);
-}
-
-static void turn(struct fixture *fixture)
-{
-    fixture->now.monotonic_ns += 1000 * draw(fixture, 1000);
-    if (draw(fixture, 3) == 0)
-        finish_some_persists(fixture);
-    if (draw(fixture, 5) == 0)
-        finish_some_applies(fixture);
-    replica_run(fixture->replica, fixture->now);
-}
-
-static int setup(void **state)
-{
-    struct fixture *fixture = memory_zalloc(sizeof *fixture);
-    struct paxos_config config = {.node = NODE,
-                                  .founders = {.epoch = 1, .count = 1, .node = {NODE}}};
-    struct identity identity = {.node = NODE, .boot_count = 4};
-    struct replica_settings settings = {.seed = 1, .round_us = ROUND_NS / 1000};
-    struct replica_ports ports = {.context = fixture, .persist = persist, .apply = apply};
-
-    fixture->replica = replica_new(paxos_new(&config), &identity, &settings, &ports);
-    *state = fixture;
-    return 0;
-}
-
-static int teardown(void **state)
-{
-    struct fixture *fixture = *state;
-
-    while (fixture->apply_first < fixture->apply_count)
-        blob_unref(fixture->applies[fixture->apply_first++ % QUEUE].value);
-    replica_free(fixture->replica);
-    free(fixture);
-    return 0;
-}
-
-static void init_submission(struct test_submission *test, size_t number, size_t length)
-{
-    *test = (struct test_submission){.submission = {.command = blob_new(length),
-                                                    .deadline_ns = UINT64_MAX,
-                                                    .complete = complete}};
-    memset(test->submission.command->data, (int)number, length);
-}
+enum { SUBMISSIONS = 3000 };
 
 static void run_with_seed(struct fixture *fixture, uint64_t seed)
 {
@@ -220,15 +66,6 @@ static void what_was_never_proposed_ends_as_not_applied(void **state)
     blob_unref(test.submission.command);
 }
 
-static void become_leader(struct fixture *fixture)
-{
-    replica_start(fixture->replica, fixture->now);
-    while (fixture->executed < 1) {
-        finish_some_persists(fixture);
-        finish_some_applies(fixture);
-    }
-}
-
 static void what_was_proposed_ends_as_unknown_and_is_not_answered_again(void **state)
 {
     struct fixture *fixture = *state;
@@ -248,13 +85,6 @@ static void what_was_proposed_ends_as_unknown_and_is_not_answered_again(void **s
     }
     assert_int_equal(test.answers, 1);
     blob_unref(test.submission.command);
-}
-
-static void submit_and_run(struct fixture *fixture, struct test_submission *test, size_t length)
-{
-    init_submission(test, 1, length);
-    replica_submit(fixture->replica, &test->submission);
-    replica_run(fixture->replica, fixture->now);
 }
 
 // What it has sent since it left has no effect, and it knows that.
@@ -277,11 +107,6 @@ static void who_has_left_says_that_nothing_was_done(void **state)
         assert_int_equal(all[i]->error, ERROR_NO_LEADER);
         blob_unref(all[i]->submission.command);
     }
-}
-
-static size_t proposed(const struct fixture *fixture)
-{
-    return fixture->persist_count - fixture->persist_first;
 }
 
 static void await_answer(struct fixture *fixture, struct test_submission *test)
@@ -338,69 +163,6 @@ static void log_goes_on_if_no_voters_come(void **state)
     await_answer(fixture, &test);
 }
 
-static void settle(struct fixture *fixture, struct test_submission *tests, size_t count)
-{
-    while (replica_outstanding(fixture->replica) > 0)
-        turn(fixture);
-    for (size_t i = 0; i < count; i++) {
-        assert_int_equal(tests[i].error, ERROR_OK);
-        blob_unref(tests[i].submission.command);
-    }
-}
-
-static void what_comes_during_a_round_rides_in_the_next(void **state)
-{
-    enum { COUNT = 4 };
-    struct fixture *fixture = *state;
-    struct test_submission tests[COUNT];
-
-    become_leader(fixture);
-    assert_true(replica_round_end_ns(fixture->replica) == UINT64_MAX);
-    for (size_t i = 0; i < COUNT; i++)
-        submit_and_run(fixture, &tests[i], 10);
-    assert_int_equal(proposed(fixture), 1);
-    assert_true(replica_round_end_ns(fixture->replica) == fixture->now.monotonic_ns + ROUND_NS);
-    finish_some_persists(fixture);
-    replica_run(fixture->replica, fixture->now);
-    assert_int_equal(proposed(fixture), 1);
-    finish_some_persists(fixture);
-    replica_run(fixture->replica, fixture->now);
-    assert_int_equal(proposed(fixture), 0);
-    assert_true(replica_round_end_ns(fixture->replica) == UINT64_MAX);
-    settle(fixture, tests, COUNT);
-}
-
-static void round_that_takes_long_is_not_waited_for(void **state)
-{
-    enum { COUNT = 2 };
-    struct fixture *fixture = *state;
-    struct test_submission tests[COUNT];
-
-    become_leader(fixture);
-    for (size_t i = 0; i < COUNT; i++)
-        submit_and_run(fixture, &tests[i], 10);
-    fixture->now.monotonic_ns += ROUND_NS - 1;
-    replica_run(fixture->replica, fixture->now);
-    assert_int_equal(proposed(fixture), 1);
-    fixture->now.monotonic_ns++;
-    replica_run(fixture->replica, fixture->now);
-    assert_int_equal(proposed(fixture), 2);
-    settle(fixture, tests, COUNT);
-}
-
-static void full_batch_waits_for_no_round(void **state)
-{
-    enum { COUNT = 2, LONG = 300000 };
-    struct fixture *fixture = *state;
-    struct test_submission tests[COUNT];
-
-    become_leader(fixture);
-    for (size_t i = 0; i < COUNT; i++)
-        submit_and_run(fixture, &tests[i], LONG);
-    assert_int_equal(proposed(fixture), 2);
-    settle(fixture, tests, COUNT);
-}
-
 static void what_waits_for_a_slow_pace_goes_on_at_a_faster_one(void **state)
 {
     enum { COUNT = 3, LONG = 900000, SLOW_PER_MS = 250, FAST_PER_MS = 4000 };
@@ -417,38 +179,6 @@ static void what_waits_for_a_slow_pace_goes_on_at_a_faster_one(void **state)
     replica_run(fixture->replica, fixture->now);
     assert_int_equal(proposed(fixture), 3);
     settle(fixture, tests, COUNT);
-}
-
-// Another node's command number `sequence`, as it forwards it to this one.
-static void receive_forwarded_of(struct fixture *fixture, uint16_t node, uint64_t sequence,
-                                 size_t length)
-{
-    struct origin origin = {.node = node, .boot = 1, .sequence = sequence};
-    struct command header = {.op_count = 1, .who.kind = WHO_OPEN};
-    struct buffer frame = {0}, command = {0};
-    struct paxos_status status;
-    struct blob *data = blob_new(length);
-
-    memset(data->data, 'x', length);
-    struct op op = {
-        .type = OP_PUT, .path = "/x", .path_length = 2, .data = data->data, .data_length = length};
-    command_encode_begin(&command, &header);
-    command_encode_op(&command, &op);
-    status = *replica_status(fixture->replica);
-    forward_begin(&frame, status.ballot);
-    batch_begin(&frame, FORMAT_FIRST);
-    batch_begin_part(&frame, &origin, 1);
-    batch_add_command(&frame, command.data, command.length);
-    forward_end(&frame);
-    replica_receive(fixture->replica, node, frame.data, frame.length, fixture->now);
-    blob_unref(data);
-    buffer_deinit(&command);
-    buffer_deinit(&frame);
-}
-
-static void receive_forwarded(struct fixture *fixture, uint64_t sequence, size_t length)
-{
-    receive_forwarded_of(fixture, OTHER, sequence, length);
 }
 
 // A leader that proposes more than its window has room for aborts, and so does the next leader.
@@ -766,8 +496,6 @@ static void queue_is_bounded(void **state)
     free(tests);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -777,9 +505,6 @@ int main(void)
         TEST(change_of_voters_finds_the_log_where_it_was_left),
         TEST(log_goes_on_if_no_voters_come),
         TEST(what_was_proposed_ends_as_unknown_and_is_not_answered_again),
-        TEST(what_comes_during_a_round_rides_in_the_next),
-        TEST(round_that_takes_long_is_not_waited_for),
-        TEST(full_batch_waits_for_no_round),
         TEST(what_waits_for_a_slow_pace_goes_on_at_a_faster_one),
         TEST(forwarded_commands_wait_for_room_in_the_window),
         TEST(what_is_forwarded_again_is_proposed_once),
