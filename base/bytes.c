@@ -12,49 +12,6 @@
 
 enum { BUFFER_FIRST_CAPACITY = 128 };
 
-uint16_t bytes_get_u16(const uint8_t *at)
-{
-    return (uint16_t)(at[0] | (uint16_t)(at[1] << 8));
-}
-
-uint32_t bytes_get_u32(const uint8_t *at)
-{
-    return (uint32_t)at[0] | (uint32_t)at[1] << 8 | (uint32_t)at[2] << 16 | (uint32_t)at[3] << 24;
-}
-
-uint64_t bytes_get_u64(const uint8_t *at)
-{
-    return (uint64_t)bytes_get_u32(at) | (uint64_t)bytes_get_u32(at + 4) << 32;
-}
-
-void bytes_put_u16(uint8_t *at, uint16_t value)
-{
-    at[0] = (uint8_t)value;
-    at[1] = (uint8_t)(value >> 8);
-}
-
-void bytes_put_u32(uint8_t *at, uint32_t value)
-{
-    bytes_put_u16(at, (uint16_t)value);
-    bytes_put_u16(at + 2, (uint16_t)(value >> 16));
-}
-
-void bytes_put_u64(uint8_t *at, uint64_t value)
-{
-    bytes_put_u32(at, (uint32_t)value);
-    bytes_put_u32(at + 4, (uint32_t)(value >> 32));
-}
-
-uint64_t bytes_get_u64_be(const uint8_t *at)
-{
-    return __builtin_bswap64(bytes_get_u64(at));
-}
-
-void bytes_put_u64_be(uint8_t *at, uint64_t value)
-{
-    bytes_put_u64(at, __builtin_bswap64(value));
-}
-
 void reader_init(struct reader *reader, const void *data, size_t length)
 {
     reader->at = data;

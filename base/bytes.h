@@ -56,13 +56,47 @@ void buffer_string(struct buffer *buffer, const void *data, size_t length);
 void buffer_printf(struct buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-// Integers at a fixed place.
-uint16_t bytes_get_u16(const uint8_t *at);
-uint32_t bytes_get_u32(const uint8_t *at);
-uint64_t bytes_get_u64(const uint8_t *at);
-void bytes_put_u16(uint8_t *at, uint16_t value);
-void bytes_put_u32(uint8_t *at, uint32_t value);
-void bytes_put_u64(uint8_t *at, uint64_t value);
+// Integers at a fixed place. They are inline, because each becomes one instruction.
+static inline uint16_t bytes_get_u16(const uint8_t *at)
+{
+    return (uint16_t)(at[0] | (uint16_t)(at[1] << 8));
+}
+
+static inline uint32_t bytes_get_u32(const uint8_t *at)
+{
+    return (uint32_t)at[0] | (uint32_t)at[1] << 8 | (uint32_t)at[2] << 16 | (uint32_t)at[3] << 24;
+}
+
+static inline uint64_t bytes_get_u64(const uint8_t *at)
+{
+    return (uint64_t)bytes_get_u32(at) | (uint64_t)bytes_get_u32(at + 4) << 32;
+}
+
+static inline void bytes_put_u16(uint8_t *at, uint16_t value)
+{
+    at[0] = (uint8_t)value;
+    at[1] = (uint8_t)(value >> 8);
+}
+
+static inline void bytes_put_u32(uint8_t *at, uint32_t value)
+{
+    bytes_put_u16(at, (uint16_t)value);
+    bytes_put_u16(at + 2, (uint16_t)(value >> 16));
+}
+
+static inline void bytes_put_u64(uint8_t *at, uint64_t value)
+{
+    bytes_put_u32(at, (uint32_t)value);
+    bytes_put_u32(at + 4, (uint32_t)(value >> 32));
+}
+
 // Big-endian, for keys whose byte order must be their numeric order.
-uint64_t bytes_get_u64_be(const uint8_t *at);
-void bytes_put_u64_be(uint8_t *at, uint64_t value);
+static inline uint64_t bytes_get_u64_be(const uint8_t *at)
+{
+    return __builtin_bswap64(bytes_get_u64(at));
+}
+
+static inline void bytes_put_u64_be(uint8_t *at, uint64_t value)
+{
+    bytes_put_u64(at, __builtin_bswap64(value));
+}

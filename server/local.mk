@@ -20,6 +20,7 @@ server_libserver_a_SOURCES = \
 	server/node_ports.c \
 	server/node_upgrade.c \
 	server/options.c server/options.h \
+	server/prefault.c server/prefault.h \
 	server/task.c server/task.h \
 	server/adopt/adopt.c server/adopt/adopt.h \
 	server/adopt/digest.c server/adopt/digest.h \

@@ -21,6 +21,7 @@
 #include "server/members/genesis.h"
 #include "server/members/places.h"
 #include "server/node_parts.h"
+#include "server/prefault.h"
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/state/adopt.h"
@@ -29,6 +30,7 @@ enum {
     SILENCE_HEARTBEATS = 10,
     SILENCE_MIN_MS = 1000,
     TRANSFER_ENTRIES_MAX = 200000, // further behind a checkpoint is quicker
+    CHECKPOINT_CHANGES = 1000000,  // a start executes them in about two seconds
     ROUND_US = 1000,               // the timeout of server/replication/round.h
     TRANSFER_SILENCE_MS = 1000,    // after which a range of a checkpoint is asked for again
 };
@@ -127,7 +129,9 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
 
     if (error != ERROR_OK)
         return error;
+    struct prefault *prefault = prefault_start(state);
     error = recovery_run(node->disk, &node->identity, &settings, state, recovered, failure);
+    prefault_stop(prefault);
     if (error != ERROR_OK) {
         state_close(state);
         return error;
@@ -155,6 +159,7 @@ static void start_keeper(struct node *node, const struct recovery_result *recove
 {
     struct keeper_settings settings = {.checkpoint_journal_bytes =
                                            node->options->checkpoint_journal_bytes,
+                                       .checkpoint_changes = CHECKPOINT_CHANGES,
                                        .disk_reserve_bytes = node->options->disk_reserve_bytes,
                                        .tree_on_disk = tree_is_on_disk(node->options),
                                        .unverified = recovered->unverified};

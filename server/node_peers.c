@@ -213,6 +213,7 @@ static void keep_pace(struct node *node, uint64_t now_ns)
         if (peer->heard_ns != 0 && now_ns <= peer->heard_ns + HEARD_NS)
             pace_see(&sample, &link);
     }
+    keeper_note_lagging(node->keeper, sample.owed == UINT64_MAX);
     pace_look(&node->roster.pace, &sample, now_ns);
     replica_set_pace(node->replica, node->roster.pace.bytes_per_ms, now_ns);
 }

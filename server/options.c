@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -122,10 +123,11 @@ static const struct option_row rows[] = {
         "less, the node serves only reads and deletes. Also applies to the database"),
     ROW("checkpoint-journal-bytes", OPTION_BYTES, checkpoint_journal_bytes, "64MiB", 64 << 10,
         1024 * GIB, "BYTES",
-        "write a checkpoint when the journal has grown by this much, or by the size of the last "
-        "checkpoint if that is more"),
+        "write a checkpoint when the journal has grown by this much. After a larger checkpoint, "
+        "wait for its size, or for a million transactions or new znodes (more above 1 GB)"),
     ROW("http-workers", OPTION_COUNT, http_workers, "2", 2, 64, "N",
-        "number of threads that serve requests"),
+        "number of threads for HTTP requests. ZooKeeper's clients get as many again; without this "
+        "option they get one if the node may run on at most two processors"),
     ROW("stream-workers", OPTION_COUNT, stream_workers, "1", 1, 64, "N",
         "number of threads that serve streams and long polls"),
     ROW("max-connections", OPTION_COUNT, max_connections, NULL, 1, 1000000, "N",
@@ -651,10 +653,20 @@ struct lobby_limits options_lobby_limits(const struct options *options)
     };
 }
 
+// With two processors, a second worker only takes turns with the first, and each finds less to do at a time.
+static uint32_t zookeeper_workers(const struct options *options)
+{
+    cpu_set_t processors;
+    bool few =
+        sched_getaffinity(0, sizeof processors, &processors) == 0 && CPU_COUNT(&processors) <= 2;
+
+    return few && !options_is_given(options, "http-workers") ? 1 : (uint32_t)options->http_workers;
+}
+
 struct zookeeper_settings options_zookeeper_settings(const struct options *options)
 {
     return (struct zookeeper_settings){
-        .workers = (uint32_t)options->http_workers,
+        .workers = zookeeper_workers(options),
         .work_max = (uint32_t)options->max_transaction_nodes,
         .container_ms = options->container_retention_ms,
         .timeout_least_ms = (uint32_t)options->zookeeper_timeout_min_ms,

@@ -30,6 +30,8 @@ enum {
     NEAR_RESERVES = 8,       // that is: when less than so many reserves are left
     NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that the disk had no room for
     GIVEN_UP_PAUSE_MS = 1000,
+    // A start loads this many bytes of a checkpoint in the time that it executes one change.
+    CHANGE_BYTES = 1024,
     OVERDUE_TIMES = 4, // the journal without a checkpoint, beside that which makes one due
     LOAN_MAX_S = 3600,
     WRITE_BACK_S = 40,      // by default, Linux writes a changed page back within 35 s
@@ -66,8 +68,9 @@ struct keeper {
     bool given_up;                     // the last one, because the tree grew too much
     struct loan *lent;                 // NULL: none
     uint64_t lent_until_ns;
-    struct fifo borrowers; // struct loan_wait; under the lock
-    struct fifo patient;   // those who wait until another loan is over
+    struct fifo borrowers;   // struct loan_wait; under the lock
+    struct fifo patient;     // borrowers that wait for the end of another loan
+    atomic_bool has_lagging; // see keeper_note_lagging
     atomic_bool draining;
     pthread_t thread;
     pthread_mutex_t lock;
@@ -101,17 +104,23 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-// The size of a checkpoint of the state as it is now.
-static uint64_t estimate_checkpoint(struct keeper *keeper)
+static struct state_position read_position(struct keeper *keeper)
 {
     struct live_view live;
 
     if (live_acquire(keeper->ports.live, &live) != ERROR_OK)
         fatal_exit("the live state could not be read", ERROR_IO);
-    const struct state_position *position = view_position(live.view);
-    uint64_t bytes = position->data_bytes + position->data_bytes / 8;
+    struct state_position position = *view_position(live.view);
     live_release(keeper->ports.live, &live);
-    return bytes;
+    return position;
+}
+
+// The size of a checkpoint of the state as it is now.
+static uint64_t estimate_checkpoint(struct keeper *keeper)
+{
+    uint64_t bytes = read_position(keeper).data_bytes;
+
+    return bytes + bytes / 8;
 }
 
 // What is kept only in case the newest checkpoint is damaged: the older one, and the journal between them.
@@ -128,10 +137,24 @@ static uint64_t superfluous_bytes(struct keeper *keeper)
            journal_bytes_since(keeper->ports.journal, slot);
 }
 
-// Of the journal, behind the newest checkpoint: with more the next one is due.
+// Bytes of the journal after the newest checkpoint. With more, the next one is always due.
 static uint64_t journal_limit(const struct keeper *keeper)
 {
     return larger(keeper->settings.checkpoint_journal_bytes, keeper->retention.newest.bytes);
+}
+
+// Many small changes make a start slow long before the journal is as large as the checkpoint. A zxid stands for a
+// transaction, and an id for each znode that it creates. The position has no count of other operations.
+//
+// A member that downloads a checkpoint needs the journal after it, and two newer checkpoints would remove that.
+static bool slows_a_start(struct keeper *keeper)
+{
+    const struct checkpoint_info *newest = &keeper->retention.newest;
+    struct state_position now = read_position(keeper);
+    uint64_t most = larger(keeper->settings.checkpoint_changes, newest->bytes / CHANGE_BYTES);
+
+    return !atomic_load(&keeper->has_lagging) && (now.zxid > newest->position.zxid + most ||
+                                                  now.next_id > newest->position.next_id + most);
 }
 
 static bool checkpoint_due(struct keeper *keeper)
@@ -146,7 +169,8 @@ static bool checkpoint_due(struct keeper *keeper)
                    estimate_checkpoint(keeper) + 3 * JOURNAL_SEGMENT_BYTES;
     if (keeper->journal_full && since >= JOURNAL_SEGMENT_BYTES)
         return true;
-    return since > journal_limit(keeper);
+    return since > journal_limit(keeper) ||
+           (since > keeper->settings.checkpoint_journal_bytes && slows_a_start(keeper));
 }
 
 // Gives up the older checkpoint and the journal before the newest one, if that frees much.
@@ -701,6 +725,11 @@ void keeper_installed(struct keeper *keeper, const struct checkpoint_info *info)
     keeper->installed = *info;
     pthread_cond_signal(&keeper->wake);
     pthread_mutex_unlock(&keeper->lock);
+}
+
+void keeper_note_lagging(struct keeper *keeper, bool has_lagging)
+{
+    atomic_store(&keeper->has_lagging, has_lagging);
 }
 
 paxos_slot keeper_newest(struct keeper *keeper)

@@ -13,6 +13,7 @@ struct keeper;
 
 struct keeper_settings {
     uint64_t checkpoint_journal_bytes; // journal since the last checkpoint that makes one due
+    uint64_t checkpoint_changes;       // fewer changes never bring a checkpoint forward
     uint64_t disk_reserve_bytes;       // free space that is never used, beside what is known to be
                                        // needed; for the live tree at most a quarter of its room
     bool tree_on_disk;                 // the live tree lies on the file system of the checkpoints
@@ -49,6 +50,8 @@ void keeper_answer(struct keeper *keeper, bool accepted);
 // A checkpoint of another node took the place of the state: older ones and the journal before it are of no
 // use any more. Thread: any.
 void keeper_installed(struct keeper *keeper, const struct checkpoint_info *info);
+// Whether another member is catching up from this node. No checkpoint is brought forward then. Thread: any.
+void keeper_note_lagging(struct keeper *keeper, bool has_lagging);
 // Slot of the newest checkpoint; 0: none. Thread: any.
 paxos_slot keeper_newest(struct keeper *keeper);
 // Something is damaged that a checkpoint stands for: the newest one is looked at, and another one written unless it is

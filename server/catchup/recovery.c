@@ -77,6 +77,14 @@ static enum error replay_record(void *context, const struct paxos_record *record
     return error != ERROR_OK ? error : paxos_recover_record(*replay->paxos, record, failure);
 }
 
+// The title of DISK_FULL is meant for clients of a node that runs.
+static const char *reason_of(enum error error)
+{
+    return error == ERROR_DISK_FULL
+               ? "the tree needs more room, by --map-size or where --live-dir lies"
+               : error_entry(error)->title;
+}
+
 static enum error commit(struct replay *replay, struct failure *failure)
 {
     if (!replay->writing)
@@ -86,7 +94,7 @@ static enum error commit(struct replay *replay, struct failure *failure)
     enum error error = state_commit(replay->state);
     if (error != ERROR_OK)
         return failure_set(failure, error, "the live tree could not be written: %s",
-                           error_entry(error)->title);
+                           reason_of(error));
     return ERROR_OK;
 }
 
@@ -111,7 +119,7 @@ static enum error execute(struct replay *replay, paxos_slot slot, struct failure
     }
     if (error != ERROR_OK)
         return failure_set(failure, error, "slot %" PRIu64 " could not be executed: %s", slot,
-                           error_entry(error)->title);
+                           reason_of(error));
     return ERROR_OK;
 }
 

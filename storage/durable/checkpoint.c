@@ -211,6 +211,8 @@ static enum error load(struct source *source, struct state *state)
     if (error != ERROR_OK)
         return error;
     error = state_load_end(state, &source->position);
+    if (error != ERROR_OK && error != ERROR_CORRUPT)
+        return cannot_load(source, error);
     if (error != ERROR_OK)
         return failure_set(source->failure, error,
                            "%s: its rows are not the state that its header names", source->name);

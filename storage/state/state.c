@@ -110,6 +110,17 @@ enum error state_room(struct state *state, uint64_t enough, struct state_room *r
     return error;
 }
 
+bool state_prefault(struct state *state, uint64_t offset, size_t length)
+{
+    return tables_prefault(state->tables, offset, length);
+}
+
+void state_release_unused(struct state *state, uint64_t end)
+{
+    if (state->writer.handle == NULL)
+        tables_release_unused(state->tables, end);
+}
+
 void state_found(struct state *state, const struct paxos_members *members)
 {
     ASSERT(state->position.applied == 0);

@@ -64,6 +64,12 @@ struct state_room {
     bool in_memory; // the file system is a tmpfs
 };
 enum error state_room(struct state *state, uint64_t enough, struct state_room *room);
+// Takes the page faults of this range of the file in advance, and changes no content. Both numbers are multiples
+// of the page size. Returns false if the system cannot. Thread: any.
+bool state_prefault(struct state *state, uint64_t offset, size_t length);
+// Frees the disk and memory between the used pages and this offset. Does nothing while a write
+// transaction is open, as after a failed load.
+void state_release_unused(struct state *state, uint64_t end);
 
 // Receives the result of each command of an entry, in order. `result` is NULL when the command was
 // skipped because it had been executed before (origin.sequence < next), or has no effect because an

@@ -14,9 +14,11 @@
 #include <inttypes.h>
 #include <linux/magic.h>
 #include <lmdb.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -109,6 +111,25 @@ static int open_environment(struct tables *tables, uint64_t map_bytes)
     return try_environment(tables, map_bytes, 0);
 }
 
+// LMDB's own order, but faster: keys are short, so a call of memcmp costs more than its work.
+static int compare_keys(const MDB_val *a, const MDB_val *b)
+{
+    const uint8_t *left = a->mv_data, *right = b->mv_data;
+    size_t common = a->mv_size < b->mv_size ? a->mv_size : b->mv_size;
+    size_t at = 0;
+
+    for (; at + 8 <= common; at += 8) {
+        uint64_t ours = bytes_get_u64_be(left + at), theirs = bytes_get_u64_be(right + at);
+        if (ours != theirs)
+            return ours < theirs ? -1 : 1;
+    }
+    for (; at < common; at++) {
+        if (left[at] != right[at])
+            return left[at] - right[at];
+    }
+    return (a->mv_size > b->mv_size) - (a->mv_size < b->mv_size);
+}
+
 static int open_tables(struct tables *tables)
 {
     MDB_txn *txn;
@@ -116,8 +137,11 @@ static int open_tables(struct tables *tables)
 
     if (code != 0)
         return code;
-    for (unsigned i = 0; i < TABLE_COUNT && code == 0; i++)
+    for (unsigned i = 0; i < TABLE_COUNT && code == 0; i++) {
         code = mdb_dbi_open(txn, table_names[i], MDB_CREATE, &tables->handles[i]);
+        if (code == 0)
+            code = mdb_set_compare(txn, tables->handles[i], compare_keys);
+    }
     if (code == 0)
         return mdb_txn_commit(txn);
     mdb_txn_abort(txn);
@@ -324,6 +348,57 @@ enum error tables_room(struct tables *tables, uint64_t enough, struct tables_roo
     return code == 0 ? ERROR_OK : failed(code);
 }
 
+// LMDB does not tell where its map begins. But each page begins with its number, and the list of tables is
+// never empty. NULL: unknown.
+static uint8_t *find_map(struct tables *tables, size_t page_bytes)
+{
+    MDB_val name = {strlen(table_names[0]), (void *)(uintptr_t)table_names[0]}, value;
+    uint8_t *map = NULL;
+    MDB_txn *txn;
+    MDB_dbi list;
+    size_t number;
+
+    if (mdb_txn_begin(tables->environment, NULL, MDB_RDONLY, &txn) != 0)
+        return NULL;
+    if (mdb_dbi_open(txn, NULL, 0, &list) == 0 && mdb_get(txn, list, &name, &value) == 0) {
+        uint8_t *page = (uint8_t *)value.mv_data - (uintptr_t)value.mv_data % page_bytes;
+        memcpy(&number, page, sizeof number);
+        map = page - number * page_bytes;
+    }
+    mdb_txn_abort(txn);
+    return map;
+}
+
+// A virtual machine may fault once more at the first write, so each page gets one. It is atomic and changes
+// no bit, so it cannot undo a write of LMDB.
+bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
+{
+    MDB_envinfo info;
+    MDB_stat stat;
+
+    mdb_env_info(tables->environment, &info);
+    mdb_env_stat(tables->environment, &stat);
+    if (stat.ms_psize > (unsigned)getpagesize() || offset + length > info.me_mapsize)
+        return false;
+    uint8_t *map = find_map(tables, stat.ms_psize);
+    if (map == NULL || madvise(map + offset, length, MADV_POPULATE_WRITE) != 0)
+        return false;
+    for (size_t at = 0; at < length; at += stat.ms_psize)
+        atomic_fetch_or((volatile atomic_uchar *)(map + offset + at), 0);
+    return true;
+}
+
+// If the file system cannot, the pages stay until the tree grows into them.
+void tables_release_unused(struct tables *tables, uint64_t end)
+{
+    uint64_t used = used_bytes(tables);
+    int file;
+
+    if (end > used && mdb_env_get_fd(tables->environment, &file) == 0)
+        fallocate(file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)used,
+                  (off_t)(end - used));
+}
+
 enum error table_count(struct transaction *transaction, enum table table, uint64_t *count)
 {
     MDB_stat stat;
@@ -506,21 +581,23 @@ enum error table_before(struct transaction *transaction, enum table table, struc
 
 // ---- Changes -----------------------------------------------------------------------------------
 
+// One search serves both cases: LMDB adds a new row, or else returns the old one and leaves the cursor there.
 static int put(struct transaction *transaction, enum table table, struct bytes key,
                struct bytes value)
 {
-    MDB_val k = to_value(key), v = to_value(value), old;
+    MDB_val k = to_value(key), v = to_value(value), old = v;
     MDB_cursor *cursor;
     int code = cursor_of(transaction, table, &cursor);
 
     if (code == 0)
-        code = mdb_cursor_get(cursor, &k, &old, MDB_SET);
-    if (code != 0 && code != MDB_NOTFOUND)
+        code = mdb_cursor_put(cursor, &k, &old, MDB_NOOVERWRITE);
+    if (code != 0 && code != MDB_KEYEXIST)
         return code;
-    bool exists = code == 0;
-    struct bytes before = exists ? to_bytes(old) : (struct bytes){0};
+    bool exists = code == MDB_KEYEXIST;
+    struct bytes before = to_bytes(old);
     undo_row_changes(transaction, table, key, exists ? &before : NULL);
-    code = mdb_cursor_put(cursor, &k, &v, exists ? MDB_CURRENT : 0);
+    if (exists)
+        code = mdb_cursor_put(cursor, &k, &v, MDB_CURRENT);
     undo_row_added(transaction, table, key, value);
     return code;
 }

@@ -90,6 +90,9 @@ struct tables_room {
     bool in_memory;
 };
 enum error tables_room(struct tables *tables, uint64_t enough, struct tables_room *room);
+// See state_prefault and state_release_unused.
+bool tables_prefault(struct tables *tables, uint64_t offset, size_t length);
+void tables_release_unused(struct tables *tables, uint64_t end);
 
 // A reading transaction is begun once and then reset and renewed, which is much cheaper.
 enum error transaction_read(struct tables *tables, struct transaction *transaction);

@@ -10,8 +10,8 @@ pytestmark = pytest.mark.xdist_group('much disk')  # one at a time
 PATIENCE_S = 30
 
 
-def write_often(node, path, body, times):
-    return [node.ask('PUT', path, body, timeout_s=PATIENCE_S) for _ in range(times)]
+def write_often(node, path, body, times, headers=None):
+    return [node.ask('PUT', path, body, headers, timeout_s=PATIENCE_S) for _ in range(times)]
 
 
 @pytest.mark.parametrize('length, writers, times', [(1000000, 12, 5), (100000, 96, 5)])

@@ -148,6 +148,21 @@ enum error tables_room(struct tables *tables, uint64_t enough, struct tables_roo
     return ERROR_OK;
 }
 
+// There is no file.
+bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
+{
+    (void)tables;
+    (void)offset;
+    (void)length;
+    return false;
+}
+
+void tables_release_unused(struct tables *tables, uint64_t end)
+{
+    (void)tables;
+    (void)end;
+}
+
 // ---- Transactions ------------------------------------------------------------------------------
 
 enum error transaction_read(struct tables *tables, struct transaction *transaction)

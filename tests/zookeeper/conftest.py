@@ -22,7 +22,8 @@ numbers = itertools.count(1)
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    server = Daemon(module_path / 'data').start()
+    """With two workers also on a small machine, because more can go wrong between them."""
+    server = Daemon(module_path / 'data', '--http-workers', 2).start()
     yield server
     server.stop()
 

@@ -7,6 +7,9 @@ tests_unit_server_replication_test_replica_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/test_entrance
 tests_unit_server_test_entrance_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/server/test_prefault
+tests_unit_server_test_prefault_SOURCES = tests/unit/server/test_prefault.c $(STATE_FIXTURE)
+tests_unit_server_test_prefault_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/replication/test_round
 tests_unit_server_replication_test_round_SOURCES = tests/unit/server/replication/test_round.c $(REPLICA_FIXTURE)

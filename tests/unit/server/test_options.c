@@ -2,6 +2,7 @@
 // Options: defaults, command line over environment, clear errors.
 #include "server/options.h"
 
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -198,6 +199,25 @@ static void help_fits_a_terminal(void **state)
     free(text);
 }
 
+static void few_processors_get_one_worker_for_zookeeper(void **state)
+{
+    struct options options;
+    struct failure failure = {0};
+    cpu_set_t all, one = {0};
+
+    (void)state;
+    assert_int_equal(sched_getaffinity(0, sizeof all, &all), 0);
+    CPU_SET((size_t)sched_getcpu(), &one);
+    assert_int_equal(sched_setaffinity(0, sizeof one, &one), 0);
+    assert_int_equal(parse(&options, &failure, "--http-workers", "2"), ERROR_OK);
+    assert_int_equal(options_zookeeper_settings(&options).workers, 2);
+    assert_int_equal(parse(&options, &failure, NULL, NULL), ERROR_OK);
+    assert_int_equal(options_zookeeper_settings(&options).workers, 1);
+    assert_int_equal(options_api_limits(&options).workers, 2);
+    assert_int_equal(sched_setaffinity(0, sizeof all, &all), 0);
+    assert_int_equal(options_zookeeper_settings(&options).workers, CPU_COUNT(&all) > 2 ? 2 : 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +232,7 @@ int main(void)
         cmocka_unit_test(environment_gives_several_values_with_commas),
         cmocka_unit_test(lists_refuse_what_can_never_match),
         cmocka_unit_test(help_fits_a_terminal),
+        cmocka_unit_test(few_processors_get_one_worker_for_zookeeper),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

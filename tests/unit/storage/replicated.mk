@@ -42,6 +42,10 @@ check_PROGRAMS += tests/unit/storage/state/test_tree
 tests_unit_storage_state_test_tree_SOURCES = tests/unit/storage/state/test_tree.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_tree_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
+check_PROGRAMS += tests/unit/storage/state/test_tables
+tests_unit_storage_state_test_tables_SOURCES = tests/unit/storage/state/test_tables.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_tables_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+
 check_PROGRAMS += tests/unit/storage/state/test_view
 tests_unit_storage_state_test_view_SOURCES = tests/unit/storage/state/test_view.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_view_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)

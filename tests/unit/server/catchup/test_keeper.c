@@ -260,6 +260,14 @@ static void space_is_watched_while_a_checkpoint_is_written(void **context)
     keeping_end(&keeping);
 }
 
+static void await_looks(unsigned count)
+{
+    unsigned seen = atomic_load(&looks);
+
+    while (atomic_load(&looks) < seen + count)
+        sched_yield();
+}
+
 // All checkpoints can be damaged when a node starts whose log is not known decided yet.
 static void checkpoint_waits_until_something_is_executed(void **context)
 {
@@ -274,11 +282,49 @@ static void checkpoint_waits_until_something_is_executed(void **context)
     fixture->state = NULL;
     keeping_start(&keeping, &identity, &settings);
     keeper_renew(keeping.keeper, 1);
-    unsigned seen = atomic_load(&looks);
-    while (atomic_load(&looks) < seen + 3)
-        sched_yield();
+    await_looks(3);
     keeper_stop(keeping.keeper);
     assert_false(has_checkpoint(keeping.disk, 0));
+    keeping_end(&keeping);
+}
+
+// Within three looks at the room, the keeper has asked twice whether a checkpoint is due.
+static bool begins_checkpoint(void)
+{
+    await_looks(3);
+    return atomic_load(&shrinking.begun);
+}
+
+// The last checkpoint is larger than the journal, and allows eight changes.
+static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **context)
+{
+    const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
+    const struct keeper_settings settings = {.checkpoint_journal_bytes = 1,
+                                             .checkpoint_changes = 2};
+    struct fixture *fixture = *context;
+    const struct checkpoint_info newest = {.position = position_of(fixture), .bytes = 8 << 10};
+
+    memset(&shrinking, 0, sizeof shrinking);
+    shrinking.left = UINT64_MAX / 2;
+    struct keeping keeping = {.disk = disk_make(), .live = live_new(fixture->state)};
+    keeping.journal = journal_make(keeping.disk, &identity);
+    const struct keeper_ports ports = {.disk = keeping.disk,
+                                       .identity = identity,
+                                       .journal = keeping.journal,
+                                       .live = keeping.live,
+                                       .room = note_room};
+    keeping.keeper = keeper_start(&settings, &ports, &newest, 0);
+    for (int i = 0; i < 8; i++)
+        assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
+    assert_false(begins_checkpoint());
+    keeper_note_lagging(keeping.keeper, true);
+    await_looks(2);
+    assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
+    assert_false(begins_checkpoint());
+    keeper_note_lagging(keeping.keeper, false);
+    assert_true(begins_checkpoint());
+    keeper_stop(keeping.keeper);
+    fixture->state = NULL;
     keeping_end(&keeping);
 }
 
@@ -556,6 +602,9 @@ int main(void)
                                         fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(received_checkpoint_that_was_overtaken_goes, fixture_setup,
                                         fixture_teardown),
+        cmocka_unit_test_setup_teardown(
+            many_changes_bring_a_checkpoint_forward_unless_a_member_lags, fixture_setup,
+            fixture_teardown),
         cmocka_unit_test_setup_teardown(core_waits_for_no_removal, fixture_setup, fixture_teardown),
     };
 

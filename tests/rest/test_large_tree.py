@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The start of a node whose database is large enough to have its pages prepared (server/prefault.h)."""
+import pytest
+
+from client import Client, expect
+from daemon import Daemon
+
+MB = 1000000
+VALUES = 100
+
+
+def test_a_start_loses_nothing_and_leaves_no_pages_over(start):
+    daemon = start()
+    api = Client(daemon.port, check=False)
+    for number in range(VALUES):
+        expect(api.put(f'/v{number}', bytes([number]) * MB), 201)
+    expect(api.request('GET', '/v1/snapshot'), 200)
+    for number in range(VALUES * 2 // 3):
+        expect(api.put(f'/v{number}', bytes([number + 1]) * MB), 200)
+    daemon.kill()
+
+    api = Client(daemon.start().port, check=False)
+    for number in range(VALUES):
+        assert api.get(f'/v{number}', raw=True).body == bytes([number + (number < VALUES * 2 // 3)]) * MB
+    used = next(float(line.split()[1]) for line in api.request('GET', '/metrics').body.decode().splitlines()
+                if line.startswith('curlew_store_bytes '))
+    assert (daemon.directory / 'live' / 'curlew.mdb').stat().st_blocks * 512 < used + 4 * MB
+
+
+@pytest.mark.parametrize('source', ['checkpoint', 'journal'])
+def test_a_start_with_too_small_a_map_says_so(start, source):
+    daemon = start('--checkpoint-journal-bytes', '1GiB')
+    api = Client(daemon.port, check=False)
+    for number in range(VALUES // 2):
+        expect(api.put(f'/v{number}', bytes(MB)), 201)
+    if source == 'checkpoint':
+        expect(api.request('GET', '/v1/snapshot'), 200)
+    daemon.stop()
+    cramped = Daemon(daemon.directory, '--map-size', '32MiB')
+    cramped.spawn()
+    assert cramped.finish() > 0
+    assert 'needs more room, by --map-size' in cramped.log()
+
+
+def test_a_database_that_cannot_be_written_is_no_fault_of_the_checkpoint(start):
+    daemon = start()
+    api = Client(daemon.port, check=False)
+    for number in range(VALUES // 2):
+        expect(api.put(f'/v{number}', bytes(MB)), 201)
+    expect(api.request('GET', '/v1/snapshot'), 200)
+    daemon.stop()
+    limited = Daemon(daemon.directory, prefix=('prlimit', f'--fsize={20 * MB}'))
+    limited.spawn()
+    assert limited.finish() > 0
+    assert 'cannot load it' in limited.log()
