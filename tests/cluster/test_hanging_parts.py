@@ -73,8 +73,7 @@ def test_a_hanging_disk_and_a_broken_link_leave_a_leader(make_cluster, library):
     cluster.start()
     hangs, lonely, *whole = cluster
     power.losses[hangs.number].hang()
-    cluster.network.lose(1, [link for other in whole[:2] for link in ((lonely.number, other.number),
-                                                                     (other.number, lonely.number))])
+    cluster.network.lose(1, [link for other in whole[:2] for link in ((lonely.number, other.number), (other.number, lonely.number))])
     for _ in range(12):
         cluster.wait(lambda: is_written(whole[0], timeout_s=5), 'a write')
         leader = cluster.leader(among=whole + [lonely])

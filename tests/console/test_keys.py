@@ -106,7 +106,8 @@ def test_a_long_folder_is_read_once_at_a_time(api, top, look):
     tab.wait(has('[aria-setsize="2005"]'))
 
 
-@pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Next in line'), ('events', 'Live'), ('cluster', 'May fail now')])
+@pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Next in line'),
+                                          ('events', 'Live'), ('cluster', 'May fail now')])
 def test_a_screen_reader_has_a_name_for_each_control(api, look, place, words):
     expect(api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}'), 201)
     tab = look(place)
@@ -123,6 +124,7 @@ def test_a_screen_reader_finds_its_way_in_the_tree(api, top, look):
     tab = look(f'{top}/b')
     tab.wait(has('[aria-selected=true][aria-posinset="2"]'))
     nodes = tab.call('Accessibility.getFullAXTree')['nodes']
-    items = {node['name']['value']: {each['name']: each['value'].get('value') for each in node['properties']} for node in nodes if node.get('role', {}).get('value') == 'treeitem'}
+    items = {node['name']['value']: {each['name']: each['value'].get('value') for each in node['properties']}
+             for node in nodes if node.get('role', {}).get('value') == 'treeitem'}
     assert (items['b']['level'], items['b']['selected']) == (2, True)
     assert items[top[1:] + ' 3' if top[1:] + ' 3' in items else top[1:] + '3']['expanded']

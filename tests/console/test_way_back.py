@@ -20,7 +20,8 @@ def kept(api, top):
 @pytest.fixture(scope='session')
 def maria(nodes):
     """The headers of somebody with a name."""
-    token = subprocess.run([binary(), 'token', '--data-dir', str(nodes[1].directory)], env=environment(), capture_output=True, text=True, check=True).stdout.strip()
+    token = subprocess.run([binary(), 'token', '--data-dir', str(nodes[1].directory)], env=environment(),
+                           capture_output=True, text=True, check=True).stdout.strip()
     from client import Client
     root = Client(nodes[1].port, host=nodes[1].host, token=token)
     made = expect(root.request('PUT', '/v1/users/maria', b'{"grants":{"/":"write"}}'), 201)

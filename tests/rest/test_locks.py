@@ -250,7 +250,8 @@ def test_no_write_is_applied_behind_the_end_of_the_place(api, top, lock):
         expect(api.put(top + '/result', b'2', key), 200)
         expect(api.request('DELETE', f'{lock}?token={token}'), 204)
     for reply in (api.put(top + '/result', b'3', fence), api.post(top + '/other', b'', fence),
-                  api.delete(top + '/result', fence), api.request('PATCH', f'/v1/znodes{top}/result?add=1', None, fence), api.multi({'op': 'delete', 'path': top + '/result'}, headers=fence)):
+                  api.delete(top + '/result', fence), api.request('PATCH', f'/v1/znodes{top}/result?add=1', None, fence),
+                  api.multi({'op': 'delete', 'path': top + '/result'}, headers=fence)):
         expect(reply, 412, 'lock-lost')
     assert expect(api.put(top + '/result', b'2', key), 200).headers['Idempotency-Replayed'] == 'true'
     assert api.data(top + '/result') == b'2'

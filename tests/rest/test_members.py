@@ -101,6 +101,7 @@ def test_a_node_says_where_it_is(open_api, place):
 
 def test_local_reads_and_streams_of_it_are_fresh(open_api):
     expect(open_api.put('/fresh', 'x'), 201)
+
     def staleness():
         return expect(open_api.request('GET', '/v1/znodes/fresh?consistency=local'), 200).headers.all('X-Staleness-Ms')
 

@@ -28,12 +28,14 @@ ACLS = ['open'] * 20 + [
     [READ, [31, 'ip', '10.0.0.0/8']], [[7, 'world', 'anyone']], [[15, 'world', 'anyone']]]
 UNREADABLE_ACLS = [[[30, 'world', 'anyone']], [[31, 'digest', ME]], [[30, 'world', 'anyone'], [1, 'digest', ME]]]  # only for 3.9
 ODD_ACLS = [[[31, 'world', 'me']], [[31, 'none', 'x']], [[31, 'digest', 'me']], [[31, 'ip', '300.1.1.1']], [[31, 'ip', '10.0.0.0/33']], [[31, 'auth', '']],
-            [[0, 'world', 'anyone'], READ], [[-1, 'world', 'anyone']], [[64, 'world', 'anyone'], READ], [[31, '', '']], [[31, None, None]], [[31, 'super', 'x']]]
+            [[0, 'world', 'anyone'], READ], [[-1, 'world', 'anyone']], [[64, 'world', 'anyone'], READ], [[31, '', '']], [[31, None, None]],
+            [[31, 'super', 'x']]]
 
 COMMON = [
     ('create', 30), ('delete', 12), ('setData', 12), ('exists', 9), ('getData', 9), ('getChildren', 5), ('getChildren2', 5), ('getACL', 3), ('setACL', 4),
     ('multi', 10), ('multiRead', 3), ('sync', 1), ('ping', 1), ('getEphemerals', 2), ('getAllChildrenNumber', 2), ('whoAmI', 1),
-    ('addWatch', 4), ('checkWatches', 2), ('removeWatches', 2), ('setWatches', 2), ('setWatches2', 2), ('again', 2), ('take', 1), ('mark', 2), ('closeSession', 1),
+    ('addWatch', 4), ('checkWatches', 2), ('removeWatches', 2), ('setWatches', 2), ('setWatches2', 2), ('again', 2), ('take', 1), ('mark', 2),
+    ('closeSession', 1),
     ('auth', 2), ('reconfig', 1), ('raw', 1)]
 ALONE = ('again', 'take', 'mark', 'auth', 'closeSession', 'raw')
 IN_MULTI = [('create', 10), ('delete', 5), ('setData', 5), ('check', 4)]

@@ -11,11 +11,13 @@ from client import expect
 
 IDS = {
     'world': ['anyone', 'Anyone', 'all'],
-    'ip': ['127.0.0.1', '127.0.0.1/0', '10.0.0.0/8', '127.0.0.1/33', '127.0.0.1/', '127.0.0.1/-1', '127.0.0.1/8/8', '127.1', '1.2.3.4.5', '256.1.1.1', 'localhost', ' 1.2.3.4', '1..3.4',
+    'ip': ['127.0.0.1', '127.0.0.1/0', '10.0.0.0/8', '127.0.0.1/33', '127.0.0.1/', '127.0.0.1/-1', '127.0.0.1/8/8', '127.1', '1.2.3.4.5',
+           '256.1.1.1', 'localhost', ' 1.2.3.4', '1..3.4',
            '1:2', '::1/129', '::ffff:1.2.3.4', 'fe80::1%eth0'],
     'digest': ['me', 'me:', 'me:x', ':x', ':', 'a:b:c', 'a::', '::a', 'a:b:', 'a:b::', 'é:x', 'a b:c d'],
     'sasl': ['web', 'web/host', 'web/host@REALM', 'web@REALM', '@REALM', 'web@', 'web@a@b', 'a/b/c', 'a/b@R/x', '/host', 'a/@R', 'a@b/c', '//@'],
-    'x509': ['CN=web', 'CN=web, O=Shop', 'web', '=web', 'CN=a,,O=b', 'CN=a,', 'CN=a+OU=b', 'CN="a,b"', 'CN=a\\,b', 'CN=a=b', 'CN=a O=b', 'O=x,web', '1.2.3=web', 'CN=a\\2C'],
+    'x509': ['CN=web', 'CN=web, O=Shop', 'web', '=web', 'CN=a,,O=b', 'CN=a,', 'CN=a+OU=b', 'CN="a,b"', 'CN=a\\,b', 'CN=a=b', 'CN=a O=b',
+             'O=x,web', '1.2.3=web', 'CN=a\\2C'],
     'auth': ['x'], 'super': ['x'], 'key': ['x'], 'DIGEST': ['a:b'], 'ensemble': ['x'],
 }
 CASES = [(scheme, id_) for scheme, ids in IDS.items() for id_ in ids]

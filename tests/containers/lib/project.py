@@ -113,4 +113,3 @@ class Project:
 
     def others(self, node):
         return [other for other in NODES if other != node]
-
