@@ -2,10 +2,9 @@
 """Selects the REST, command and ZooKeeper tests of the first release that have changed since. `./dev test` runs them with
 today's programs. It runs the others anyway, as today's tests.
 
-A test has changed if today's test of that name in that file has other code, or if something that it uses has changed: a
-function, a fixture or a constant of the same file, a file beside it, an example in a document. Comments, docstrings and the
-marks `long` and `optimised` do not count. Nor do modules that many tests share, because they say how to ask and not what has to
-come back.
+A test has changed if no test in today's file has its code, or if something that it uses has changed: a function, a fixture or a
+constant of the same file, a file beside it, an example in a document. The test's name, comments, docstrings and the marks `long`
+and `optimised` do not count. Nor do modules that many tests share, because they say how to ask and not what has to come back.
 
 Two kinds of tests are left out: those that are long today, and those that start no program of Curlew, because they only compare
 old files with each other.
@@ -56,6 +55,8 @@ def read_code(statement, folder, files):
             part.decorator_list = [mark for mark in part.decorator_list if mark not in marks]
             if ast.get_docstring(part) is not None:
                 del part.body[0]
+            if part.name.startswith('test_'):
+                part.name = 'test'
     return Code(ast.dump(statement) + str(contents), {(file, name) for file in files for name in names},
                 any('long' in ast.unparse(mark) for mark in marks))
 
@@ -89,11 +90,13 @@ def with_users(found, suites):
 def select(old, today):
     """The tests below the directory `old` that have changed, as FILE::FUNCTION."""
     before, now = read_suites(old), read_suites(today)
-    changed = {key for key, code in before.items()
-               if pathlib.Path(key[0]).name.startswith('test_') and (key not in now or now[key].text != code.text)}
+    kept = {(file, code.text) for (file, _), code in now.items()}
+    changed = {(file, name) for (file, name), code in before.items()
+               if pathlib.Path(file).name.startswith('test_') and (file, code.text) not in kept}
     chosen = with_users(changed, before) & with_users({PROGRAM}, before)
+    long = {(file, known) for (file, name), code in now.items() if code.long for known in (name, code.text)}
     return sorted(f'{file}::{name}' for file, name in chosen
-                  if name.startswith('test_') and not ((file, name) in now and now[file, name].long))
+                  if name.startswith('test_') and long.isdisjoint({(file, name), (file, before[file, name].text)}))
 
 
 def main():
