@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What happens when an invariant is broken: say which one and where, then stop at once. A process
-// that has lost an invariant must not vote, answer or write again.
+// Reports a broken invariant and stops the process immediately. A process with a broken invariant
+// must not vote, reply or write again.
 #include "base/assert.h"
 
 #include <execinfo.h>
@@ -25,7 +25,7 @@ _Noreturn void assert_failed(const char *expression, const char *file, int line,
 {
     void *frames[FRAMES_MAX];
 
-    alarm(PATIENCE_S); // ends the process when nobody reads what follows
+    alarm(PATIENCE_S); // ends the process even if standard error blocks
     if (log_lines != NULL)
         line_queue_drain(log_lines);
     fprintf(stderr, "level=fatal msg=\"assertion failed\" expression=\"%s\" at=%s:%d function=%s\n",

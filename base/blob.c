@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Counted bytes in one allocation.
+// The reference count and the bytes share one allocation.
 #include "base/blob.h"
 
 #include <stdlib.h>

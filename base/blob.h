@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// An immutable, counted run of bytes: a slot's value, an encoded command, a result. It is shared
-// between threads without copying; the count is atomic, the bytes are written before sharing.
+// Immutable, reference-counted bytes: a slot's value, an encoded command, a result. Threads share a
+// blob without copying it. The count is atomic, and the bytes are written before it is shared.
 #pragma once
 
 #include <stdatomic.h>
@@ -13,8 +13,8 @@ struct blob {
     uint8_t data[];
 };
 
-// Return a blob with one reference, owned by the caller. blob_new leaves the bytes to be filled in
-// before the blob is shared; blob_copy accepts NULL for length 0.
+// Both return a blob with one reference, which the caller owns. After blob_new, fill in the bytes
+// before sharing the blob. blob_copy accepts NULL if `length` is 0.
 struct blob *blob_new(size_t length);
 struct blob *blob_copy(const void *data, size_t length);
 // Adds a reference and returns the same blob.

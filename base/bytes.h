@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading and writing of byte sequences: little-endian integers, length-prefixed strings.
+// Reads and writes byte sequences: little-endian integers and length-prefixed strings.
 //
-// A reader keeps a sticky failure flag: after the first read past the end every read returns zero,
-// so a decoder reads all its fields and asks once, with reader_done(), whether all of it was true.
-// A buffer grows as it is written; the caller bounds what goes in.
+// A reader has a sticky failure flag: after the first read past the end, every read returns zero.
+// So a decoder reads all its fields and checks only once, with reader_done(). A buffer grows as it
+// is written, so the caller must limit how much it writes.
 #pragma once
 
 #include <stdbool.h>
@@ -21,13 +21,13 @@ uint8_t reader_u8(struct reader *reader);
 uint16_t reader_u16(struct reader *reader);
 uint32_t reader_u32(struct reader *reader);
 uint64_t reader_u64(struct reader *reader);
-// Returns a pointer into the source, NULL once failed. Length zero is allowed.
+// Returns a pointer into the source, or NULL if the reader has failed. `length` may be 0.
 const uint8_t *reader_bytes(struct reader *reader, size_t length);
-// Reads a u32 length and that many bytes; fails when the length exceeds max.
+// Reads a u32 length and that many bytes. Fails if the length exceeds `max`.
 const uint8_t *reader_string(struct reader *reader, size_t max, size_t *length);
 size_t reader_left(const struct reader *reader);
 void reader_fail(struct reader *reader);
-// True when nothing failed and every byte was consumed.
+// Returns true if no read failed and every byte was consumed.
 bool reader_done(const struct reader *reader);
 
 struct buffer {
@@ -38,10 +38,10 @@ struct buffer {
 
 // A zeroed struct buffer is an empty buffer.
 void buffer_deinit(struct buffer *buffer);
-// Forgets the contents and keeps the memory.
+// Empties the buffer but keeps its memory.
 void buffer_clear(struct buffer *buffer);
 bool buffer_equal(const struct buffer *a, const struct buffer *b);
-// Makes room for extra bytes and returns the place of the next one; length is unchanged.
+// Reserves `extra` bytes after the contents and returns a pointer to them. `length` is unchanged.
 uint8_t *buffer_reserve(struct buffer *buffer, size_t extra);
 void buffer_append(struct buffer *buffer, const void *data, size_t length);
 void buffer_text(struct buffer *buffer, const char *text);
@@ -52,11 +52,11 @@ void buffer_u32(struct buffer *buffer, uint32_t value);
 void buffer_u64(struct buffer *buffer, uint64_t value);
 // Writes a u32 length and the bytes.
 void buffer_string(struct buffer *buffer, const void *data, size_t length);
-// Formats at the end, without the terminating NUL in length.
+// Appends formatted text. The terminating NUL is not counted in `length`.
 void buffer_printf(struct buffer *buffer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-// Integers at a fixed place. They are inline, because each becomes one instruction.
+// Read and write integers at a given address. Inline, because each compiles to one instruction.
 static inline uint16_t bytes_get_u16(const uint8_t *at)
 {
     return (uint16_t)(at[0] | (uint16_t)(at[1] << 8));

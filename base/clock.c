@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// CLOCK_BOOTTIME rather than CLOCK_MONOTONIC: a machine that slept has let time pass.
+// Uses CLOCK_BOOTTIME rather than CLOCK_MONOTONIC, so that time in suspend counts.
 #include "base/clock.h"
 
 #include <time.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The clocks of the machine. Only the edges read them; the core gets time inside its inputs.
+// The machine's clocks. The core never reads them: it gets the time as part of its inputs.
 #pragma once
 
 #include <stdint.h>
 
-// Runs on through suspend and is never set: for every duration. Nanoseconds.
+// Returns nanoseconds of a clock that is never set and also counts suspend. Use it for durations.
 uint64_t clock_monotonic_ns(void);
-// For people to read. Milliseconds since 1970-01-01 UTC.
+// Returns milliseconds since 1970-01-01 UTC, for times that people read.
 uint64_t clock_wall_ms(void);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A condition cannot have the clock of clock.h, which also counts the time that the machine sleeps.
+// Uses CLOCK_MONOTONIC, because a condition variable cannot use CLOCK_BOOTTIME as clock.h does.
 #include "base/condition.h"
 
 void condition_init(pthread_cond_t *condition)

@@ -7,5 +7,5 @@
 #include <time.h>
 
 void condition_init(pthread_cond_t *condition);
-// The deadline for pthread_cond_timedwait on such a condition.
+// Returns the deadline to pass to pthread_cond_timedwait for such a condition variable.
 struct timespec condition_after(uint64_t delay_ns);

@@ -1,23 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one table of errors. Functions return `enum error`, 0 is success; what an error means to a
-// client (code, slug, HTTP status, outcome, whether a retry may help) stands here and nowhere else.
+// The table of all errors. Functions return `enum error`, where 0 is success. Only this table
+// defines what a client sees of an error: code, slug, HTTP status, outcome, and whether a retry may
+// help.
 //
-// ZooKeeper's numeric codes and names are those of KeeperException.Code; an error that ZooKeeper
-// does not have has zk 0 and the slug in capitals as its code.
+// ZooKeeper's numeric codes and names come from KeeperException.Code. If ZooKeeper has no such
+// error, `zk` is 0 and the code is the slug in capitals.
 #pragma once
 
 #include <stdbool.h>
 
 // What is known about the effect of a request that ended with an error.
 enum outcome {
-    OUTCOME_NOT_APPLIED, // nothing happened and nothing will
-    OUTCOME_APPLIED,     // it happened
-    OUTCOME_UNKNOWN,     // it may have happened or may still happen
+    OUTCOME_NOT_APPLIED, // it had no effect and will have none
+    OUTCOME_APPLIED,     // it took effect
+    OUTCOME_UNKNOWN,     // it may have taken effect, or may still do so
 };
 
 // X(number, name, zk code, code, slug, HTTP status, outcome, retryable, title)
-// The state stores errors by number, so a number never changes. A new error gets the next one. Only a
-// new format of the state may return it as the outcome of a command.
+// The state stores errors by number, so a number never changes. A new error gets the next number,
+// and may be the outcome of a command only in a new format of the state.
 #define ERROR_TABLE(X)                                                                             \
     X(0, OK, 0, "OK", "ok", 200, APPLIED, false, "Success")                                        \
     X(1, BAD_REQUEST, 0, "BAD-REQUEST", "bad-request", 400, NOT_APPLIED, false,                    \
@@ -163,15 +164,15 @@ struct error_entry {
     const char *code;     // ZooKeeper's name, or the slug in capitals
     const char *slug;     // last part of the problem's type URI
     const char *title;    // one sentence without a full stop
-    int zk;               // ZooKeeper's number, 0 where it has none
+    int zk;               // ZooKeeper's number, 0 if it has none
     int status;           // HTTP status
-    enum outcome outcome; // what a client may conclude
+    enum outcome outcome; // whether the request took effect
     bool retryable;       // the same request may succeed later
 };
 
 // Returns the row of an error. Requires error < ERROR_COUNT.
 const struct error_entry *error_entry(enum error error);
-// "not_applied", "applied" or "unknown".
+// Returns "not_applied", "applied" or "unknown".
 const char *outcome_name(enum outcome outcome);
-// The error with this slug; ERROR_COUNT when there is none.
+// Returns the error with this slug, or ERROR_COUNT if there is none.
 enum error error_by_slug(const char *slug);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Seconds are written as decimal fractions of whole nanoseconds: nothing is rounded.
+// Seconds are written with up to nine decimals, so nanoseconds are never rounded.
 #include "base/exposition.h"
 
 #include <inttypes.h>

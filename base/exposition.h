@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Metrics as text that Prometheus scrapes (exposition format 0.0.4): families of a name, each with its
-// samples behind it.
+// Writes metrics in Prometheus's text exposition format 0.0.4: each metric family is a header
+// followed by its samples.
 #pragma once
 
 #include "base/bytes.h"
@@ -9,18 +9,19 @@
 // Media type of the text.
 #define EXPOSITION_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
-// Begins a family. type: "counter", "gauge" or "histogram". help is one line without backslashes. The
-// samples of a family follow it without another family between them.
+// Begins a metric family. `type` is "counter", "gauge" or "histogram". `help` is one line without
+// backslashes. Write all samples of a family before beginning the next one.
 void exposition_family(struct buffer *text, const char *name, const char *type, const char *help);
 
-// Samples. labels: `name="value",...` as it is to stand between the braces, values escaped; NULL: none.
+// Writes a sample. `labels` is the text between the braces, `name="value",...` with the values
+// already escaped, or NULL for none.
 void exposition_number(struct buffer *text, const char *name, const char *labels, uint64_t value);
-// A duration, written in seconds.
+// Writes a duration as a sample in seconds.
 void exposition_seconds(struct buffer *text, const char *name, const char *labels, uint64_t ns);
-// Buckets, sum and count; the count is that of the buckets, so the three agree.
+// Writes buckets, sum and count. The count is computed from the buckets, so it agrees with them.
 void exposition_histogram(struct buffer *text, const char *name, const char *labels,
                           const struct histogram *histogram);
 
-// A family with one sample that has no labels.
+// Write a metric family with a single sample and no labels.
 void exposition_counter(struct buffer *text, const char *name, const char *help, uint64_t value);
 void exposition_gauge(struct buffer *text, const char *name, const char *help, uint64_t value);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sentence for the operator: see the header.
+// Failure messages for the operator: see failure.h.
 #include "base/failure.h"
 
 #include <errno.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A sentence for the operator about why something could not start. Only start-up, recovery and
-// configuration use it; everything else answers with an enum error.
+// A message that explains to the operator why something could not start. Only startup, recovery and
+// configuration use it; other code returns just an `enum error`.
 #pragma once
 
 #include "base/errors.h"
@@ -9,9 +9,9 @@ struct failure {
     char text[640]; // one sentence, no newline; empty when nothing failed
 };
 
-// Writes the sentence and returns error, so that a caller can say `return failure_set(...)`.
+// Formats the message and returns `error`, so that a caller can write `return failure_set(...)`.
 enum error failure_set(struct failure *failure, enum error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-// What an errno of bind or listen means for the operator, and what to do.
+// Explains an errno of bind or listen to the operator, with advice.
 const char *failure_of_listening(int number);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Intrusive singly linked FIFO queue, for hand-over between threads under the owner's lock.
+// Intrusive singly linked FIFO queue. It has no lock: to pass items between threads, use the
+// owner's.
 #pragma once
 
 #include <stdbool.h>
@@ -36,7 +37,7 @@ static inline struct fifo_link *fifo_pop(struct fifo *fifo)
     return link;
 }
 
-// Moves everything out and leaves the queue empty.
+// Returns all items and leaves the queue empty.
 static inline struct fifo fifo_take(struct fifo *fifo)
 {
     struct fifo all = *fifo;
@@ -45,7 +46,7 @@ static inline struct fifo fifo_take(struct fifo *fifo)
     return all;
 }
 
-// Moves all of `from`, which may be empty, behind what is there.
+// Moves all items of `from`, which may be empty, to the end of `fifo`.
 static inline void fifo_append(struct fifo *fifo, struct fifo *from)
 {
     if (from->head == NULL)
@@ -63,6 +64,6 @@ static inline bool fifo_empty(const struct fifo *fifo)
     return fifo->head == NULL;
 }
 
-// The structure that embeds a link.
+// Returns the structure that embeds a link.
 #define CONTAINER_OF(pointer, type, member)                                                        \
     ((type *)(void *)((char *)(pointer)-offsetof(type, member)))

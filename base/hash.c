@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one place that knows which hash function is used.
+// Only this file knows which hash function is used.
 #include "base/hash.h"
 
 #define XXH_INLINE_ALL

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Hashes in byte sequences: a digest as a field, and the checksum behind a frame.
+// Reads and writes hashes in byte sequences: a digest as a field, and a checksum after a frame.
 #pragma once
 
 #include "base/bytes.h"
@@ -8,7 +8,8 @@
 void buffer_hash128(struct buffer *buffer, struct hash128 hash);
 struct hash128 reader_hash128(struct reader *reader);
 
-// Writes the checksum of everything that is in the buffer.
+// Appends the checksum of the buffer's contents.
 void buffer_seal(struct buffer *buffer);
-// Begins to read what was sealed, without the checksum. False, and nothing can be read, when it is damaged.
+// Initializes `reader` for sealed bytes, excluding their checksum. If the checksum is wrong,
+// returns false and marks the reader as failed.
 bool reader_unseal(struct reader *reader, const void *data, size_t length);

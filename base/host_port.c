@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An address of version 6 has colons of its own, so it stands in brackets.
+// An IPv6 address contains colons, so it is written in brackets.
 #include "base/host_port.h"
 
 #include <arpa/inet.h>
@@ -35,7 +35,7 @@ static bool host_is_plausible(const char *host, size_t length)
     return true;
 }
 
-// Where the port begins, NULL when there is none: a colon outside of brackets.
+// Returns the start of the port, after the last colon outside brackets, or NULL if there is none.
 static const char *find_port(const char *text, const char *end)
 {
     const char *colon = memrchr(text, ':', (size_t)(end - text));
@@ -85,7 +85,7 @@ bool host_is_loopback(const char *host)
     return inet_aton(host, &v4) != 0 && ntohl(v4.s_addr) >> 24 == IN_LOOPBACKNET;
 }
 
-// One is the other's beginning, up to a dot.
+// The shorter name must be a prefix of the longer one, and be followed there by a dot.
 bool host_is_same(const char *a, const char *b)
 {
     size_t length = strlen(a) < strlen(b) ? strlen(a) : strlen(b);

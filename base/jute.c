@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The reader of base/bytes.h with the other byte order.
+// Built on the reader and buffer of base/bytes.h, with the byte order swapped.
 #include "base/jute.h"
 
 int32_t jute_int(struct reader *reader)

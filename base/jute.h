@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Jute, in which ZooKeeper's clients and servers speak: big-endian integers, and a length before each text, -1 for one that is
-// not there. Reading fails as base/bytes.h does: once, for all that follows.
+// Jute, ZooKeeper's serialization format: integers are big-endian, and each string is preceded by
+// its length, or by -1 for null. A failed read is sticky, as in base/bytes.h.
 #pragma once
 
 #include "base/bytes.h"
 
 struct jute_bytes {
-    const uint8_t *data; // borrowed from what is read
+    const uint8_t *data; // points into the reader's source
     size_t length;
-    bool null; // -1: not there, which is not empty
+    bool null; // the length was -1, which differs from empty
 };
 
 int32_t jute_int(struct reader *reader);
 int64_t jute_long(struct reader *reader);
 bool jute_bool(struct reader *reader);
-// A buffer or a text. Fails when its length goes beyond what is there.
+// Reads a buffer or a string. Fails if its length exceeds the remaining input.
 struct jute_bytes jute_bytes(struct reader *reader);
-// How many elements follow, each of at least `least` bytes; 0 for a list that is not there. Fails when there cannot be
-// so many.
+// Reads the number of elements in a list, 0 for a null list. Fails if the remaining input is too
+// short for that many elements of `least` bytes each.
 size_t jute_count(struct reader *reader, size_t least);
 
 void jute_put_int(struct buffer *into, int32_t value);

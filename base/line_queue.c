@@ -16,14 +16,15 @@ enum { DRAIN_MS = 500 };
 struct lines {
     char *text;
     size_t length;
-    uint64_t lost; // behind them
+    uint64_t lost; // lines dropped after those in `text`
 };
 
 struct line_queue {
     const char *name;
-    size_t room; // of each buffer
+    size_t room; // size of each buffer
     struct line_sink sink;
-    pthread_mutex_t lock; // of all that follows but `written`, which is the thread's
+    // Protects the following members, except `written`, which only the thread uses.
+    pthread_mutex_t lock;
     pthread_cond_t filled;
     pthread_cond_t idle;
     struct lines waiting;
@@ -33,7 +34,7 @@ struct line_queue {
     char buffers[];
 };
 
-// Requires the lock. Waits until there is something and takes it.
+// Waits for lines or a loss to report, then swaps the buffers. Requires the lock.
 static void take(struct line_queue *queue)
 {
     struct lines empty = {.text = queue->written.text};
@@ -93,7 +94,8 @@ void line_queue_put(struct line_queue *queue, const char *line, size_t length)
     struct lines *waiting = &queue->waiting;
 
     pthread_mutex_lock(&queue->lock);
-    // Once one is lost so are those behind it, until the thread has told of them in their place.
+    // After one line is dropped, drop all others until the thread takes this buffer. The loss is
+    // then reported at the right position.
     if (waiting->lost == 0 && length <= queue->room - waiting->length) {
         memcpy(waiting->text + waiting->length, line, length);
         waiting->length += length;

@@ -22,7 +22,7 @@ enum { QUEUE_BYTES = 256 << 10 };
 static const char *const level_names[] = {"debug", "info", "warning", "error"};
 static atomic_int lowest_level = LOG_INFO;
 static atomic_bool as_json;
-static _Atomic(struct line_queue *) queue; // NULL before log_start: callers write by themselves
+static _Atomic(struct line_queue *) queue; // NULL before log_start: callers write directly
 
 void log_set_level(enum log_level level)
 {
@@ -45,7 +45,8 @@ void log_set_json(bool json)
     as_json = json;
 }
 
-// Returns the length, with the newline. A line that is too long is cut; JSON loses whole pairs.
+// Formats a line and returns its length, including the newline. A line that is too long is
+// truncated; in JSON, whole pairs are omitted.
 static size_t put_line(char line[LOG_LINE_MAX], enum log_level level, const char *message,
                        const char *pairs)
 {

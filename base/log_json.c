@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A line must stay valid whatever a value holds, so bytes that are not UTF-8 are written as the code
-// points of Latin-1.
+// A line must be valid JSON whatever its values contain, so a value that is not UTF-8 is treated as
+// Latin-1.
 #include "base/log_json.h"
 
 #include <stdbool.h>
@@ -49,7 +49,7 @@ size_t log_json_string(char *into, size_t size, const char *text, size_t length)
     return output.length <= size ? output.length : 0;
 }
 
-// A value that log_quote wrote. `at` is after the opening quote. Returns where the value ends.
+// Converts a value from log_quote. `at` points after the opening quote. Returns the value's end.
 static const char *put_quoted(struct output *output, const char *at)
 {
     char plain[1024];
@@ -70,7 +70,8 @@ static const char *put_quoted(struct output *output, const char *at)
     return *at != '\0' ? at + 1 : at;
 }
 
-// A value without quotes. Returns where it ends. JSON has no numbers with leading zeros.
+// Converts an unquoted value and returns its end. Digits with a leading zero become a string,
+// because JSON has no such numbers.
 static const char *put_bare(struct output *output, const char *at)
 {
     size_t length = strcspn(at, " ");

@@ -4,9 +4,10 @@
 
 #include <stddef.h>
 
-// Appends `,"key":value` for every key=value of the text, which is what log_write was given: values
-// without spaces as they are, others as log_quote wrote them. Numbers stay numbers, everything else becomes
-// a string. Returns the length, at most size: a pair that does not fit is left out with all behind it.
+// Writes `,"key":value` for every key=value in `pairs`. The input is as formatted by log_write:
+// each value either has no spaces or comes from log_quote. Numbers stay numbers, other values
+// become strings. Returns the length, at most `size`. A pair that does not fit is omitted, with all
+// later ones.
 size_t log_json_pairs(char *into, size_t size, const char *pairs);
-// Appends a text as a JSON string. Returns 0 when it does not fit.
+// Writes `text` as a JSON string. Returns the length, or 0 if it does not fit.
 size_t log_json_string(char *into, size_t size, const char *text, size_t length);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A queue that one thread waits on and others push to. What may be pushed is bounded by the
-// pushers.
+// A queue that one thread waits on and others push to. It has no size limit, so the producers must
+// limit what they push.
 #pragma once
 
 #include <pthread.h>
@@ -16,11 +16,11 @@ struct mailbox {
 };
 
 void mailbox_init(struct mailbox *mailbox);
-// Requires that it is empty and nobody waits.
+// Requires that the mailbox is empty and no thread waits on it.
 void mailbox_deinit(struct mailbox *mailbox);
 // Thread: any.
 void mailbox_push(struct mailbox *mailbox, struct fifo_link *item);
-// Waits until there is something and takes all of it; false when the mailbox is closed and empty.
+// Waits for items and takes all of them. Returns false when the mailbox is closed and empty.
 bool mailbox_wait(struct mailbox *mailbox, struct fifo *items);
-// Lets the waiting thread finish: what was pushed before is still taken.
+// Lets the waiting thread finish. It still receives the items that were pushed before.
 void mailbox_close(struct mailbox *mailbox);

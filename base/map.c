@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Linear probing; a removal moves the entries behind it up, so there are no tombstones.
+// Linear probing. A removal shifts later entries back, so there are no tombstones.
 #include "base/map.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@ static size_t home_of(const struct map *map, uint64_t key)
     return (size_t)((key * 0x9e3779b97f4a7c15u) >> 32) & (map->capacity - 1);
 }
 
-// The slot of the key, or the free one where it would go.
+// Returns the key's slot, or the free slot where it would be inserted.
 static size_t find(const struct map *map, uint64_t key)
 {
     size_t at = home_of(map, key);
@@ -62,7 +62,8 @@ void *map_put(struct map *map, uint64_t key, void *value)
     return old;
 }
 
-// Whether an entry at `at` whose home is `home` may move to `hole`, which lies before it in its run.
+// Returns whether the entry at `at`, which hashes to `home`, may move to `hole`, an earlier slot of
+// its run.
 static bool may_move(size_t home, size_t hole, size_t at)
 {
     return hole <= at ? home <= hole || home > at : home <= hole && home > at;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A hash table from a number to a pointer. Open addressing; grows as needed and never shrinks.
-// A client must not choose the numbers, because they could all collide: use a hash with a random
-// seed, and chains.
+// A hash table from a number to a pointer. It uses open addressing, grows as needed and never
+// shrinks. Clients must not choose the keys, because they could make all of them collide. For such
+// keys, use a hash with a random seed, and the chains below.
 #pragma once
 
 #include <stdbool.h>
@@ -21,25 +21,26 @@ struct map {
 };
 
 void map_deinit(struct map *map);
-// NULL when there is none. Requires key != 0, here and below.
+// Returns the value, or NULL if there is none. Requires key != 0, as do map_put and map_remove.
 void *map_get(const struct map *map, uint64_t key);
-// Adds the key or replaces its value, which is not NULL. Returns the old value, NULL if none.
+// Adds the key or replaces its value. `value` must not be NULL. Returns the old value, or NULL.
 void *map_put(struct map *map, uint64_t key, void *value);
-// Returns the value that was there, NULL if none.
+// Removes the key. Returns its value, or NULL if there was none.
 void *map_remove(struct map *map, uint64_t key);
-// Goes over all entries, in no particular order: start with *at = 0; false at the end. Nothing may be put
-// or removed meanwhile.
+// Iterates over all entries in no particular order. Start with *at = 0; returns false at the end.
+// Do not put or remove entries during the iteration.
 bool map_next(const struct map *map, size_t *at, uint64_t *key, void **value);
 
-// Chains, for items that are found by a hash: the value is the list of all items with that hash,
-// newest first. The caller compares them. Each item contains its link, and any hash is allowed.
+// Chains, for items that are looked up by a hash. The map's value is the list of all items with
+// that hash, newest first, and the caller compares them. Each item embeds its link. Any hash is
+// allowed, including 0.
 struct map_link {
     struct map_link *next;
     struct map_link *previous;
 };
 
-// The first link, NULL if there is none.
+// Returns the first link of the chain, or NULL if there is none.
 struct map_link *map_chain(const struct map *map, uint64_t hash);
 void map_link(struct map *map, uint64_t hash, struct map_link *link);
-// Requires the hash with which it was linked. Takes the same time however long the chain is.
+// Removes a link in constant time. Requires the hash with which it was linked.
 void map_unlink(struct map *map, uint64_t hash, struct map_link *link);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Heap memory that cannot fail: see the header for why.
+// A failed allocation ends the process: memory.h explains why.
 #include "base/memory.h"
 
 #include <stdarg.h>

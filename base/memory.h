@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Heap memory. Every size that comes from outside is bounded before it gets here, so running out of
-// memory means that the machine is at its end: the process stops and its state is rebuilt at start.
+// Heap allocation that cannot fail. External sizes are checked before they get here, so a failure
+// means that the machine is out of memory. The process then stops, and the next start rebuilds its
+// state.
 #pragma once
 
 #include <stddef.h>
 
-// Return memory that the caller frees with free(). Never NULL; out of memory ends the process.
+// All return memory that the caller frees with free(), never NULL.
 void *memory_alloc(size_t size);
 void *memory_zalloc(size_t size);
 void *memory_realloc(void *block, size_t size);

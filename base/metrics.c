@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bounds are those that Prometheus users expect of latencies, each 1, 2.5 or 5 times a power of ten.
+// The bounds are those that Prometheus users expect of latencies, each 1, 2.5 or 5 times a power of
+// ten.
 #include "base/metrics.h"
 
 static const uint64_t bounds_ns[HISTOGRAM_BOUNDS] = {

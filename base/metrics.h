@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers that many threads add to and one reads now and then: counters, summaries and histograms of durations.
-// Each addition is an atomic one without order, so that a reading may be a little torn between numbers,
-// never within one.
+// Counters, summaries and histograms of durations, which many threads update and one reads
+// occasionally. Updates are relaxed atomics: each number is read whole, but two numbers may be
+// slightly out of step.
 #pragma once
 
 #include <stdatomic.h>
@@ -22,7 +22,7 @@ static inline uint64_t counter_read(const struct counter *counter)
     return atomic_load_explicit(&counter->value, memory_order_relaxed);
 }
 
-// Count, sum and extremes of values below UINT64_MAX. A zeroed one is empty.
+// Count, sum, maximum, minimum and last of values below UINT64_MAX. A zeroed summary is empty.
 struct summary {
     atomic_uint_fast64_t count, sum, most, last;
     atomic_uint_fast64_t least_inverted; // ~least, so that it only rises from zero
@@ -37,15 +37,16 @@ struct summary_reading {
 void summary_observe(struct summary *summary, uint64_t value);
 struct summary_reading summary_read(const struct summary *summary);
 
-// Bounds from 0.1 ms to 10 s, in steps of about two, and one without a bound.
+// 16 buckets with upper bounds from 0.1 ms to 10 s, each about twice the last, and an unbounded
+// one.
 enum { HISTOGRAM_BOUNDS = 16, HISTOGRAM_BUCKETS = HISTOGRAM_BOUNDS + 1 };
 
 struct histogram {
-    atomic_uint_fast64_t buckets[HISTOGRAM_BUCKETS]; // each without those below it
+    atomic_uint_fast64_t buckets[HISTOGRAM_BUCKETS]; // not cumulative
     atomic_uint_fast64_t sum_ns;
 };
 
-// Upper bound of a bucket, in nanoseconds.
+// Returns the upper bound of a bucket, in nanoseconds.
 uint64_t histogram_bound_ns(unsigned bucket);
 // Thread: any.
 void histogram_observe(struct histogram *histogram, uint64_t duration_ns);

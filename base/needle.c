@@ -7,8 +7,8 @@
 
 enum { NO_CHARACTER = 0x110000 };
 
-// Every `step`th code point from `first` to `last` is a capital. `lower` belongs to `first`, and
-// the others follow at the same distance. The rows are sorted.
+// Every `step`th code point from `first` to `last` is a capital. `lower` is the lower case of
+// `first`; the other capitals have the same offset to theirs. The rows are sorted.
 static const struct capitals {
     uint16_t first, last, step, lower;
 } capitals[] = {
@@ -63,7 +63,7 @@ static uint32_t to_lower(uint32_t code_point)
     return code_point;
 }
 
-// Reads a character in lower case, or one byte that is not UTF-8.
+// Reads a character and returns it in lower case. Skips an invalid byte and returns NO_CHARACTER.
 static inline uint32_t read_character(const uint8_t **at, const uint8_t *end)
 {
     const uint8_t *next = *at;
@@ -77,7 +77,7 @@ static inline uint32_t read_character(const uint8_t **at, const uint8_t *end)
     return to_lower(code_point);
 }
 
-// Returns how many characters match after one more.
+// Returns how many characters of the needle match after `character` is read.
 static size_t advance(const struct needle *needle, size_t matched, uint32_t character)
 {
     while (character != needle->characters[matched]) {

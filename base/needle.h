@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds a text in bytes, ignoring the case of Latin, Greek, Cyrillic and Armenian letters. The time
-// is linear in the bytes for every text, and the result does not depend on the locale.
+// Searches bytes for a text, ignoring the case of Latin, Greek, Cyrillic and Armenian letters. The
+// time is linear in the number of bytes for any text, and the result does not depend on the locale.
 #pragma once
 
 #include <stdbool.h>
@@ -10,7 +10,7 @@
 enum { NEEDLE_MAX_BYTES = 500 };
 
 struct needle {
-    size_t count;                          // of characters
+    size_t count;                          // number of characters
     uint32_t characters[NEEDLE_MAX_BYTES]; // code points, in lower case
     // fallback[i] is the number of characters that still match after i + 1 have matched and the
     // next one differs.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// getrandom() gives up to 256 bytes whole once the kernel's pool is ready, and waits until it is.
+// getrandom() waits until the kernel's pool is ready, and then never returns a short read for up to
+// 256 bytes.
 #include "base/random.h"
 
 #include <sys/random.h>

@@ -5,6 +5,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// Requires that length is at most 256.
+// Requires length <= 256.
 void random_bytes(void *into, size_t length);
 uint64_t random_u64(void);

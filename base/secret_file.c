@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The stream has no buffer of its own, since that would be freed with the secret in it.
+// The stream is unbuffered, because its buffer would be freed with the secret still in it.
 #include "base/secret_file.h"
 
 #include <errno.h>

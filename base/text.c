@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The distance keeps only one row of the usual table.
+// text_distance keeps only one row of the usual Levenshtein table.
 #include "base/text.h"
 
 #include <ctype.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Text that people type: amounts with a unit, and misspelt names.
+// Helpers for typed input: amounts with a unit, and misspelt names.
 #pragma once
 
 #include <stdbool.h>
@@ -14,8 +14,8 @@ struct text_unit {
 
 extern const struct text_unit text_milliseconds[]; // ms, s, m and h
 
-// Parses decimal digits and one of the units, such as "5m", and gives their product. Returns false
-// for any other text, and if the product overflows.
+// Parses decimal digits followed by one of `units`, such as "5m", and stores number times factor in
+// *amount. Returns false for any other text, or if the product overflows.
 bool text_amount(const char *text, const struct text_unit *units, uint64_t *amount);
-// The Levenshtein distance between the first 64 bytes of two names.
+// Returns the Levenshtein distance between the first 64 bytes of two names.
 size_t text_distance(const char *a, const char *b);

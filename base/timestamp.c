@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// As RFC 3339 has it.
+// The format follows RFC 3339.
 #include "base/timestamp.h"
 
 #include <stdio.h>

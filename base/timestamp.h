@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The time as people read it in logs.
+// Timestamps for logs.
 #pragma once
 
 enum { TIMESTAMP_MAX = 32 };
 
-// Writes the time now: UTC, with milliseconds.
+// Writes the current time in UTC, with milliseconds.
 void timestamp_write(char into[TIMESTAMP_MAX]);

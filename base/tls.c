@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// GnuTLS. Each connection holds on to the credentials that it began with.
+// Implemented with GnuTLS. Each connection keeps a reference to the credentials that it began with.
 #include "base/tls.h"
 
 #include <errno.h>
@@ -18,8 +18,9 @@
 enum {
     FILES = 4,
     PROBLEM_MAX = 200,
-    WARNINGS_MAX = 16, // in a row; who sends more of them has nothing else to say
-    // Bytes before the handshake is done, or data comes: GnuTLS 3.7 would keep 16 MB of a message.
+    WARNINGS_MAX = 16, // consecutive warnings; any more count as a failure
+    // Maximum bytes received before the handshake completes or the next data arrives. Without it,
+    // GnuTLS 3.7 would buffer up to 16 MB of one message.
     PREFACE_MAX = 64 << 10,
 };
 
@@ -38,18 +39,18 @@ struct stamp {
 struct credentials {
     unsigned references;
     gnutls_certificate_credentials_t gnutls;
-    uint64_t end_s; // of the certificate itself
+    uint64_t end_s; // when this side's own certificate expires
     struct tls_expiry expiry;
 };
 
 struct tls_context {
-    const char *paths[FILES]; // enum file; borrowed; NULL: none
+    const char *paths[FILES]; // indexed by enum file; borrowed; NULL: none
     const char *protocol;
-    bool mutual;            // both sides are this program
-    gnutls_datum_t tickets; // key of those by which handshakes are shortened; NULL: there are none
+    bool mutual;            // both sides are nodes
+    gnutls_datum_t tickets; // key for session tickets; data is NULL if they are disabled
     struct stamp stamps[FILES];
     struct credentials *credentials;
-    bool complained; // the files on disk cannot be used, which was logged
+    bool complained; // the log has reported that the files on disk are unusable
     bool quiet;
 };
 
@@ -58,10 +59,10 @@ struct tls {
     struct credentials *credentials;
     int fd;
     int error;            // errno of the last read or write on fd
-    size_t preface;       // bytes that have come since the last data
-    bool ended;           // the other side sends nothing more
-    const char *required; // protocol that the other side must have named; NULL: none
-    unsigned wrong;       // with the certificate of a client: gnutls_certificate_status_t
+    size_t preface;       // bytes received since the last application data
+    bool ended;           // the other side has closed its sending half
+    const char *required; // ALPN protocol that must be negotiated; NULL: none
+    unsigned wrong;       // faults of a client's certificate: gnutls_certificate_status_t
     char problem[PROBLEM_MAX];
 };
 
@@ -75,7 +76,7 @@ static void release(struct credentials *credentials)
     free(credentials);
 }
 
-// A change while the files are read shows at the next comparison, since this comes first.
+// Called before the files are read, so that the next comparison detects a change during the read.
 static void take_stamps(const struct tls_context *context, struct stamp stamps[FILES])
 {
     memset(stamps, 0, FILES * sizeof *stamps);
@@ -97,7 +98,8 @@ static uint64_t end_of(gnutls_x509_crt_t certificate)
     return end > 0 ? (uint64_t)end : 0;
 }
 
-// The latest expiry of the authorities that have issued `issued`, or of all if that is NULL. 0: there is none.
+// Returns the latest expiry among the authorities that issued `issued`, or among all if it is NULL.
+// Returns 0 if there is none.
 static uint64_t end_of_authority(const struct credentials *credentials, gnutls_x509_crt_t issued)
 {
     gnutls_x509_trust_list_iter_t iterator = NULL; // frees itself at the end of the list
@@ -144,8 +146,9 @@ static void find_ends(struct credentials *credentials, bool mutual)
     gnutls_free(chain);
 }
 
-// Whether one of the certificates would be accepted by whoever trusts those of `apart`. Their time does not matter, since
-// it does not to their keys.
+// Returns 1 if a certificate in `authority` chains to one in `apart`, 0 if none does, or a negative
+// GnuTLS error. Validity periods are ignored, because the key of an expired certificate still
+// works.
 static int find_descent(gnutls_x509_trust_list_t list, const char *authority, const char *apart)
 {
     gnutls_x509_crt_t *crts = NULL;
@@ -305,7 +308,8 @@ static ssize_t refuse(struct tls *tls)
     return -1;
 }
 
-// GnuTLS would take the end of what comes for that of the whole session, though the other side may still read.
+// Reports EOF as EAGAIN. GnuTLS would treat EOF as the end of the whole session, although the other
+// side may still be reading.
 static ssize_t pull(gnutls_transport_ptr_t transport, void *into, size_t size)
 {
     struct tls *tls = transport;
@@ -334,7 +338,7 @@ static ssize_t push(gnutls_transport_ptr_t transport, const void *data, size_t l
     return done;
 }
 
-// GnuTLS wants to know whether a read would wait; it never should, as the loop has asked already.
+// GnuTLS asks whether data is ready. Always say yes: the caller's loop has already polled.
 static int pull_timeout(gnutls_transport_ptr_t transport, unsigned timeout_ms)
 {
     (void)transport;
@@ -342,7 +346,7 @@ static int pull_timeout(gnutls_transport_ptr_t transport, unsigned timeout_ms)
     return 1;
 }
 
-// Both sides are this program, and each must know the other.
+// Sets up mutual authentication between nodes.
 static void know_each_other(struct tls *tls, const struct tls_context *context, const char *host)
 {
     tls->required = context->protocol;
@@ -351,8 +355,9 @@ static void know_each_other(struct tls *tls, const struct tls_context *context, 
     gnutls_session_set_verify_cert(tls->session, host, 0);
 }
 
-// Who shows no certificate is as welcome. One that is wrong ends the handshake, and so does one that is not made for
-// clients: else every web server of that authority would be one.
+// Accepts a client without a certificate. An invalid certificate ends the handshake. So does one
+// that is not for client authentication, or every web server of that authority could act as a
+// client.
 static int check_client(gnutls_session_t session)
 {
     struct tls *tls = gnutls_session_get_ptr(session);
@@ -365,7 +370,8 @@ static int check_client(gnutls_session_t session)
     return code == 0 && tls->wrong == 0 ? 0 : GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR;
 }
 
-// A ticket would outlive the certificate that was shown, so it is for those who show none.
+// Sets up a connection from a client. Session tickets are enabled only without client certificates,
+// because a ticket could outlive the certificate.
 static void meet_whoever_comes(struct tls *tls, const struct tls_context *context)
 {
     if (context->paths[AUTHORITY] == NULL) {
@@ -472,7 +478,7 @@ void tls_free(struct tls *tls)
     free(tls);
 }
 
-// Why the other side's certificate is not accepted, in GnuTLS's words.
+// Stores GnuTLS's explanation of why the other side's certificate was rejected.
 static void describe_certificate(struct tls *tls)
 {
     unsigned status =
@@ -502,7 +508,7 @@ static void describe(struct tls *tls, int code)
         describe_certificate(tls);
 }
 
-// Gives errno for a failure of GnuTLS, and remembers what it means.
+// Maps a GnuTLS error to an errno. For EPROTO, also stores a description for tls_problem.
 static int errno_of(struct tls *tls, int code)
 {
     if (code == GNUTLS_E_AGAIN || code == GNUTLS_E_INTERRUPTED)
@@ -523,8 +529,8 @@ static bool speaks_as_required(const struct tls *tls)
             memcmp(chosen.data, tls->required, chosen.size) == 0);
 }
 
-// Tells the other side what is wrong. What it has sent meanwhile is read, as the kernel would else let
-// a reset overtake what is told.
+// Sends an alert, then discards pending input. Closing a socket with unread input sends a reset,
+// which could overtake the alert.
 static void complain(struct tls *tls, int code)
 {
     uint8_t ignored[4096];

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A decoder that knows, per lead byte, how long the sequence is and what the smallest code point of
-// that length is.
+// The lead byte gives the length of a sequence. Comparing with the smallest code point of that
+// length rejects overlong forms.
 #include "base/utf8.h"
 
 #include <string.h>
 
-static const uint32_t smallest[] = {0, 0x80, 0x800, 0x10000}; // by the bytes after the lead byte
+static const uint32_t smallest[] = {0, 0x80, 0x800, 0x10000}; // by number of continuation bytes
 
 bool utf8_next(const uint8_t **at, const uint8_t *end, uint32_t *code_point)
 {

@@ -7,10 +7,10 @@
 #include <stdint.h>
 
 bool utf8_valid(const void *text, size_t length);
-// Decodes the code point at *at and moves *at behind it. Returns false, with *at unmoved, when the
+// Decodes the code point at *at and advances *at past it. Returns false, with *at unchanged, if the
 // bytes are not valid UTF-8. Requires *at < end.
 bool utf8_next(const uint8_t **at, const uint8_t *end, uint32_t *code_point);
-// Whether the byte is part of a character, but not its first byte.
+// Returns whether `byte` is a continuation byte.
 static inline bool utf8_continues(uint8_t byte)
 {
     return (byte & 0xc0) == 0x80;
