@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Promises and votes. An acceptor's claim is (log_ballot, last): it holds the whole log of the leader
-// of log_ballot, up to last.
+// The acceptor: promises and votes. Its claim is (log_ballot, last): it holds the whole log of the
+// leader of log_ballot, up to `last`.
 //
-// The rules of ACCEPT_SYNC are the most dangerous spot of the protocol:
-// a. log_ballot becomes durable only together with the complete adopted log: one unit of records;
-// b. so the replacement is atomic at recovery;
-// c. in the ballot that the log already has nothing is ever truncated;
-// d. what is decided is only compared, never rewritten;
-// e. it comes as a whole or not at all;
-// f. it is a promise as well, for a ballot that is not lower than the promised one.
+// The rules of ACCEPT_SYNC are the most delicate part of the protocol:
+// a. log_ballot becomes durable only with the complete adopted log, in one group of records.
+// b. Recovery therefore sees the replacement as atomic.
+// c. A log is never truncated within the ballot that it already has.
+// d. Decided entries are only compared, never rewritten.
+// e. A message that changes log_ballot is accepted whole or not at all.
+// f. The message is also a promise, so its ballot must not be below the promised one.
 #include "base/assert.h"
 #include "paxos/core.h"
 
@@ -45,8 +45,8 @@ static void nack(struct paxos *paxos, uint16_t node, struct ballot ballot)
     reply->decided = paxos->decided;
 }
 
-// Entries of that ballot had no room. Most of it should be there, or all that is needed, before they are sent
-// again: so when this was executed.
+// Notes that entries of `ballot` were dropped for lack of room. They are requested again once slot
+// `until` is executed, which frees half of the window, or as much as an ACCEPT_SYNC needs.
 static void note_dropped(struct paxos *paxos, struct ballot ballot, paxos_slot until)
 {
     paxos->acceptor.dropped_ballot = ballot;
@@ -65,7 +65,7 @@ void paxos__ask_for_dropped(struct paxos *paxos)
         nack(paxos, ballot.node, ballot);
 }
 
-// The owner of a ballot is heard: any work of our own in a lower one is over.
+// Follows the sender's ballot. If this node leads or campaigns in a lower one, it steps down.
 static void yield_to(struct paxos *paxos, const struct paxos_message *message, uint16_t leader)
 {
     if (paxos->role != PAXOS_FOLLOWER && !ballot_equal(message->ballot, paxos->own))
@@ -78,7 +78,7 @@ static void yield_to(struct paxos *paxos, const struct paxos_message *message, u
     ASSERT(paxos->role == PAXOS_FOLLOWER);
 }
 
-// ---- Phase 1 -------------------------------------------------------------------------------------
+// ---- Phase 1 ------------------------------------------------------------------------------------
 
 static struct paxos_message promise_to(const struct paxos *paxos,
                                        const struct paxos_message *prepare)
@@ -95,7 +95,7 @@ static struct paxos_message promise_to(const struct paxos *paxos,
                                   .decided = paxos->decided};
 }
 
-// The same PREPARE again: the promise is repeated once everything that it states is durable.
+// Answers a repeated PREPARE. The promise is sent again once everything that it states is durable.
 static void repeat_promise(struct paxos *paxos, const struct paxos_message *prepare)
 {
     if (paxos->durable.done != paxos->durable.issued) {
@@ -155,10 +155,10 @@ void paxos__on_fetch(struct paxos *paxos, const struct paxos_message *message)
     reply->entry_count = (uint32_t)(last - keep);
 }
 
-// ---- Phase 2 -------------------------------------------------------------------------------------
+// ---- Phase 2 ------------------------------------------------------------------------------------
 
-// The vote. It counts for good once it is sent, so it names what is durable in this very ballot. What was
-// durable before an INSTALL that is not is told with the INSTALL.
+// Sends the vote. A vote cannot be taken back, so it covers only what is durable in this ballot.
+// While an INSTALL is not yet durable, no vote is sent: it follows when the INSTALL is.
 static void send_accepted(struct paxos *paxos)
 {
     ASSERT(ballot_equal(paxos->durable.log_ballot, paxos->acceptor.promised));
@@ -184,8 +184,8 @@ void paxos__accepted_durable(struct paxos *paxos)
         send_accepted(paxos);
 }
 
-// Compares the entries with what the log holds. Returns how many of them it holds already; *differs
-// tells that the next one contradicts the log.
+// Returns how many of the message's entries the log already holds. Sets `*differs` if the next
+// entry contradicts the log.
 static uint32_t compare(const struct paxos *paxos, const struct paxos_message *message,
                         bool *differs)
 {
@@ -206,7 +206,7 @@ static uint32_t compare(const struct paxos *paxos, const struct paxos_message *m
     return same;
 }
 
-// Appends the entries from index on, as far as there is room.
+// Appends the entries from `index` on, as far as there is room.
 static void append_from(struct paxos *paxos, const struct paxos_message *message, uint32_t index)
 {
     for (; index < message->entry_count && paxos__room(paxos) > 0; index++)
@@ -221,13 +221,14 @@ static bool follows(const struct paxos *paxos, const struct paxos_message *messa
             hash128_equal(message->hash, paxos_log_hash(&paxos->log, message->slot)));
 }
 
-// The log of another node has another entry at that slot.
+// Reports a fault: another node's log has a different entry at `slot`.
 static void contradicted(struct paxos *paxos, paxos_slot slot)
 {
     paxos__fault(paxos, slot <= paxos->decided ? PAXOS_OTHERS_FORGOT : PAXOS_HISTORY_DIFFERS);
 }
 
-// Rule c: in the ballot of our log, entries that we have must be the same; the rest is appended.
+// Rule c: within the ballot of our log, entries that we already hold must match. The rest are
+// appended.
 static void accept_more(struct paxos *paxos, const struct paxos_message *message)
 {
     bool differs;
@@ -257,9 +258,9 @@ static void accept_more(struct paxos *paxos, const struct paxos_message *message
     paxos__learn_decided(paxos, message->decided);
 }
 
-// Rules a and b. What contradicts the leader's log goes, and the claim changes from the old ballot to the new
-// one, in a single group of records: a crash leaves either all of it or nothing, never the new ballot over a
-// log that lacks a part of what was decided before it.
+// Rules a and b. Drops the entries that contradict the leader's log and moves the claim to the new
+// ballot, in a single group of records. A crash leaves all of it or nothing, never the new ballot
+// on a log that lacks entries decided in earlier ballots.
 static void replace_tail(struct paxos *paxos, const struct paxos_message *message, uint32_t same)
 {
     paxos_slot keep = message->slot + same;
@@ -356,12 +357,12 @@ void paxos__on_decide(struct paxos *paxos, const struct paxos_message *message)
     paxos__learn_decided(paxos, message->decided);
 }
 
-// ---- Learning what was decided without us ----------------------------------------------------------
+// ---- Learning entries that were decided without this node ---------------------------------------
 
-// Who learns what is decided promises the ballot in which the sender knows it: else a stale candidate
-// could still collect promises from nodes that know later decisions. Nor does it say any more that its own
-// ballot leads: what it knows decided now may differ from the log of that ballot. False if it was promised
-// before.
+// A node that learns decided entries also promises the sender's ballot. Otherwise a stale candidate
+// could still collect promises from nodes that know later decisions. The node also steps down,
+// because the learned entries may differ from the log of its own ballot. Returns false if this
+// ballot or a higher one was already promised.
 static bool promise_what_is_learned(struct paxos *paxos, struct ballot ballot)
 {
     if (!ballot_less(paxos->acceptor.promised, ballot))
@@ -373,8 +374,8 @@ static bool promise_what_is_learned(struct paxos *paxos, struct ballot ballot)
     return true;
 }
 
-// Appends decided entries from index on; what contradicts them was never decided and goes in the same
-// unit. log_ballot stays.
+// Appends decided entries from `index` on. Entries that contradict them were never decided, and are
+// dropped in the same group of records. log_ballot does not change.
 static void learn_from(struct paxos *paxos, const struct paxos_message *message, uint32_t index)
 {
     paxos_slot keep = message->slot + index;
@@ -405,14 +406,14 @@ void paxos__on_learn(struct paxos *paxos, const struct paxos_message *message)
     if (paxos->role == PAXOS_LEADER && !ballot_less(paxos->own, message->ballot))
         return;
     if (end <= paxos->decided) {
-        paxos__request_prepare(paxos, message->from); // the sender's picture of us is old
+        paxos__request_prepare(paxos, message->from); // the sender's information is stale
         return;
     }
     if (!follows(paxos, message)) {
         if (message->slot <= paxos->decided)
             contradicted(paxos, message->slot);
         else
-            paxos__request_prepare(paxos, message->from); // we know less than it thinks
+            paxos__request_prepare(paxos, message->from); // the sender overestimates our log
         return;
     }
     uint32_t same = compare(paxos, message, &differs);
@@ -423,7 +424,7 @@ void paxos__on_learn(struct paxos *paxos, const struct paxos_message *message)
     if (!paxos__may_persist(paxos))
         return;
     if (paxos->role == PAXOS_LEADER)
-        paxos__step_down(paxos); // another ballot leads, or did
+        paxos__step_down(paxos); // a higher ballot leads, or has led
     paxos__taught_by(paxos, message->from);
     // Even with a full window: matching entries are decided, and executing them makes room.
     paxos__learn_decided(paxos, message->slot + same);
@@ -448,9 +449,9 @@ static void replace_log(struct paxos *paxos, const struct paxos_position *positi
     paxos->execution.checkpoint = *position;
 }
 
-// A checkpoint is LEARN for everything up to its slot. A log that agrees with it there is kept, what
-// hangs on another value goes; and what is in flight to the disk then counts no further than what was
-// known decided.
+// A checkpoint acts as a LEARN of everything up to its slot. A log that agrees with it at that slot
+// is kept. Any other log is dropped, and its outstanding journal writes then count only up to the
+// slot that was known to be decided.
 void paxos__install(struct paxos *paxos, const struct paxos_install *install)
 {
     const struct paxos_position *position = &install->position;

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who leads: ballot leader election as in OmniPaxos (Ng, Haridi, Carbone, EuroSys '23), so that one
-// node with a quorum of links is enough for progress, and a leader that works is not disturbed.
+// Ballot leader election as in OmniPaxos (Ng, Haridi, Carbone, EuroSys '23). One node that reaches
+// a quorum is enough for progress, and a working leader is not disturbed.
 //
-// In each round a node asks all others; those that answer within the round are its neighbours. A node
-// is happy when its leader answers and is happy itself; a leader is happy while a quorum follows it.
-// An unhappy node whose neighbours are all unhappy, and which has a quorum of them, takes over with a
-// higher ballot. A leader or candidate that is of no use is not happy: see health.c.
+// In each round a node sends a heartbeat to all others. The voters that reply within the round are
+// its neighbours. A heartbeat says whether its sender accepts a leader. A follower does if its
+// leader replies and is healthy. A leader is healthy, and accepts itself, while a quorum follows it
+// and it makes progress (health.c). If neither a node nor any neighbour accepts a leader, and
+// together they are a quorum, the node campaigns with a higher ballot.
 #include "base/assert.h"
 #include "paxos/core.h"
 
 enum {
-    URGENT_ROUND_US = 10000, // after the loss of the leader's connection
+    URGENT_ROUND_US = 10000, // length of a round while a leader is needed urgently
     URGENT_ROUNDS = 5,
-    RANK_DELAY_US = 5000,    // between candidates of different claims
-    MISSES_MAX = 2,          // rounds in a row that end an agreement: one reply may be late
-    UNHAPPY_ROUNDS_MAX = 2,  // of a leader without a quorum
-    BACK_OFF_MAX = 3,        // doublings
-    COURTESY_HEARTBEATS = 3, // for which others may go first
+    RANK_DELAY_US = 5000,    // delay of a campaign for each better claim
+    MISSES_MAX = 2,          // missed rounds that end acceptance: one reply may be late
+    UNHAPPY_ROUNDS_MAX = 2,  // rounds that a leader continues without a quorum
+    BACK_OFF_MAX = 3,        // doublings of the random campaign delay
+    COURTESY_HEARTBEATS = 3, // extra delay that lets other nodes campaign first
 };
 
 static void see_ballot(struct paxos *paxos, struct ballot ballot)
@@ -31,7 +32,7 @@ static bool replied(const struct paxos *paxos, const struct peer *peer)
     return peer->replied_round == paxos->election.round;
 }
 
-// ---- Rounds --------------------------------------------------------------------------------------
+// ---- Rounds -------------------------------------------------------------------------------------
 
 static uint64_t round_length_us(const struct paxos *paxos)
 {
@@ -42,7 +43,8 @@ static uint64_t round_length_us(const struct paxos *paxos)
     return length - length / 5 + paxos->step.random % (length * 2 / 5 + 1);
 }
 
-// The ballot that this node leads or wants to. Who has given up claims nothing: others would follow it.
+// The ballot that this node leads or campaigns in. A node that has stepped down announces none,
+// because others would follow it.
 static struct ballot claim_of(const struct paxos *paxos)
 {
     return paxos->role == PAXOS_FOLLOWER ? (struct ballot){0} : paxos->own;
@@ -59,7 +61,7 @@ static void fill_heartbeat(const struct paxos *paxos, struct paxos_message *mess
     message->decided = paxos->decided;
 }
 
-// Whether enough voters have replied to the round before this one for this node to lead them.
+// Whether this node is a voter and, with the voters that replied in the previous round, a quorum.
 static bool reaches_quorum(const struct paxos *paxos)
 {
     size_t voters = 1;
@@ -91,7 +93,7 @@ static bool leads_ballot(const struct paxos *paxos)
     return paxos->role != PAXOS_FOLLOWER && ballot_equal(paxos->own, paxos->election.leader_ballot);
 }
 
-// Voters that have followed since that round began, this node among them.
+// Counts the voters that have followed this node in `round` or later, including this node.
 static size_t count_followers(const struct paxos *paxos, uint64_t round)
 {
     size_t followers = 1;
@@ -104,8 +106,8 @@ static size_t count_followers(const struct paxos *paxos, uint64_t round)
     return followers;
 }
 
-// Notes the newest round since whose beginning a quorum has followed. What earlier leaders have decided is
-// known from the decision of the ballot's first entry on.
+// Records the newest round since whose start a quorum has followed. Rounds count only once the
+// ballot's first entry is decided, because only then are the decisions of earlier leaders known.
 static void confirm(struct paxos *paxos)
 {
     uint64_t round = paxos->election.round;
@@ -127,7 +129,7 @@ static bool is_able(const struct paxos *paxos)
     return !paxos__is_stuck(paxos) && !paxos__is_outdone(paxos);
 }
 
-// Replies may be some rounds late where large values fill a link.
+// Replies may be a few rounds late if large values saturate a link.
 static bool leader_is_happy(struct paxos *paxos)
 {
     size_t followers = count_followers(paxos, paxos->election.round + 1 - ROUNDS_KEPT);
@@ -145,7 +147,7 @@ static bool leader_is_happy(struct paxos *paxos)
 static bool follower_is_happy(const struct paxos *paxos, bool heard)
 {
     if (paxos->election.leader_ballot.round == 0)
-        return false; // nobody leads, so nobody agrees with anybody
+        return false; // there is no leader to accept
     if (heard)
         return true;
     for (size_t i = 0; i < paxos->peer_count; i++) {
@@ -157,8 +159,8 @@ static bool follower_is_happy(const struct paxos *paxos, bool heard)
     return false;
 }
 
-// Whether this node may take over: it does not wait for its own disk or state, all neighbours are unhappy and
-// they are a quorum.
+// Whether this node may campaign: it is a voter, its flushes and executions do not hang, no
+// neighbour accepts a leader, and with its neighbours it is a quorum.
 static bool may_take_over(const struct paxos *paxos)
 {
     size_t voters = 1;
@@ -174,7 +176,7 @@ static bool may_take_over(const struct paxos *paxos)
     return voters >= paxos->quorum && !paxos__is_hanging(paxos) && paxos__elects(paxos);
 }
 
-// How many neighbours have a better claim to lead, so that the best one asks first.
+// Counts the neighbours with a better claim, so that the best one campaigns first.
 static unsigned rank(const struct paxos *paxos)
 {
     unsigned better = 0;
@@ -207,7 +209,8 @@ static void plan_campaign(struct paxos *paxos, bool urgent)
     paxos->election.campaign_us = paxos->step.now_us + delay_us;
 }
 
-// Nobody campaigns while a candidate is content, so one that cannot win says that it is not.
+// Abandons a campaign that is stuck or outdone. No other node campaigns while a candidate reports
+// that it is healthy.
 static void give_up_in_vain(struct paxos *paxos)
 {
     if (paxos->role != PAXOS_CANDIDATE || is_able(paxos))
@@ -226,8 +229,9 @@ static void count_unhappy_leadership(struct paxos *paxos)
         paxos__step_down(paxos);
 }
 
-// A claim that was heard of, and for which nobody asked a promise or stands any more, is forgotten, as a
-// restart would: a node that waited for its claimant would not follow the leader whom all others have.
+// Forgets an announced ballot that this node never promised and no longer accepts, as a restart
+// would. Otherwise the node would wait for that ballot's owner, and not follow the leader that all
+// other nodes have.
 static void forget_claim(struct paxos *paxos)
 {
     if (!leads_ballot(paxos) &&
@@ -235,8 +239,9 @@ static void forget_claim(struct paxos *paxos)
         paxos->election.leader_ballot = paxos->acceptor.promised;
 }
 
-// A peer can only join a ballot above its promise. But where one follows a higher ballot that already leads, a
-// quorum has promised that: to go on would only depose the other leader, who would do the same, for ever.
+// A peer cannot join a ballot below its promise, so the leader campaigns above it. But if the peer
+// follows a working leader of a higher ballot, a quorum has promised that ballot, and this node
+// steps down. Otherwise the two leaders would depose each other for ever.
 static void answer_higher_promises(struct paxos *paxos)
 {
     struct ballot highest = paxos->own, leading = paxos->own;
@@ -293,8 +298,8 @@ static void end_round(struct paxos *paxos)
     start_round(paxos);
 }
 
-// All that the leader has left behind have replied, and none is content any more: there is nothing to wait
-// for. One that is may not have noticed yet; the round then takes its time.
+// Whether all voters except the lost leader have replied, and none accepts a leader. The round can
+// then end early. A voter that still accepts one may not have noticed the loss yet.
 static bool all_agree_that_it_is_gone(const struct paxos *paxos)
 {
     for (size_t i = 0; i < paxos->peer_count; i++) {
@@ -312,7 +317,7 @@ static void end_urgent_round(struct paxos *paxos)
         end_round(paxos);
 }
 
-// ---- Events --------------------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 void paxos__election_start(struct paxos *paxos)
 {
@@ -391,14 +396,15 @@ void paxos__on_heartbeat(struct paxos *paxos, const struct paxos_message *messag
         return;
     }
     if (paxos->role == PAXOS_FOLLOWER)
-        paxos->leader = message->from; // also after a restart, when nothing else comes from it
+        paxos->leader = message->from; // also after a restart, when only heartbeats arrive
     paxos__learn_decided(paxos, message->decided);
-    // Then the leader does not know how far we are: an answer was lost.
+    // The leader does not know where our log ends, because a reply was lost.
     if (message->decided > paxos->log.last)
         paxos__request_prepare(paxos, message->from);
 }
 
-// The log of a leader holds all that was decided up to its ballot, and so what this node knew when it asked.
+// A leader's log holds everything decided up to its ballot, so it must reach the slot that was
+// decided here when the heartbeat was sent.
 static bool leader_lacks_decided(const struct paxos *paxos, const struct paxos_message *reply)
 {
     const struct heartbeat_round *asked = &paxos->election.rounds[reply->round % ROUNDS_KEPT];
@@ -430,7 +436,7 @@ void paxos__on_heartbeat_reply(struct paxos *paxos, const struct paxos_message *
 
 void paxos__on_peer_down(struct paxos *paxos, uint16_t node)
 {
-    paxos__peer(paxos, node)->replied_round = 0; // it follows nobody any more
+    paxos__peer(paxos, node)->replied_round = 0; // it no longer counts as a follower
     if (paxos->election.round_ends_us == 0 || leads_ballot(paxos) ||
         node != paxos->election.leader_ballot.node)
         return;

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sealed epochs: an entry names the next voters and is the last of its epoch. Once it is decided the next one
-// begins, with an ordinary election among the new voters, whoever they are.
+// Epochs. An entry that names the next voters seals its epoch: no entry follows it. Once it is
+// decided, the next epoch begins with an ordinary election among the new voters, which can be any
+// nodes.
 //
-// Within an epoch the voters are fixed, and everything else in this directory knows only that epoch: a message of
-// another one says nothing but who has to be taught. docs/paxos.md says why that is safe.
+// The voters are fixed within an epoch, and the rest of this directory deals only with the current
+// one. A message of another epoch only shows which node must catch up. docs/paxos.md explains why
+// this is safe.
 #include "base/assert.h"
 #include "paxos/core.h"
 
@@ -19,7 +21,7 @@ bool paxos__elects(const struct paxos *paxos)
     return paxos_members_name(&paxos->members, paxos->config.node);
 }
 
-// ---- Peers ---------------------------------------------------------------------------------------
+// ---- Peers --------------------------------------------------------------------------------------
 
 static void add_peer(struct paxos *paxos, uint16_t node, bool voter)
 {
@@ -43,7 +45,8 @@ static void make_peers(struct paxos *paxos)
     add_spares(paxos);
 }
 
-// Voters keep their places, by which answers are counted, and everybody who stays what he has said.
+// Voters keep their indexes, because replies are counted by index. Every remaining peer keeps its
+// state.
 void paxos__set_spares(struct paxos *paxos, const struct paxos_spares *spares)
 {
     struct peer before[PEERS_MAX];
@@ -62,7 +65,7 @@ void paxos__set_spares(struct paxos *paxos, const struct paxos_spares *spares)
     paxos__election_peers(paxos);
 }
 
-// Who voted may have to be told that the epoch is over.
+// Former voters stay peers, because they may not know yet that their epoch has ended.
 static void keep_as_spares(struct paxos *paxos, const struct paxos_members *members)
 {
     struct paxos_spares *spares = &paxos->config.spares;
@@ -76,7 +79,7 @@ static void keep_as_spares(struct paxos *paxos, const struct paxos_members *memb
     }
 }
 
-// ---- From one epoch to the next --------------------------------------------------------------------
+// ---- From one epoch to the next -----------------------------------------------------------------
 
 void paxos__begin_epoch(struct paxos *paxos, const struct paxos_members *members)
 {
@@ -88,7 +91,8 @@ void paxos__begin_epoch(struct paxos *paxos, const struct paxos_members *members
     make_peers(paxos);
 }
 
-// What is still on its way to the disk was synchronised by a ballot of the old epoch.
+// Outstanding journal writes carry a log_ballot of the old epoch, which must not count in the new
+// one.
 static void forget_log_ballots(struct paxos *paxos)
 {
     for (uint64_t i = paxos->durable.done + 1; i <= paxos->durable.issued; i++)
@@ -116,7 +120,7 @@ void paxos__follow_epoch(struct paxos *paxos)
 {
     if (paxos__is_sealed(paxos) && paxos->decided == paxos->log.last) {
         struct paxos_members next = paxos->next;
-        ASSERT(next.epoch == paxos->members.epoch + 1); // none is left out: its entries would be
+        ASSERT(next.epoch == paxos->members.epoch + 1); // a skipped epoch would skip entries
         enter(paxos, &next);
     }
 }
@@ -127,7 +131,7 @@ void paxos__jump_to_epoch(struct paxos *paxos, const struct paxos_members *membe
         enter(paxos, members);
 }
 
-// The new voters follow from exactly the state that the entry follows: nothing is in flight.
+// The new voters must be computed from the state directly before the entry, with nothing in flight.
 void paxos__change(struct paxos *paxos, const struct paxos_change *change)
 {
     paxos->step.output->refused = true;
@@ -142,9 +146,10 @@ void paxos__change(struct paxos *paxos, const struct paxos_change *change)
     paxos__send_to_synced(paxos);
 }
 
-// ---- Between epochs --------------------------------------------------------------------------------
+// ---- Catch-up between epochs --------------------------------------------------------------------
 
-// All would send the same. So others are asked when one has taught nothing for long.
+// All nodes would send the same entries, so another node is asked only if the current one has sent
+// none for a long time.
 static bool may_ask(const struct paxos *paxos, uint16_t node)
 {
     const struct teaching *teaching = &paxos->teaching;
@@ -161,8 +166,9 @@ static void wait_to_be_taught(struct paxos *paxos)
     paxos->teaching.until_us = paxos->step.now_us + TEACHER_PATIENCE * paxos->config.retransmit_us;
 }
 
-// Whatever this node does in its epoch is over, or waits for what is decided already. But who knows that may be of no
-// use: then those who do not know it can only elect somebody who finds it out.
+// Steps down and asks `node` for the missing entries, because this epoch is already over. If none
+// arrive within the timeout, this node may lead again, so that the old epoch can elect a leader
+// that finds out what was decided.
 static void ask_to_be_taught(struct paxos *paxos, uint16_t node)
 {
     struct teaching *teaching = &paxos->teaching;
@@ -188,7 +194,7 @@ void paxos__taught_by(struct paxos *paxos, uint16_t node)
     wait_to_be_taught(paxos);
 }
 
-// The place of a node, or the one whose lesson is over for longest.
+// Returns the record of `node`, or else the record that expired first.
 static struct lesson *lesson_of(struct paxos *paxos, uint16_t node)
 {
     struct lesson *oldest = &paxos->teaching.given[0];
@@ -213,8 +219,8 @@ void paxos__teach_anew(struct paxos *paxos, uint16_t node)
         paxos->teaching.by = 0;
 }
 
-// Who asks again from the same slot has no room, or has not got it yet: on a full link that takes long, and to send it
-// again would make it longer.
+// A node that asks again from the same slot has no room, or has not received the entries yet. That
+// takes long on a saturated link, and resending would make it slower.
 static void teach(struct paxos *paxos, const struct paxos_message *message)
 {
     struct lesson *lesson = lesson_of(paxos, message->from);

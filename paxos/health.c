@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether this node is of use while it leads or wants to: heartbeats need no disk, no state and no large
-// packet, so they prove none of them.
+// Decides whether this node is fit to lead or campaign. Heartbeats need no disk, no state and no
+// large packet, so they prove nothing about these.
 //
-// Health is relative. What takes long everywhere has to be waited for; only who takes clearly longer than
-// somebody who could lead as well gives way to him.
+// Health is relative. If all nodes are slow, an election does not help. A slow node yields only to
+// a clearly faster node that could lead.
 #include "paxos/core.h"
 
-#define USUAL_MAX_US 3600000000u // nobody is waited for longer, whatever a peer says
+#define USUAL_MAX_US 3600000000u // cap on the flush time that a peer reports
 
 enum {
-    PATIENCE_HEARTBEATS = 10, // for whatever is awaited, beside the time that it usually takes
-    CLEARLY = 4,              // times as long: a difference that is worth an election
-    GAVE_UP_HEARTBEATS = 100, // for which others go first after a campaign that came to nothing
-    FLUSHES = 2,              // that a vote may take: one may have begun before
-    GAIN_HEARTBEATS =
-        100, // for which who is behind may get nothing: a checkpoint counts when it is whole
+    PATIENCE_HEARTBEATS = 10, // base timeout for any wait, on top of its usual duration
+    CLEARLY = 4,              // the factor of slowness that justifies an election
+    GAVE_UP_HEARTBEATS = 100, // how long other nodes go first after an abandoned campaign
+    FLUSHES = 2,              // flushes that a vote may take: one may already be running
+    GAIN_HEARTBEATS = 100, // time allowed without progress: a checkpoint counts only when complete
 };
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -32,7 +31,7 @@ static bool heard_lately(const struct paxos *paxos, const struct peer *peer)
     return peer->replied_round + ROUNDS_KEPT > paxos->election.round;
 }
 
-// ---- What nodes tell each other ------------------------------------------------------------------
+// ---- Health reports -----------------------------------------------------------------------------
 
 void paxos__on_health(struct paxos *paxos, const struct paxos_message *message)
 {
@@ -50,7 +49,7 @@ static bool gave_up_lately(const struct paxos *paxos)
                paxos->election.gave_up_us + GAVE_UP_HEARTBEATS * paxos->config.heartbeat_us;
 }
 
-// Who could not lead anyway does not make others give way.
+// A node that could not lead says so, so that no leader yields to it.
 void paxos__tell_health(struct paxos *paxos, bool could_lead)
 {
     struct paxos_health health = paxos->health;
@@ -65,10 +64,10 @@ void paxos__tell_health(struct paxos *paxos, bool could_lead)
     }
 }
 
-// ---- What is awaited for too long ------------------------------------------------------------------
+// ---- Overdue replies ----------------------------------------------------------------------------
 
-// Within this time a quorum usually has flushed something. Only what was flushed counts: a disk that hangs
-// must not buy time for whoever waits for it.
+// Returns the time within which a quorum usually completes a flush. Only completed flushes count: a
+// hanging disk must not extend the timeout of anything that waits for it.
 static uint64_t quorum_usual_us(const struct paxos *paxos)
 {
     uint64_t usual_us[1 + PEERS_MAX] = {paxos->health.flush.usual_us};
@@ -86,7 +85,7 @@ static uint64_t quorum_usual_us(const struct paxos *paxos)
     return count < paxos->quorum ? 0 : usual_us[paxos->quorum - 1];
 }
 
-// The time that it takes to send what followers were given.
+// Returns the longest time that a voter is allowed for receiving what it was sent.
 static uint64_t sending_us(const struct paxos *paxos)
 {
     uint64_t longest_us = 0;
@@ -99,7 +98,7 @@ static uint64_t sending_us(const struct paxos *paxos)
     return longest_us;
 }
 
-// Since when a quorum has owed an answer; UINT64_MAX: it owes none.
+// Returns since when the reply of a quorum is awaited, or UINT64_MAX if none is.
 static uint64_t awaited_since_us(const struct paxos *paxos)
 {
     uint64_t since_us = UINT64_MAX;
@@ -128,7 +127,7 @@ bool paxos__is_stuck(const struct paxos *paxos)
     return since_us < paxos->step.now_us && paxos->step.now_us - since_us > limit_us;
 }
 
-// ---- Others that do better -------------------------------------------------------------------------
+// ---- Comparison with other nodes ----------------------------------------------------------------
 
 static uint64_t length_us(const struct paxos_delay *delay)
 {
@@ -148,7 +147,8 @@ static bool is_clearly_better(const struct paxos *paxos, const struct paxos_dela
            length_us(theirs) < length_us(own) / CLEARLY;
 }
 
-// Who returns has nothing to do yet, so its disk seems fast. But it has to be taught before it can lead.
+// A node that has just returned has no load yet, so its disk seems fast. But it must catch up
+// before it can lead.
 static bool lacks_much(const struct paxos *paxos, const struct peer *peer)
 {
     const struct paxos_log *log = &paxos->log;

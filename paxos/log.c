@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A ring of entries indexed by slot. The log is contiguous by construction: nothing can be appended
-// but the successor of its end.
+// A ring of entries indexed by slot. The log is contiguous by construction: only the slot after the
+// last one can be appended.
 #include "paxos/log.h"
 
 #include "base/assert.h"
@@ -41,7 +41,8 @@ void paxos_log_deinit(struct paxos_log *log)
     log->first = log->last + 1;
 }
 
-// The bytes are counted on the way in and on the way out; a difference would let the window shrink for ever.
+// Bytes are counted when entries come and when they go. A mismatch would shrink the window
+// permanently.
 static void check_bytes(const struct paxos_log *log)
 {
     ASSERT(log->last > log->applied || log->open_bytes == 0);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The encoding of messages, driven by the table of message.h.
+// The encoding of messages, driven by the table in message.h.
 //
-// Layout: type u8, epoch u64, from u16, to u16, boot u64, the fields of the type in the order of
-// enum paxos_message_field, then a u64 checksum of all of it. Entries are a u32 count and for each
-// epoch, origin, type, times, hash and value; slot and prev_hash follow from the message's slot and
-// hash, so a broken chain cannot even be written down. The hash of each entry travels nevertheless:
-// it was made when the entry was, and finds what a checksum made at sending cannot.
+// Layout: type u8, epoch u64, from u16, to u16, boot u64, the type's fields in the order of enum
+// paxos_message_field, then a u64 checksum of all of it. Entries are a u32 count and, for each,
+// epoch, origin, type, times, hash and value. Their slot and prev_hash follow from the message's
+// slot and hash, so a broken chain cannot be encoded. Each entry's hash is still sent: it was
+// computed when the entry was created, so it detects damage that happened before sending.
 #include "paxos/message.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@
 #include "base/hash_bytes.h"
 #include "base/memory.h"
 
-#define ROUND_MAX (UINT64_MAX / 2) // of a ballot: above it there must be room for the next ones
+#define ROUND_MAX (UINT64_MAX / 2) // highest ballot round accepted; leaves room for later rounds
 
 enum {
     CHECKSUM_BYTES = 8,
@@ -128,7 +128,8 @@ static struct ballot get_ballot(struct reader *reader)
     return (struct ballot){.round = round, .node = reader_u16(reader)};
 }
 
-// Nothing else has a meaning: an entry that cannot be executed must not get into a log.
+// Rejects unknown types and malformed values: an entry that cannot be executed must not enter a
+// log.
 static bool entry_sensible(const struct entry *entry, const uint8_t *value, size_t value_length)
 {
     struct paxos_members members;
@@ -138,7 +139,8 @@ static bool entry_sensible(const struct entry *entry, const uint8_t *value, size
     return entry->type == ENTRY_BATCH || (entry->type == ENTRY_LEADER_START && value_length == 0);
 }
 
-// Fills in *entry, whose slot and prev_hash are set; it has a value exactly when true is returned.
+// Fills in `*entry`, whose slot and prev_hash are already set. It owns a value only if the result
+// is true.
 static bool get_entry(struct reader *reader, struct entry *entry)
 {
     size_t length;
@@ -167,13 +169,13 @@ static void free_entries(struct entry *entries, uint32_t count)
     free(entries);
 }
 
-// The entries of a message are of its epoch, and the last of an epoch is the last.
+// All entries of a message belong to its epoch, and only the last one may be ENTRY_MEMBERS.
 static bool is_of_epoch(const struct entry *entry, uint64_t epoch, bool last)
 {
     return entry->epoch == epoch && (last || entry->type != ENTRY_MEMBERS);
 }
 
-// Sets message->entries. The count is bounded by the bytes that are there before it is allocated.
+// Sets message->entries. The count is checked against the remaining bytes before allocation.
 static void get_entries(struct reader *reader, struct paxos_message *message)
 {
     uint32_t count = reader_u32(reader);
@@ -278,7 +280,7 @@ enum error paxos_message_decode(const void *data, size_t length, struct paxos_me
 
 void paxos_message_release(struct paxos_message *message)
 {
-    // The decoder made the array; it is const only towards those who read the message.
+    // The decoder allocated the array; it is const only for readers of the message.
     free_entries((struct entry *)message->entries, message->entry_count);
     message->entries = NULL;
     message->entry_count = 0;

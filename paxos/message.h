@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// The messages of consensus: one structure, whose fields each type uses as the table says, and its
-// encoding. A transport delivers bytes; identity of cluster and connection are its business, truth
-// of the content is the core's.
+// The consensus messages and their encoding. All types share one structure, and the table says
+// which fields each uses. The transport checks the identity of cluster and connection; the core
+// checks the content.
 //
-// Entries of an outgoing message are named by slot and read from the core when it is encoded, which
-// must happen before the next step. Entries of an incoming one are the decoder's, with a reference to
-// each value, until message_release.
+// An outgoing message names its entries by slot. They are read from the core when the message is
+// encoded, which must happen before the next step. An incoming message owns its entries, with a
+// reference to each value, until message_release.
 #pragma once
 
 #include "base/bytes.h"
 #include "base/errors.h"
 #include "paxos/types.h"
 
-// M(NAME, name, fields): the fields that the type carries beside type, epoch, from, to and boot.
+// M(NAME, name, fields): the fields that the type carries besides type, epoch, from, to and boot.
 #define PAXOS_MESSAGES(M)                                                                          \
     M(HEARTBEAT, heartbeat, F_ROUND | F_BALLOT | F_LEADER | F_HAPPY | F_DECIDED)                   \
     M(HEARTBEAT_REPLY, heartbeat_reply,                                                            \
@@ -67,32 +67,35 @@ struct paxos_message {
     uint16_t from;  // node
     uint16_t to;    // node
     uint64_t boot;  // boot_count of the sender's run
-    uint64_t round; // HEARTBEAT*: of the sender of the heartbeat; READ_*: see reads.c
+    uint64_t round; // HEARTBEAT*: the round of the heartbeat's sender; READ_*: see reads.c
     struct ballot
-        ballot; // the message belongs to it; HEARTBEAT*: that the sender leads or campaigns in
-    struct ballot leader;     // highest ballot that the sender holds for the leader's
+        ballot; // the message's ballot; HEARTBEAT*: the one that the sender leads or campaigns in
+    struct ballot leader;     // the ballot of the sender's leader
     struct ballot promised;   // highest ballot that the sender has promised
-    struct ballot log_ballot; // of the sender's log
-    paxos_slot slot;          // keep (ACCEPT_SYNC), previous slot (ACCEPT, ENTRIES, LEARN), first
-                              // wanted (FETCH), index (READ_REPLY)
+    struct ballot log_ballot; // ballot of the sender's log
+    // Last slot to keep (ACCEPT_SYNC), previous slot (ACCEPT, ENTRIES, LEARN), first slot wanted
+    // (FETCH), executed slot (NACK), read index (READ_REPLY).
+    paxos_slot slot;
     struct hash128 hash; // chain hash at slot; at last (PROMISE, ACCEPTED); at decided (DECIDE)
     paxos_slot last;     // last slot of the sender's log; last wanted (FETCH)
-    paxos_slot decided;  // known decided by the sender
-    bool happy;          // the sender sees a leader that it is content with
-    struct paxos_health health;  // of the sender; flush.waiting_us UINT64_MAX: it could not lead
-    uint32_t entry_count;        // entries slot + 1 .. slot + entry_count
+    paxos_slot decided;  // highest slot that the sender knows is decided
+    bool happy;          // the sender accepts a leader, which may be itself
+    struct paxos_health health; // the sender's; flush.waiting_us is UINT64_MAX if it could not lead
+    uint32_t entry_count;       // entries slot + 1 .. slot + entry_count
     const struct entry *entries; // incoming only; NULL when entry_count is 0
 };
 
-// "ACCEPT_SYNC" etc., for logs.
+// Returns "ACCEPT_SYNC" etc., for logs.
 const char *paxos_message_name(uint8_t type);
 
-// Appends the encoding: fields, then a checksum over everything. `entry_of` gives the entries.
+// Appends the encoded message: its fields, then a checksum of all of them. `entry_of` supplies the
+// entries.
 void paxos_message_encode(struct buffer *into, const struct paxos_message *message,
                           const struct entry *(*entry_of)(const void *context, paxos_slot slot),
                           const void *context);
-// Decodes exactly `length` bytes. Entries' chain hashes are checked against each other and, with
-// F_HASH, against the message's hash. On success *message owns its entries: message_release.
-// Errors: CORRUPT; then nothing is owned.
+// Decodes exactly `length` bytes. Checks the entries' chain hashes against each other and, with
+// F_HASH, against the message's hash.
+// On success `*message` owns its entries until message_release.
+// Errors: CORRUPT; there is then nothing to release.
 enum error paxos_message_decode(const void *data, size_t length, struct paxos_message *message);
 void paxos_message_release(struct paxos_message *message);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The step function: one input in, one output out. Durability comes back as PERSISTED(sequence) and
-// is matched by sequence, never by slot: a slot may be written again in a later ballot while an
-// older write of it is still in flight. What a sequence makes true stands in its note.
+// The step function: one input, one output. The driver reports durability with PERSISTED(sequence).
+// Writes are matched by sequence, never by slot, because a later ballot may rewrite a slot while an
+// older write of it is still in flight. The note of a sequence says what becomes durable with it.
 #include "paxos/core.h"
 
 #include <stdlib.h>
@@ -20,7 +20,7 @@ struct paxos *paxos_new(const struct paxos_config *config)
         paxos->config.window = PAXOS_WINDOW;
     if (config->retain == 0 || config->retain > LOG_RETAINED_MAX)
         paxos->config.retain = LOG_RETAINED_MAX;
-    paxos->reads.number = config->boot << 32; // no answer to an earlier run fits
+    paxos->reads.number = config->boot << 32; // never matches an answer to an earlier run
     paxos->election.round = (config->boot << 32) + ROUNDS_KEPT;
     paxos__begin_epoch(paxos, &config->founders);
     paxos_log_init(&paxos->log, 0, (struct hash128){0});
@@ -35,7 +35,7 @@ void paxos_free(struct paxos *paxos)
     free(paxos);
 }
 
-// ---- Output --------------------------------------------------------------------------------------
+// ---- Output -------------------------------------------------------------------------------------
 
 bool paxos__may_persist(const struct paxos *paxos)
 {
@@ -106,9 +106,9 @@ void paxos__fault(struct paxos *paxos, enum paxos_fault fault)
         paxos->step.output->fault = fault;
 }
 
-// ---- The log -------------------------------------------------------------------------------------
+// ---- The log ------------------------------------------------------------------------------------
 
-// What the next epoch is, if this is the last entry of the present one.
+// Notes the next epoch's voters if `entry` is the last one of this epoch.
 static void note_end(struct paxos *paxos, const struct entry *entry)
 {
     ASSERT(!paxos__is_sealed(paxos) && entry->epoch == paxos->members.epoch);
@@ -128,8 +128,8 @@ void paxos__append(struct paxos *paxos, const struct entry *entry)
     paxos__record(paxos, RECORD_APPEND)->entry = *entry;
 }
 
-// Records that are on their way to the disk still name the old tail. When they arrive the slots hold other
-// entries, so what they make durable ends where both logs part.
+// Outstanding journal writes still contain the old tail. When they complete, those slots hold other
+// entries, so the writes count only up to `slot`.
 void paxos__truncate(struct paxos *paxos, paxos_slot slot)
 {
     ASSERT(slot >= paxos->decided);
@@ -154,7 +154,8 @@ void paxos__learn_decided(struct paxos *paxos, paxos_slot slot)
         paxos->decided = slot;
 }
 
-// The INSTALL is durable: the checkpoint takes the place of what was to be executed up to it.
+// Once the INSTALL record is durable, passes the checkpoint to the driver. It replaces the
+// execution of all slots up to its own.
 static void hand_out_checkpoint(struct paxos *paxos)
 {
     if (paxos->execution.install_sequence == 0 ||
@@ -165,8 +166,9 @@ static void hand_out_checkpoint(struct paxos *paxos)
     paxos->step.output->install = paxos->execution.handed_out = paxos->execution.checkpoint.slot;
 }
 
-// Hands out what is decided, durable and not yet handed out. What is executed may be in a checkpoint at
-// once, so the promise of the ballot in which it is known must be durable before: see LEARN.
+// Passes newly decided and durable slots to the driver for execution. An executed slot may enter a
+// checkpoint immediately, so the promise of the ballot in which it was learned must be durable
+// first (see LEARN).
 static void execute(struct paxos *paxos)
 {
     paxos_slot to = paxos->decided < paxos->durable.last ? paxos->decided : paxos->durable.last;
@@ -181,9 +183,9 @@ static void execute(struct paxos *paxos)
     paxos->execution.handed_out = to;
 }
 
-// ---- Inputs --------------------------------------------------------------------------------------
+// ---- Inputs -------------------------------------------------------------------------------------
 
-// Completes one note; true when it accepted entries in the ballot that still stands.
+// Applies one note. Returns true if it accepted entries in the ballot that is still promised.
 static bool complete(struct paxos *paxos, const struct persist_note *note)
 {
     ASSERT(note->last <= paxos->log.last);
@@ -216,7 +218,7 @@ static void on_persisted(struct paxos *paxos, uint64_t sequence)
     paxos__ask_for_dropped(paxos);
 }
 
-// Only others need what was executed.
+// Only peers need executed entries.
 size_t paxos__retained(const struct paxos *paxos)
 {
     return paxos->peer_count == 0 ? 0 : paxos->config.retain;
@@ -227,13 +229,14 @@ static void on_applied(struct paxos *paxos, paxos_slot slot)
     ASSERT(slot > paxos->execution.done && slot <= paxos->execution.handed_out);
     paxos->execution.done = slot;
     if (slot <= paxos->log.applied)
-        return; // what a checkpoint will replace, or the checkpoint
+        return; // a checkpoint covers this slot
     paxos_log_advance(&paxos->log, slot, paxos__retained(paxos));
     paxos__start_ballot(paxos);
     paxos__ask_for_dropped(paxos);
 }
 
-// A log that a ballot has synchronised holds all that was decided below that ballot. Requires a message of this epoch.
+// A log that a ballot has synchronised holds everything decided in lower ballots. Requires a
+// message of this epoch.
 static bool lacks_decided(const struct paxos *paxos, const struct paxos_message *claim)
 {
     return ballot_less(paxos->acceptor.promised, claim->log_ballot) && claim->last < paxos->decided;
@@ -386,7 +389,7 @@ static void check_leader(const struct paxos *paxos)
     }
 }
 
-// A role that has ended leaves nothing under way.
+// No operation of a role remains in progress after the role has ended.
 static void check_roles(const struct paxos *paxos)
 {
     bool leads = paxos->role == PAXOS_LEADER, campaigns = paxos->role == PAXOS_CANDIDATE;
@@ -412,7 +415,8 @@ static void check_durable(const struct paxos *paxos)
     ASSERT(!ballot_less(durable->promised, durable->log_ballot));
 }
 
-// What no step takes back, nor keeps from the journal: others have been told, or will be.
+// No step lowers the promise or the decided slot, or changes promise or log without a record,
+// because other nodes rely on them.
 static void check_progress(const struct paxos *paxos, const struct paxos_output *output)
 {
     const struct paxos_scalars *before = &output->scalars;
@@ -441,7 +445,7 @@ void paxos_step(struct paxos *paxos, const struct paxos_input *input, struct pax
     if (output->record_count > 0) {
         paxos__note(paxos)->last = paxos->log.last;
         paxos__note(paxos)->log_ballot = paxos->acceptor.log_ballot;
-        // LEARN raises the promise too, and a follower repeats only a promise that is durable.
+        // LEARN also raises the promise, and a follower repeats a promise only once it is durable.
         paxos__note(paxos)->highest_promise = paxos->acceptor.promised;
     }
     output->role_changed = role != paxos->role || leader != paxos->leader ||
@@ -455,20 +459,21 @@ void paxos_step(struct paxos *paxos, const struct paxos_input *input, struct pax
     paxos__check(paxos);
 }
 
-// ---- Looking in ----------------------------------------------------------------------------------
+// ---- Status -------------------------------------------------------------------------------------
 
 const struct entry *paxos_entry(const struct paxos *paxos, paxos_slot slot)
 {
     return paxos_log_entry(&paxos->log, slot);
 }
 
-// A follower that hears nothing of its leader does not rely on it.
+// A follower reports no leader while it does not accept one.
 static uint16_t working_leader(const struct paxos *paxos)
 {
     return paxos->role == PAXOS_FOLLOWER && !paxos->election.happy ? 0 : paxos->leader;
 }
 
-// Nobody else can lead or decide in the epoch of a single voter: it needs no round of heartbeats to know so.
+// In an epoch with a single voter, no other node can lead or decide, so the leader needs no
+// heartbeats as confirmation.
 static bool needs_nobody(const struct paxos *paxos)
 {
     return paxos->role == PAXOS_LEADER && paxos->quorum == 1 && paxos->leadership.start_slot != 0 &&

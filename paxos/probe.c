@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether what an idle leader proposed would still arrive. Heartbeats do not tell, since they have a
-// connection of their own; and where the other one is broken in both directions, nothing that followers
-// forward comes here and shows it. So now and then a leader without anything undecided asks for the vote that
-// it has: an ACCEPT without entries.
+// Checks that an idle leader's proposals would still arrive. Heartbeats do not show this, because
+// they have their own connection. If the other connection is broken in both directions, forwarded
+// commands do not arrive either, so the leader stays idle and never notices. A leader without
+// undecided entries therefore sends an empty ACCEPT at intervals, and expects the same votes again.
 #include "paxos/core.h"
 
-enum { PROBE_HEARTBEATS = 5 }; // between questions
+enum { PROBE_HEARTBEATS = 5 }; // heartbeats between probes
 
-// Whoever is level and lives owes an answer; who catches up is awaited elsewhere.
+// Whether `peer` must reply to a probe: it is a live voter that has caught up. watch_gain handles
+// the others.
 static bool owes(const struct paxos *paxos, const struct peer *peer)
 {
     return peer->voter && peer->match == paxos->log.last &&
@@ -33,7 +34,8 @@ static size_t ask(struct paxos *paxos)
     return asked;
 }
 
-// A quorum is not level, so nothing can be decided until somebody is. What he lacks may not reach him.
+// No quorum has caught up, so nothing can be decided. Tracks the voters' progress, because the
+// missing entries may not be reaching them.
 static void watch_gain(struct paxos *paxos)
 {
     uint64_t gained = 0;
@@ -50,7 +52,7 @@ static void watch_gain(struct paxos *paxos)
 void paxos__probe_tick(struct paxos *paxos)
 {
     if (paxos->role != PAXOS_LEADER || paxos->log.last > paxos->decided) {
-        paxos->probe.began_us = paxos->probe.gained_us = 0; // votes are awaited, or nothing is
+        paxos->probe.began_us = paxos->probe.gained_us = 0; // no probe is needed
         return;
     }
     if (paxos->step.now_us < paxos->probe.asked_us + PROBE_HEARTBEATS * paxos->config.heartbeat_us)

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Phase 1 of this node's own ballot: promise, prepare, adopt the best log of a quorum, lead.
 //
-// The promise to itself counts only when its record is durable; it comes back through
-// PAXOS_PERSISTED like everybody else's.
+// The node's own promise counts only when its record is durable. Like every promise, it waits for
+// PAXOS_PERSISTED.
 #include "base/assert.h"
 #include "paxos/core.h"
 
-enum { FETCH_HEARTBEATS = 3 }; // that the entries of another node may take
+enum { FETCH_HEARTBEATS = 3 }; // timeout for fetching entries from another node
 
 static uint64_t larger(uint64_t a, uint64_t b)
 {
@@ -26,7 +26,7 @@ void paxos__step_down(struct paxos *paxos)
     paxos__fail_reads(paxos);
 }
 
-// A node never leads a ballot that it may have promised before: the round is above every one that it
+// A node never leads a ballot that it may have promised before. The new round is above all that it
 // has seen, and the promise is durable before anything else happens in the ballot.
 void paxos__campaign(struct paxos *paxos)
 {
@@ -74,11 +74,11 @@ static void ask_for_promises(struct paxos *paxos)
     }
 }
 
-// ---- Adoption ------------------------------------------------------------------------------------
+// ---- Adoption -----------------------------------------------------------------------------------
 
-// The first entry of the ballot. When the adopted log fills the window it has to wait until some of it
-// is decided and executed; until then the ballot proposes and serves nothing. Behind the last entry of an epoch there
-// is none: the ballot only gets that decided.
+// Appends the ballot's first entry. If the adopted log fills the window, this must wait until part
+// of it is decided and executed; until then the leader proposes and serves nothing. If the adopted
+// log ends its epoch, there is no first entry: the ballot only gets that log decided.
 void paxos__start_ballot(struct paxos *paxos)
 {
     if (paxos->role != PAXOS_LEADER || paxos->leadership.start_slot != 0 ||
@@ -112,9 +112,9 @@ static void become_leader(struct paxos *paxos, struct ballot from_ballot)
     }
 }
 
-// The ballot's log is what the best claim of a quorum holds, and then the first entry of its own. SYNC
-// and all entries are one unit, so log_ballot never names a ballot whose adopted log is not wholly
-// here. entries: what is to follow keep.
+// The ballot's log is that of the best claim in a quorum, followed by the ballot's first entry. The
+// SYNC record and all entries are one unit, so log_ballot never names a ballot whose adopted log is
+// incomplete here. `entries` follow slot `keep`.
 static void adopt(struct paxos *paxos, struct ballot from_ballot, paxos_slot keep,
                   const struct entry *entries, uint32_t count)
 {
@@ -168,7 +168,8 @@ static const struct peer *best_promise(const struct paxos *paxos)
     return best;
 }
 
-// How many voters have promised our ballot; *decided gets the highest slot that one of them knows.
+// Returns how many voters have promised our ballot. Sets `*decided` to the highest decided slot
+// among them.
 static size_t count_promises(const struct paxos *paxos, paxos_slot *decided)
 {
     size_t count = 1;
@@ -185,7 +186,8 @@ static size_t count_promises(const struct paxos *paxos, paxos_slot *decided)
     return count;
 }
 
-// The winner is too far ahead to be caught up with: it has to lead, we learn from it.
+// The node with the best claim is too far ahead to fetch from. Asks it to lead instead, and steps
+// down.
 static void forfeit(struct paxos *paxos)
 {
     ASSERT(paxos->candidacy.fetching_from != 0);
@@ -198,8 +200,8 @@ static void forfeit(struct paxos *paxos)
     paxos->election.happy = false;
 }
 
-// With the promises of a quorum nobody in a lower ballot decides anything any more, and the best claim among
-// them holds all that was decided. So the choice is made once: whoever promises later changes nothing.
+// Once a quorum has promised, no lower ballot can decide anything, and the best claim in that
+// quorum holds all decided entries. So the log is chosen once: later promises change nothing.
 static void try_to_lead(struct paxos *paxos)
 {
     paxos_slot decided;
@@ -245,7 +247,7 @@ void paxos__on_promise(struct paxos *paxos, const struct paxos_message *message)
     if (paxos->role == PAXOS_FOLLOWER || !ballot_equal(message->ballot, paxos->own))
         return;
     if (paxos->role == PAXOS_CANDIDATE && peer->promised)
-        return; // what it promised first is true, and chosen from already
+        return; // its first promise stays valid, and may already be chosen
     bool same = peer->promised && ballot_equal(peer->log_ballot, message->log_ballot) &&
                 peer->last == message->last && peer->decided == message->decided;
     peer->promised = true;
@@ -256,11 +258,11 @@ void paxos__on_promise(struct paxos *paxos, const struct paxos_message *message)
     if (paxos->role == PAXOS_CANDIDATE)
         try_to_lead(paxos);
     else if ((!same && !peer->synced) || paxos__is_overdue(paxos, peer))
-        paxos__sync_peer(paxos, peer); // the same again would only go in a circle: the tick does it
+        paxos__sync_peer(paxos, peer); // an immediate repeat would loop; the tick resends
 }
 
-// Whether the winner's entries lead from our log to exactly what it promised; *same gets how many of
-// them we have.
+// Whether the winner's entries extend our log to exactly the log that it promised. Sets `*same` to
+// how many of them we already hold.
 static bool completes(const struct paxos *paxos, const struct paxos_message *message,
                       uint32_t *same)
 {
@@ -282,7 +284,7 @@ static bool completes(const struct paxos *paxos, const struct paxos_message *mes
     return true;
 }
 
-// What it would have as undecided must fit into one message to each follower.
+// The undecided part of the adopted log must fit into one message to each follower.
 static bool is_too_much(const struct paxos *paxos, const struct paxos_message *message,
                         uint32_t same)
 {
@@ -321,7 +323,7 @@ void paxos__on_entries(struct paxos *paxos, const struct paxos_message *message)
                          paxos->candidacy.fetching_hash));
 }
 
-// ---- Being overtaken, giving way -------------------------------------------------------------------
+// ---- Preemption and handover --------------------------------------------------------------------
 
 void paxos__on_reject(struct paxos *paxos, const struct paxos_message *message)
 {
@@ -355,7 +357,7 @@ void paxos__on_nack(struct paxos *paxos, const struct paxos_message *message)
     bool same = peer->log_ballot.round == 0 && peer->decided == message->decided &&
                 peer->last == message->last && peer->refused_at == message->slot;
     if (same && !paxos__is_overdue(paxos, peer))
-        return; // what it lacks is on its way
+        return; // the missing entries are in flight
     peer->decided = message->decided;
     peer->last = message->last;
     peer->refused_at = message->slot;
@@ -363,7 +365,8 @@ void paxos__on_nack(struct paxos *paxos, const struct paxos_message *message)
     paxos__sync_peer(paxos, peer);
 }
 
-// Who does not give what it promised may be dead: another quorum will do.
+// The node that should send its entries may be dead. Drops its promise, so that another quorum can
+// be used.
 static void give_up_fetching(struct paxos *paxos)
 {
     paxos__peer(paxos, paxos->candidacy.fetching_from)->promised = false;
@@ -384,7 +387,8 @@ void paxos__proposer_tick(struct paxos *paxos)
     if (paxos->role != PAXOS_CANDIDATE || !ballot_equal(paxos->durable.promised, paxos->own) ||
         paxos->step.now_us < paxos->candidacy.asked_us + paxos->config.heartbeat_us / 2)
         return;
-    // To ask again would fill a slow link with the same. Who has it all needs nothing.
+    // A second FETCH would fill a slow link with duplicates. The node that has the entries can lead
+    // without any transfer.
     if (paxos->candidacy.fetching_from != 0 &&
         paxos->step.now_us >
             paxos->candidacy.fetching_since_us + FETCH_HEARTBEATS * paxos->config.heartbeat_us) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Linearizable reads (ReadIndex): the leader notes how far the log is decided, makes sure in one round
-// that it still leads, and answers with that slot; whoever has executed it may look. A round serves
-// every read that came before it began. No clock is trusted.
+// Linearizable reads (ReadIndex). The leader notes its decided slot, confirms in one round that it
+// still leads, and replies with that slot. A node may serve the read once it has executed the slot.
+// A round serves the reads that arrived before it began. Correctness does not depend on clocks.
 //
-// The first entry of the ballot must be part of it: only then does the leader know all that was
-// decided before.
+// The slot is at least that of the ballot's first entry, because only that entry covers all earlier
+// decisions.
 #include "base/assert.h"
 #include "paxos/core.h"
 
@@ -79,8 +79,9 @@ static void start_check(struct paxos *paxos)
         send_check(paxos);
 }
 
-// Where the question goes: a later one of the same node takes the place of one that waits for its round, since
-// its answer serves both. So whoever repeats himself takes no room of others.
+// Returns where to store a request of `node`. It replaces a request of the same node that waits for
+// the next round, because one answer serves both. Repeated requests therefore displace no other
+// node.
 static struct read *place_for(struct paxos *paxos, uint16_t node)
 {
     size_t at = paxos->reads.covered;
@@ -168,8 +169,8 @@ void paxos__on_read_ack(struct paxos *paxos, const struct paxos_message *message
     start_check(paxos);
 }
 
-// Our own reads fail: they are asked again of the next leader, under new numbers. Those of others time
-// out there.
+// This node's reads fail, and the driver asks the next leader under new numbers. The reads of other
+// nodes time out on those nodes.
 void paxos__fail_reads(struct paxos *paxos)
 {
     paxos->reads.count = paxos->reads.covered = 0;

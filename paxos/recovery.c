@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// From journal to acceptor: the records of a crashed run, one flush group after the other, rebuild
-// the scalars and the suffix of the log. Only what the groups' decided marks cover is executed; an
-// undecided tail waits for a leader, who may still replace it.
+// Rebuilds the acceptor from the journal. The records, one flush group at a time, restore the
+// scalars and the suffix of the log. Only slots that the groups' decided marks cover are executed.
+// An undecided tail waits for a leader, which may still replace it.
 #include <inttypes.h>
 
 #include "base/assert.h"
 #include "paxos/core.h"
 
-// Who votes where the journal begins. The voters of an epoch that the checkpoint has left behind are not known, nor
-// needed: nobody acts before the end of the journal.
+// Sets the voters for the start of the journal. Those of epochs before the checkpoint's are
+// unknown, and not needed, because the node takes no action until recovery ends.
 static bool recover_members(struct paxos *paxos, const struct paxos_scalars *scalars)
 {
     struct paxos_members members = paxos->execution.checkpoint.members;
@@ -54,9 +54,9 @@ enum error paxos_recover_start(struct paxos *paxos, const struct paxos_scalars *
     return ERROR_OK;
 }
 
-// The state that execution goes on from must be the log's state at that slot. Asked when the first
-// entry above it is executed and at the end; not earlier, because an undecided entry at that slot
-// may have been replaced later in the journal.
+// The checkpoint must match the log at its slot. This is checked when entries above it are
+// executed, and at the end. Checking earlier would be wrong: later records may replace an undecided
+// entry at that slot.
 static enum error check_checkpoint(const struct paxos *paxos, struct failure *failure)
 {
     if (hash128_equal(paxos->recovery.covered_hash, paxos->execution.checkpoint.hash))
@@ -65,7 +65,7 @@ static enum error check_checkpoint(const struct paxos *paxos, struct failure *fa
                        paxos->execution.checkpoint.slot);
 }
 
-// An entry that the checkpoint already holds: only the chain is followed.
+// For an entry that the checkpoint already holds, only the hash chain advances.
 static void recover_covered(struct paxos *paxos, const struct entry *entry)
 {
     paxos_log_init(&paxos->log, entry->slot, entry->hash);
@@ -73,7 +73,8 @@ static void recover_covered(struct paxos *paxos, const struct entry *entry)
         paxos->recovery.covered_hash = entry->hash;
 }
 
-// Notes the voters of the next epoch. False if the entry is of another one, or behind the last of this one.
+// Notes the next epoch's voters if `entry` names them. Returns false if the entry belongs to
+// another epoch, follows the last entry of this one, or is malformed.
 static bool recover_end_of_epoch(struct paxos *paxos, const struct entry *entry)
 {
     const struct blob *value = entry->value;
@@ -112,7 +113,7 @@ static enum error recover_append(struct paxos *paxos, const struct entry *entry,
     return ERROR_OK;
 }
 
-// SYNC and LEARN: the log is kept up to a slot, the entries that follow replace the rest.
+// SYNC and LEARN: keeps the log up to the record's slot. The entries that follow replace the rest.
 static enum error recover_cut(struct paxos *paxos, const struct paxos_record *record,
                               struct failure *failure)
 {
@@ -160,7 +161,7 @@ static enum error recover_learn(struct paxos *paxos, const struct paxos_record *
     return recover_cut(paxos, record, failure);
 }
 
-// A checkpoint leads straight into the epoch in which it stands.
+// An installed checkpoint moves the node directly into the checkpoint's epoch.
 static bool recover_jump(struct paxos *paxos, uint64_t epoch)
 {
     const struct paxos_members *known = &paxos->execution.checkpoint.members;
@@ -174,7 +175,8 @@ static bool recover_jump(struct paxos *paxos, uint64_t epoch)
     return true;
 }
 
-// The log went on from a checkpoint, which must be what the state was loaded from, or older.
+// The log restarted from an installed checkpoint. The state must have been loaded from that
+// checkpoint or a newer one.
 static enum error recover_install(struct paxos *paxos, const struct paxos_record *record,
                                   struct failure *failure)
 {
@@ -215,7 +217,8 @@ static enum error recover_promise(struct paxos *paxos, const struct paxos_record
     return ERROR_OK;
 }
 
-// The log ends with the last entry of its epoch, and that is decided: by a record of the next one, or by the mark.
+// Enters the next epoch. The log ends with the last entry of this one, and a record of the next
+// epoch or the decided mark shows that it is decided.
 static void recover_next_epoch(struct paxos *paxos)
 {
     const struct paxos_members *known = &paxos->execution.checkpoint.members;

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Phase 2 of this node's own ballot: propose, bring every follower to the same log, count durable
-// votes, decide. Accepts are pipelined; acknowledgements are cumulative.
+// Phase 2 of this node's own ballot: propose, synchronise every follower's log, count durable
+// votes, decide. Accepts are pipelined, and acknowledgements are cumulative.
 #include "base/assert.h"
 #include "paxos/core.h"
 
 enum {
-    ACCEPT_BYTES = 1 << 20, // an ACCEPT ends behind the entry that passes this
-    LEARN_BYTES = 6 << 20,  // likewise: who is taught must gain on a log that grows meanwhile
-    ENTRIES_PATIENCE = 5,   // times config.retransmit_us, for an acknowledgement
-    FLUSHES = 2,            // that it may take as well: one may have begun before
+    ACCEPT_BYTES = 1 << 20, // an ACCEPT ends with the entry that reaches this size
+    LEARN_BYTES = 6 << 20,  // the same for LEARN; larger, to outpace a growing log
+    ENTRIES_PATIENCE = 5,   // timeout for a vote, in units of config.retransmit_us
+    FLUSHES = 2,            // flushes that a vote may take: one may already be running
     FLUSHES_MAX_US = 10000000,
     WALL_AHEAD_MAX_MS = 60000,
 };
 
-// ---- Proposing -----------------------------------------------------------------------------------
+// ---- Proposing ----------------------------------------------------------------------------------
 
-// Wall time is for people. A clock that was set back a little does not show, nor do two leaders whose clocks
-// differ a little; but one that was years ahead for a moment does not date everything that follows.
+// Wall time is only for display. Small steps backwards are hidden, whether a clock was set back or
+// two leaders' clocks differ. Large ones are not, so that a clock that was briefly years ahead does
+// not affect all later entries.
 static uint64_t wall_time(const struct paxos *paxos)
 {
     uint64_t clock_ms = paxos->step.wall_ms, last_ms = paxos->wall_ms;
@@ -24,9 +25,9 @@ static uint64_t wall_time(const struct paxos *paxos)
     return last_ms > clock_ms && last_ms - clock_ms <= WALL_AHEAD_MAX_MS ? last_ms : clock_ms;
 }
 
-// Time of the next entry: where the log's time stood when this node became leader, plus what has
-// passed since. So the log's time stands still between leaders and never runs faster than a clock,
-// but for entries of the same microsecond.
+// Sets the times of the next entry. Its log time is the log's time when this node became leader,
+// plus the time since then. Log time therefore stops between leaders and never runs faster than a
+// clock, except for entries within the same microsecond.
 static void stamp(const struct paxos *paxos, struct entry *entry)
 {
     uint64_t time_us =
@@ -81,7 +82,7 @@ void paxos__propose(struct paxos *paxos, struct blob *value)
     paxos__send_to_synced(paxos);
 }
 
-// The newest entry goes to every follower that has been sent all before it.
+// Sends the newest entry to every follower that has been sent all earlier ones.
 void paxos__send_to_synced(struct paxos *paxos)
 {
     for (size_t i = 0; i < paxos->peer_count; i++) {
@@ -90,10 +91,10 @@ void paxos__send_to_synced(struct paxos *paxos)
     }
 }
 
-// ---- Followers -----------------------------------------------------------------------------------
+// ---- Followers ----------------------------------------------------------------------------------
 
-// Entries from `from` on that go into one message, which ends behind the one that passes `most` bytes, and with its
-// epoch.
+// Counts the entries from `from` on that go into one message. The message ends with the entry that
+// reaches `most` bytes, or with the last entry of an epoch.
 static uint32_t count_entries(const struct paxos *paxos, paxos_slot from, paxos_slot to,
                               size_t most)
 {
@@ -109,7 +110,8 @@ static uint32_t count_entries(const struct paxos *paxos, paxos_slot from, paxos_
     return count;
 }
 
-// The output has room for every follower. With room for one, only that one would ever catch up.
+// Asks the driver to send older entries. The output has room for every follower: with room for one,
+// only that one would ever catch up.
 static void ask_driver(struct paxos *paxos, uint16_t node, paxos_slot from)
 {
     struct paxos_output *output = paxos->step.output;
@@ -139,7 +141,7 @@ size_t paxos__teach(struct paxos *paxos, uint16_t node, paxos_slot after)
     return paxos_log_bytes(&paxos->log, after, after + message->entry_count);
 }
 
-// Whoever answers makes durable first what he was sent.
+// Returns the time allowed for the peer's flushes: it makes entries durable before it replies.
 static uint64_t flushes_us(const struct peer *peer)
 {
     uint64_t usual_us = FLUSHES * peer->health.flush.usual_us;
@@ -147,8 +149,8 @@ static uint64_t flushes_us(const struct peer *peer)
     return usual_us < FLUSHES_MAX_US ? usual_us : FLUSHES_MAX_US;
 }
 
-// The answer to so many bytes is awaited from now on. They are seldom lost but may take long, and to send
-// them again would make it longer.
+// Starts the timeout for the reply to `bytes` bytes. Messages are rarely lost but may take long,
+// and resending would slow them further.
 static void await(const struct paxos *paxos, struct peer *peer, uint64_t heartbeats, size_t bytes)
 {
     peer->heard_us = paxos->step.now_us;
@@ -166,7 +168,8 @@ bool paxos__is_overdue(const struct paxos *paxos, const struct peer *peer)
     return paxos->step.now_us >= due_us(peer);
 }
 
-// The follower is too far behind for our ballot: decided entries first, from memory or by the driver.
+// The follower is too far behind to join our ballot. Sends it decided entries first, from memory or
+// through the driver.
 static void teach(struct paxos *paxos, struct peer *peer)
 {
     peer->synced = false;
@@ -184,8 +187,9 @@ static paxos_slot shared_with(const struct paxos *paxos, const struct peer *peer
     return 0;
 }
 
-// What the follower may keep: what it knows decided, and its whole log if it is ours, or what it shares
-// with the log that we adopted; and its vote, since what it said last may have been overtaken by it.
+// Returns the last slot that the follower may keep. That is its whole log if the log is of our
+// ballot, or else the part that it shares with the adopted log. It is at least the follower's
+// decided slot, and at least its vote, which may have overtaken its last report.
 static paxos_slot may_keep(const struct paxos *paxos, const struct peer *peer)
 {
     paxos_slot keep = shared_with(paxos, peer);
@@ -202,8 +206,8 @@ static paxos_slot lower(paxos_slot a, paxos_slot b)
     return a < b ? a : b;
 }
 
-// The log that the ballot adopted must come as a whole with it, or something decided before could be missing
-// from the follower's claim. What was appended since may follow later.
+// ACCEPT_SYNC must complete the whole adopted log. Otherwise the follower's claim could lack
+// entries decided in earlier ballots. Entries appended since the adoption may follow later.
 void paxos__sync_peer(struct paxos *paxos, struct peer *peer)
 {
     paxos_slot keep = may_keep(paxos, peer);
@@ -234,7 +238,7 @@ void paxos__sync_peer(struct paxos *paxos, struct peer *peer)
     peer->next = end + 1;
 }
 
-// Of entries up to `last` that were not acknowledged.
+// Returns the bytes of the unacknowledged values up to `last`.
 static size_t unacknowledged(const struct paxos *paxos, const struct peer *peer, paxos_slot last)
 {
     paxos_slot after = peer->match;
@@ -288,7 +292,7 @@ void paxos__on_prepare_request(struct paxos *paxos, const struct paxos_message *
     struct peer *peer = paxos__peer(paxos, message->from);
 
     if (paxos->role == PAXOS_FOLLOWER || ballot_less(paxos->durable.promised, paxos->own))
-        return; // the ballot is not even ours to use before its promise is durable
+        return; // a ballot must not be used before its promise is durable
     if (ballot_less(paxos->own, message->promised)) {
         paxos__preempted(paxos, message->promised);
         return;
@@ -296,7 +300,7 @@ void paxos__on_prepare_request(struct paxos *paxos, const struct paxos_message *
     if (paxos->role == PAXOS_LEADER && ballot_equal(message->promised, paxos->own) &&
         ballot_equal(message->log_ballot, paxos->own) && message->last <= paxos->log.last) {
         if (peer->synced && message->last + 1 < peer->next && !paxos__is_overdue(paxos, peer))
-            return; // what it lacks is on its way
+            return; // the missing entries are in flight
         peer->promised = peer->synced = true;
         peer->decided = message->decided;
         peer->last = message->last;
@@ -306,7 +310,7 @@ void paxos__on_prepare_request(struct paxos *paxos, const struct paxos_message *
         return;
     }
     if (paxos->role == PAXOS_LEADER && peer->synced && !paxos__is_overdue(paxos, peer))
-        return; // the log of our ballot is on its way
+        return; // our ACCEPT_SYNC is in flight
     struct paxos_message *prepare = paxos__message(paxos, peer->node, MESSAGE_PREPARE, paxos->own);
     if (prepare == NULL)
         return;
@@ -315,9 +319,9 @@ void paxos__on_prepare_request(struct paxos *paxos, const struct paxos_message *
     prepare->decided = paxos->decided;
 }
 
-// ---- Votes ---------------------------------------------------------------------------------------
+// ---- Votes --------------------------------------------------------------------------------------
 
-// The highest slot that a quorum of voters holds durably in our ballot.
+// Returns the highest slot that a quorum of voters holds durably in our ballot.
 static paxos_slot quorum_match(const struct paxos *paxos)
 {
     paxos_slot matches[PAXOS_VOTERS_MAX];
@@ -342,7 +346,7 @@ static void tell_decided(struct paxos *paxos)
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (!peer->synced || peer->match == 0 || peer->next <= paxos->decided)
-            continue; // who is behind is told with the entries
+            continue; // a lagging follower gets the decided slot with the entries
         struct paxos_message *message =
             paxos__message(paxos, peer->node, MESSAGE_DECIDE, paxos->own);
         if (message == NULL)
@@ -352,8 +356,9 @@ static void tell_decided(struct paxos *paxos)
     }
 }
 
-// No other rule decides. A vote covers everything below it in the log of this ballot, so entries of earlier
-// ballots need no rule of their own: the first decision covers the adopted log.
+// This is the only rule that decides slots. A vote covers all lower slots in the log of this
+// ballot, so entries of earlier ballots need no special rule: the first decision covers the adopted
+// log.
 void paxos__decide(struct paxos *paxos)
 {
     paxos_slot slot = quorum_match(paxos);
@@ -366,9 +371,10 @@ void paxos__decide(struct paxos *paxos)
     tell_decided(paxos);
 }
 
-// ---- Handing over ---------------------------------------------------------------------------------
+// ---- Handover -----------------------------------------------------------------------------------
 
-// The first voter that is level, or the one that is to lead, is told to campaign. Spares cannot be.
+// Asks the named voter, or else the first one, to campaign if it has caught up. Spares are never
+// asked.
 static void hand_over(struct paxos *paxos)
 {
     struct leadership *leadership = &paxos->leadership;
@@ -388,7 +394,8 @@ static void hand_over(struct paxos *paxos)
     }
 }
 
-// Whether it was sent everything, so that only its answers are awaited.
+// Whether leadership can be handed to `node`: it is a voter that has been sent all entries, and no
+// other handover is in progress.
 static bool can_inherit(struct paxos *paxos, uint16_t node)
 {
     const struct peer *peer = paxos__peer(paxos, node);
@@ -412,7 +419,7 @@ void paxos__transfer(struct paxos *paxos, uint16_t heir)
     hand_over(paxos);
 }
 
-// ---- Answers --------------------------------------------------------------------------------------
+// ---- Replies ------------------------------------------------------------------------------------
 
 void paxos__on_accepted(struct paxos *paxos, const struct paxos_message *message)
 {
@@ -436,14 +443,14 @@ void paxos__on_accepted(struct paxos *paxos, const struct paxos_message *message
     paxos__decide(paxos);
     paxos_slot settled = peer->match < paxos->decided ? peer->match : paxos->decided;
     if (peer->decided < settled)
-        peer->decided = settled; // or it would be taught from where it once was, for ever
+        peer->decided = settled; // otherwise catch-up would always start from a stale slot
     if (peer->next <= paxos->log.last)
         paxos__send_entries(paxos, peer);
     if (paxos->leadership.transferring)
         hand_over(paxos);
 }
 
-// ---- Sending again ----------------------------------------------------------------------------------
+// ---- Resending ----------------------------------------------------------------------------------
 
 static bool behind(const struct paxos *paxos, const struct peer *peer)
 {
@@ -493,11 +500,12 @@ void paxos__replication_peer_up(struct paxos *paxos, uint16_t node)
     paxos__replication_tick(paxos);
 }
 
-// Nothing is lost on its way before it has left, and to send it again would only make the way longer.
+// A message that is still queued here cannot be lost yet, and resending would only lengthen the
+// queue.
 void paxos__replication_peer_busy(struct paxos *paxos, uint16_t node)
 {
     struct peer *peer = paxos__peer(paxos, node);
 
-    if (peer != NULL) // not taken out meanwhile
+    if (peer != NULL) // it may have been removed
         peer->heard_us = paxos->step.now_us;
 }

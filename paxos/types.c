@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Order of ballots, the hash chain of entries, and how voters are named in one.
+// The order of ballots, the hash chain of entries, and the encoding of voters.
 #include "paxos/types.h"
 
 #include "base/bytes.h"
@@ -32,7 +32,7 @@ struct hash128 entry_hash(const struct entry *entry)
     return hash128(bytes, sizeof bytes, 0);
 }
 
-// ---- Voters --------------------------------------------------------------------------------------
+// ---- Voters -------------------------------------------------------------------------------------
 
 bool paxos_members_name(const struct paxos_members *members, uint16_t node)
 {
