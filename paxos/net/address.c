@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 enum {
-    KEEPALIVE_SECONDS = 5,      // a connection that is silent by nature is probed so often
-    NOT_SENT_BYTES = 128 << 10, // what the kernel holds of bulk beside what is under way
+    KEEPALIVE_SECONDS = 5,      // idle time before the first keepalive probe
+    NOT_SENT_BYTES = 128 << 10, // unsent bytes that the kernel holds for a bulk connection
 };
 
 union any_address {
@@ -119,9 +119,9 @@ static bool has_only_ipv6(const char *name)
     return only;
 }
 
-// A name may stand for an address that changes, as in containers, or that only this host can reach, as
-// Debian's entry of 127.0.1.1 for the host's own name: then all addresses are listened on.
-// IPv6 is used only where the name needs it, because a firewall may guard the port for IPv4 alone.
+// For a host name, listen on all addresses. The name's address may change, as in containers, or be
+// reachable only locally, like Debian's 127.0.1.1 for the host's own name. IPv6 is used only if the
+// name needs it, because a firewall may guard the port only for IPv4.
 static const char *host_to_bind(const char *host)
 {
     struct in6_addr ignored;

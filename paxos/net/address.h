@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sockets between nodes: their options, their addresses as people read them, the one that listens.
+// Sockets between nodes: their options, their addresses as text, and the listening socket.
 #pragma once
 
 #include <sys/socket.h>
@@ -9,24 +9,25 @@
 
 enum { ADDRESS_TEXT_MAX = 64 }; // bytes of an address and port as text, with NUL
 
-// "10.0.0.1:2190", "[::1]:2190".
+// Formats an address: "10.0.0.1:2190", "[::1]:2190".
 void address_text(const struct sockaddr *address, char text[ADDRESS_TEXT_MAX]);
-// Of the other end of a connection; "unknown" when it is gone already.
+// Formats the address of a connection's other end, or "unknown" if it has disconnected.
 void address_of_peer(int fd, char text[ADDRESS_TEXT_MAX]);
-// Whether a connection leads to itself: TCP makes such ones when a port is dialled that nobody
-// listens at and that is picked as the port to dial from.
+// Returns whether a socket is connected to itself. TCP does that if no process listens on the
+// dialled port, and the kernel picks the same port as the source.
 bool address_is_own(int fd);
 
-// What each connection needs: no delay, and an end when sent bytes stay unacknowledged for
-// `silence_ms`.
+// Sets the options of every connection: no delay, keepalive, and a timeout for sent bytes that stay
+// unacknowledged for `silence_ms`.
 void address_tune(int fd, uint64_t silence_ms);
-// What waits in this host's own queue does not wait behind other traffic.
+// Gives the socket priority over other traffic in this host's send queue.
 void address_tune_heartbeat(int fd);
-// For connections that carry much: the kernel takes no more than it can send soon.
+// Limits the unsent bytes that the kernel takes from a bulk connection.
 void address_tune_bulk(int fd);
 
-// Gives a listening socket that does not block, and the port it has: on that address, or on all
-// IPv4 addresses if the host is a name other than "localhost". A name that has only IPv6 addresses
-// adds all those of IPv6. Errors: IO, with a sentence that names the address.
+// Opens a non-blocking listening socket, and returns it with its port. It listens on `address`, or
+// on all IPv4 addresses if the host is a name other than "localhost". For a name with only IPv6
+// addresses, it also listens on all IPv6 addresses. Errors: IO, with a message that names the
+// address.
 enum error address_listen(const struct peer_address *address, int *fd, uint16_t *port,
                           struct failure *failure);

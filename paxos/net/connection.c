@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads go straight into the session; what the session wants to say is written when the owner
-// flushes, and after each read. How much one connection may do in one turn of the loop is bounded.
+// Received bytes go straight to the HTTP/2 layer. Its output is written when the owner flushes, and
+// after each read. The work of one connection in one loop iteration is limited.
 #include "paxos/net/connection.h"
 
 #include <errno.h>
@@ -13,12 +13,12 @@
 #include "base/memory.h"
 
 enum {
-    WRITE_BYTES = 128 << 10,    // put together for one write
-    TURN_WRITES = 8,            // writes of one connection in one turn
-    TURN_READS = 16,            // reads likewise
-    BULK_RECORDS = 4,           // of TLS, for one that leaves room for others
-    OUT_KEPT_BYTES = 256 << 10, // of memory, between writes
-    ENDING_MAX = 64,            // connections that wait for the other side to close
+    WRITE_BYTES = 128 << 10,    // collected for one write
+    TURN_WRITES = 8,            // writes per connection and loop iteration
+    TURN_READS = 16,            // reads per connection and loop iteration
+    BULK_RECORDS = 4,           // TLS records that a bulk connection reads per iteration
+    OUT_KEPT_BYTES = 256 << 10, // buffer memory kept between writes
+    ENDING_MAX = 64,            // limit on connections that wait for the other side to close
 };
 
 enum state { OPEN, ENDING, CLOSED };
@@ -28,27 +28,27 @@ struct connection {
     LIST_ENTRY(connection) link; // in the set
     uv_poll_t poll;
     uv_timer_t deadline;
-    unsigned handles; // of these two, not yet closed
+    unsigned handles; // how many of these two are not yet closed
     int fd;
     struct tls *tls; // NULL: plain TCP
-    bool shaking;    // of hands, in TLS: nothing else can be done yet
+    bool shaking;    // the TLS handshake is in progress; nothing else can be done
     enum state state;
     struct session *session;
-    struct buffer out; // bytes of the session on their way
-    size_t out_sent;   // of them
-    bool bulk;         // one read and write per turn
-    bool woken;        // `turn` is due
-    bool failed;       // writing is of no use
-    bool deaf;         // what is received has no meaning any more
-    bool half_closed;  // the other side knows that nothing follows
-    int watched;       // events that the loop looks for
+    struct buffer out; // HTTP/2 output that is being written
+    size_t out_sent;   // bytes of `out` already written
+    bool bulk;         // fewer reads and one write per loop iteration
+    bool woken;        // the `turn` callback is due
+    bool failed;       // a write has failed
+    bool deaf;         // received bytes are discarded
+    bool half_closed;  // the sending direction is shut down
+    int watched;       // events that the loop polls for
     const struct connection_events *events;
     void *context;
 };
 
 static void on_poll(uv_poll_t *poll, int status, int events);
 
-// ---- Birth and death ---------------------------------------------------------------------------
+// ---- Opening and closing -----------------------------------------------------------------------
 
 static void watch(struct connection *connection, int events)
 {
@@ -78,7 +78,7 @@ struct connection *connection_new(struct connections *set, int fd, struct tls *t
     ASSERT(wrong == 0);
     connection->poll.data = connection->deadline.data = connection;
     LIST_INSERT_HEAD(&set->all, connection, link);
-    // A handshake begins on the side that has dialled, as soon as it can write.
+    // The dialling side begins the TLS handshake as soon as it can write.
     watch(connection, tls != NULL ? UV_READABLE | UV_WRITABLE : UV_READABLE);
     return connection;
 }
@@ -162,7 +162,8 @@ void connections_close_ending(struct connections *set)
 
 // ---- Writing -----------------------------------------------------------------------------------
 
-// Gets more bytes of the session when all earlier ones are written. False: the session is of no use.
+// Fetches more HTTP/2 output once all earlier output is written. Returns false if the HTTP/2
+// connection has ended or failed.
 static bool refill(struct connection *connection)
 {
     if (connection->out_sent < connection->out.length)
@@ -174,7 +175,7 @@ static bool refill(struct connection *connection)
     return session_pull(connection->session, &connection->out, WRITE_BYTES);
 }
 
-// Whether everything was written that was there.
+// Returns whether all of `out` has been written.
 static bool write_out(struct connection *connection)
 {
     const struct buffer *out = &connection->out;
@@ -197,9 +198,9 @@ static void half_close(struct connection *connection)
     shutdown(connection->fd, SHUT_WR);
 }
 
-// Writes until nothing is left, the socket is full or this connection had its share of the turn.
-// What became of a socket that cannot be written is for the next turn to find out. False: the session
-// is of no use any more.
+// Writes until nothing is left, the socket is full, or the limit for this iteration is reached. A
+// write error is handled in the next iteration. Returns false if the HTTP/2 connection has ended or
+// failed.
 static bool pump(struct connection *connection)
 {
     unsigned writes = connection->bulk ? 1 : TURN_WRITES;
@@ -273,7 +274,7 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
         lose(connection, LOSS_SILENT, strerror(error));
 }
 
-// A connection that is ending still needs to hear how much it may send.
+// A connection that is ending still needs to receive flow control updates.
 static void take_in(struct connection *connection, const uint8_t *data, size_t length)
 {
     if (connection->deaf || session_receive(connection->session, data, length))
@@ -283,7 +284,7 @@ static void take_in(struct connection *connection, const uint8_t *data, size_t l
         lose_session(connection);
 }
 
-// Returns how many bytes came; 0 also when the connection is closed now.
+// Returns the number of bytes received: 0 if there were none, or the socket was lost.
 static size_t read_once(struct connection *connection)
 {
     uint8_t *scratch = connection->set->scratch;
@@ -301,7 +302,7 @@ static size_t read_once(struct connection *connection)
     return (size_t)got;
 }
 
-// Less than there was room for means that nothing is left; in TLS, that a record was short.
+// A short read means that nothing is left. With TLS, it only means that a record was short.
 static void read_some(struct connection *connection)
 {
     size_t full = connection->tls != NULL ? 1 : CONNECTION_SCRATCH_BYTES;
@@ -313,8 +314,8 @@ static void read_some(struct connection *connection)
         ;
 }
 
-// libuv does not watch a socket any more on which it saw an error: what came before that is read, and
-// reading then tells which error it was.
+// libuv stops polling a socket after an error. Reads the data that arrived before it; the last read
+// then reports the error.
 static void read_to_end(struct connection *connection)
 {
     while (connection->state != CLOSED && read_once(connection) > 0)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A socket, its place in the loop, and the HTTP/2 session whose bytes it carries.
+// A socket in the event loop, and the HTTP/2 connection that runs on it.
 //
-//   open --connection_end--> ending (what is left is written, then half closed; waits for the other
-//                            side to close) --> closed
+//   open --connection_end--> ending (writes what is left, half-closes, and waits for
+//                            the other side to close) --> closed
 //   open or ending --connections_close_ending, loss, deadline--> closed
 //
-// The memory of a closed connection goes when its handles have. No event comes after
+// A closed connection is freed when its libuv handles are closed. No callback is called after
 // connection_end.
 #pragma once
 
@@ -17,53 +17,53 @@
 
 enum loss {
     LOSS_GONE,     // the other end has closed or reset it
-    LOSS_FAREWELL, // likewise, after saying that it lives on
-    LOSS_SILENT,   // the network does not carry it any more
-    LOSS_BROKEN,   // it broke the rules
+    LOSS_FAREWELL, // the same, after a GOAWAY: its process keeps running
+    LOSS_SILENT,   // a network error or timeout
+    LOSS_BROKEN,   // the other end violated the protocol
     LOSS_LATE,     // the deadline has passed
 };
 
 // Called from the loop only.
 struct connection_events {
-    // After connection_wake.
+    // Called after connection_wake.
     void (*turn)(void *context);
-    // The connection is closed. `why` is borrowed, without a full stop.
+    // The connection is closed. `why` is borrowed, and has no full stop.
     void (*lost)(void *context, enum loss how, const char *why);
 };
 
 struct connection;
 
-// All connections of one owner. Zeroed but for `loop`: none.
+// All connections of one owner. Zero it, and set `loop` and `scratch`, to begin with none.
 struct connections {
     uv_loop_t *loop;
     LIST_HEAD(, connection) all;
-    unsigned ending;  // of them
-    uint8_t *scratch; // CONNECTION_SCRATCH_BYTES, for bytes just received
+    unsigned ending;  // connections in the state "ending"
+    uint8_t *scratch; // CONNECTION_SCRATCH_BYTES; the shared receive buffer
 };
 
 enum { CONNECTION_SCRATCH_BYTES = 64 << 10 };
 
-// Takes fd, tls (NULL: plain TCP) and session.
+// Takes ownership of `fd`, `tls` (NULL: plain TCP) and `session`.
 struct connection *connection_new(struct connections *set, int fd, struct tls *tls,
                                   struct session *session, const struct connection_events *events,
                                   void *context);
-// It carries so much that it must leave room for others in each turn.
+// Limits the connection's reads and writes per loop iteration, so that it does not delay others.
 void connection_set_bulk(struct connection *connection);
-// The connection is lost when this passes, unless a listener that was dialled only takes its time.
-// 0: never.
+// Closes the connection as lost after `delay_ms`; 0 cancels the deadline. It has no effect on an
+// outbound connection whose listener has already spoken HTTP/2.
 void connection_set_deadline(struct connection *connection, uint64_t delay_ms);
 struct session *connection_session(struct connection *connection);
 
-// The loop writes what the session has, and calls `turn` first.
+// Makes the loop call the `turn` callback, and then write what is queued.
 void connection_wake(struct connection *connection);
 // Queues a frame for the next flush or wake.
 void connection_send(struct connection *connection, const void *data, size_t length);
-// Writes what can be written now; the rest follows by itself. Calls no event.
+// Writes as much as possible now; the loop writes the rest. Calls no callback.
 void connection_flush(struct connection *connection);
-// Bytes that were sent and have not left this process.
+// Returns how many queued bytes have not left this process.
 size_t connection_queued(const struct connection *connection);
 
-// For an orderly end, which takes no longer than `linger_ms`.
+// Closes the connection gracefully, within `linger_ms`.
 void connection_end(struct connection *connection, uint64_t linger_ms);
-// Closes those that are ending, without waiting any longer.
+// Immediately closes the connections that are ending.
 void connections_close_ending(struct connections *set);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// An attempt is a block of memory of its own: what it has asked of the loop (a name, a descriptor)
-// cannot be taken back at once, so it may outlive the interest in it.
+// Each attempt is allocated separately. Its name lookup cannot always be cancelled immediately, so
+// an attempt may live on after the dialler has abandoned it.
 #include "paxos/net/dialler.h"
 
 #include <errno.h>
@@ -17,14 +17,14 @@
 enum { BACKOFF_FIRST_MS = 20, BACKOFF_LAST_MS = 1000, CONNECT_MS = 1000 };
 
 struct attempt {
-    struct dialler *dialler; // NULL: nobody waits for it any more
+    struct dialler *dialler; // NULL: the attempt was abandoned
     uv_getaddrinfo_t request;
-    bool resolving; // the request is under way
+    bool resolving; // `request` is in progress
     struct addrinfo *found;
-    const struct addrinfo *next; // to be tried, NULL when all of `found` were
-    uv_poll_t *poll;             // of fd; frees itself; NULL: not connecting
+    const struct addrinfo *next; // next address in `found` to try; NULL: none is left
+    uv_poll_t *poll;             // polls `fd`; frees itself; NULL: not connecting
     int fd;
-    int error; // of the last address that was tried
+    int error; // errno for the last address that was tried
 };
 
 static void try_next(struct attempt *attempt);
@@ -34,7 +34,7 @@ static void on_poll_closed(uv_handle_t *handle)
     free(handle);
 }
 
-// Forgets the connection in the making; gives its descriptor.
+// Stops polling the connecting socket, and returns its descriptor.
 static int detach_fd(struct attempt *attempt)
 {
     uv_close((uv_handle_t *)attempt->poll, on_poll_closed);
@@ -132,7 +132,7 @@ static void watch(struct attempt *attempt)
     uv_timer_start(&dialler->timer, on_timeout, CONNECT_MS, 0);
 }
 
-// False: this address is of no use, see attempt->error.
+// Returns false if connecting fails immediately, and sets attempt->error.
 static bool connect_to(struct attempt *attempt, const struct sockaddr *address, socklen_t length)
 {
     address_text(address, attempt->dialler->resolved);
@@ -161,7 +161,7 @@ static void try_next(struct attempt *attempt)
     fail(attempt->dialler, strerror(attempt->error));
 }
 
-// The name service may be down while the node is not: then it is sought where it was last.
+// The name service may be down while the node is up, so try the node's last known address.
 static void seek_without_name(struct attempt *attempt, const char *why)
 {
     struct dialler *dialler = attempt->dialler;
@@ -189,7 +189,7 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
         try_next(attempt);
 }
 
-// Addresses in digits need no name service and no other thread.
+// A numeric address needs no name service and no other thread.
 static void resolve(struct attempt *attempt)
 {
     struct dialler *dialler = attempt->dialler;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// A frame that lies whole in what was received is handed out from there; only pieces are copied.
+// A frame that is complete in the received bytes is returned in place. Only partial frames are
+// copied.
 #include "paxos/net/frame.h"
 
 #include "base/assert.h"
 #include "base/hash.h"
 
 enum {
-    CHECKED_BYTES = 5,          // of the header, by the header's own check
-    MEMORY_KEPT_BYTES = 1 << 20 // between frames
+    CHECKED_BYTES = 5,          // header bytes that the header's check covers
+    MEMORY_KEPT_BYTES = 1 << 20 // buffer memory kept between frames
 };
 
 static uint32_t header_check(const uint8_t *header)
@@ -32,7 +33,7 @@ static bool bad(struct frame_reader *reader, const char *problem)
     return false;
 }
 
-// Whether the header may be believed; gives the length of the body.
+// Validates the header, and sets `*body` to the length of the body.
 static bool header_good(struct frame_reader *reader, const uint8_t *header, size_t *body)
 {
     uint32_t check = (uint32_t)bytes_get_u16(header + 5) | (uint32_t)header[7] << 16;
@@ -66,7 +67,7 @@ static void advance(const uint8_t **data, size_t *length, size_t by)
     *length -= by;
 }
 
-// Whether `wanted` bytes of the frame are together now.
+// Returns whether `partial` holds `wanted` bytes after copying from the data.
 static bool collect(struct frame_reader *reader, size_t wanted, const uint8_t **data,
                     size_t *length)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who has dialled this node: see the header. A guest's memory goes with its connection; none is
-// touched after a port was called, which may end it.
+// Inbound connections: see the header. A `struct guest` is freed when its connection ends. It is
+// never used after a call to a port, because the port may end it.
 #include "paxos/net/guest.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 
-// ---- Strangers ---------------------------------------------------------------------------------
+// ---- Pending connections -----------------------------------------------------------------------
 
 static void remove_stranger(struct guest *guest)
 {
@@ -18,7 +18,7 @@ static void remove_stranger(struct guest *guest)
     guest->stranger = false;
 }
 
-// Strangers are anybody: at most one line in a while.
+// Any host can connect, so these log lines are rate-limited.
 static void log_trouble(const struct guest *guest, const char *why)
 {
     struct peers *peers = guest->peers;
@@ -35,10 +35,10 @@ static void log_trouble(const struct guest *guest, const char *why)
     peers->trouble_logged_ms = table_now(peers);
 }
 
-// ---- The end -----------------------------------------------------------------------------------
+// ---- Closing -----------------------------------------------------------------------------------
 
-// Forgets a guest whose connection is closed or ending. Returns whether the control connection of
-// another node is lost with it.
+// Frees an inbound connection whose socket is closed or ending. Returns whether it was a peer's
+// accepted control connection.
 static bool forget(struct guest *guest)
 {
     struct peer *peer = guest->peer;
@@ -127,9 +127,9 @@ void guests_end_of(struct peers *peers, uint16_t node)
         end_all(peer->guests[channel], true, LINGER_MS);
 }
 
-// ---- Introduction ------------------------------------------------------------------------------
+// ---- Handshake ---------------------------------------------------------------------------------
 
-// The owner of this node is asked. It may take its time.
+// Asks the owner whether to accept the hello. There is no deadline for its answer.
 static void ask(struct guest *guest, const struct hello *hello,
                 void (*port)(void *context, uint64_t token, const struct hello *hello))
 {
@@ -140,7 +140,7 @@ static void ask(struct guest *guest, const struct hello *hello,
     port(peers->ports.context, guest->token, hello);
 }
 
-// Whether it is none of the others, or a blank disk in the place of one.
+// Whether the sender is not a known peer, or has a peer's number but a new, empty directory.
 static bool is_new(const struct guest *guest, const struct hello *hello)
 {
     const struct peer *peer = guest->peer;
@@ -152,7 +152,8 @@ static bool is_new(const struct guest *guest, const struct hello *hello)
     return hello_misses(hello, &known);
 }
 
-// Whether the owner may be interested in somebody who is none of the others as it stands.
+// Whether the hello goes to the `stranger` port: it cannot be accepted as it is, but may matter to
+// the owner.
 static bool is_stranger(const struct guest *guest, const struct hello *hello)
 {
     const struct peers *peers = guest->peers;
@@ -162,8 +163,8 @@ static bool is_stranger(const struct guest *guest, const struct hello *hello)
             hello_misses(&peers->hello, hello) || is_new(guest, hello));
 }
 
-// Whether one of the others seeks somebody who was here before: this node knows no place of his, or that he has left.
-// They will hear of it, and close the connection.
+// Whether a peer dials a node that used to have this address: one that has left, or whose address
+// is unknown here. The peer will learn of the change and close the connection.
 static bool is_belated(const struct guest *guest, const struct hello *hello)
 {
     const struct peers *peers = guest->peers;
@@ -209,7 +210,7 @@ static void on_hello(void *context, enum peer_channel channel,
     ask(guest, hello, peers->ports.hello);
 }
 
-// Whether `guest` was dialled before `other`, as far as that can be told.
+// Whether `guest` was dialled before `other`, as far as that is known.
 static bool is_older(const struct guest *guest, const struct guest *other)
 {
     if (guest->run == other->run)

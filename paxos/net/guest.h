@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who has dialled this node: a stranger until it has introduced itself and the owner has accepted it,
-// from then on the way in which one channel of another node arrives.
+// Inbound connections. One is pending until its hello has arrived and the owner has accepted it. It
+// then receives one channel of another node.
 #pragma once
 
 #include "paxos/net/table.h"
 
-// Takes fd.
+// Takes ownership of `fd`.
 void guest_arrived(struct peers *peers, int fd);
 void guest_accept(struct guest *guest);
 void guest_refuse(struct guest *guest, const char *sentence);
-// Ends all connections that were accepted or wait to be. `goodbye`: the node itself lives on.
+// Ends all inbound connections, accepted or pending. `goodbye`: send GOAWAY, because this node
+// keeps running.
 void guests_end(struct peers *peers, bool goodbye, uint64_t linger_ms);
-// Ends those of a node that becomes a peer, or is none any more: it dials again and is met as what it is.
+// Ends the inbound connections of a node that is added or removed as a peer. The node dials again,
+// and its hello is checked under its new status.
 void guests_end_of(struct peers *peers, uint16_t node);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Layout: protocol u32, then for the one that this program speaks: cluster 16 bytes, node u16, to u16, known 16 bytes,
-// incarnation 16 bytes, boot u64, run u64, runs 16 u64, format u32, members low u64 and high u64, port u16, host,
-// serial u64, nonce 16 bytes.
+// Layout: protocol u32. For this program's protocol there follow: cluster 16 bytes, node u16, to
+// u16, known 16 bytes, incarnation 16 bytes, boot u64, run u64, runs 16 u64, format u32, members
+// low u64 and high u64, port u16, host, serial u64, nonce 16 bytes.
 #include "paxos/net/hello.h"
 
 #include <stdio.h>
@@ -96,7 +96,7 @@ bool hello_misses(const struct hello *own, const struct hello *theirs)
 
 enum { NAME_BYTES = 16 };
 
-// "node 3"; one that waits to be let in has no number yet.
+// Writes a name such as "node 3". A node that waits to join has no number yet.
 static void name_node(const struct hello *hello, char name[NAME_BYTES])
 {
     if (hello->node == 0)

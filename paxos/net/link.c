@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What this node dials: see the header.
+// Outbound connections: see the header.
 #include "paxos/net/link.h"
 
 #include <inttypes.h>
@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 
-enum { WORKED_MS = 1000 }; // a link that was up for so long is dialled again at once
+enum { WORKED_MS = 1000 }; // a link that was up this long is redialled without backoff
 
 static const size_t queue_limits[PEER_CHANNELS] = {
     [PEER_HEARTBEAT] = PEER_HEARTBEAT_QUEUE_MAX,
@@ -23,7 +23,7 @@ static uint64_t now(const struct link *link)
 
 // ---- Loss and refusal --------------------------------------------------------------------------
 
-// Forgets the connection, which is closed or ending; returns whether it had been up.
+// Forgets the connection, which is closed or ending. Returns whether it was up.
 static bool forget(struct link *link)
 {
     bool was_up = link->up;
@@ -45,7 +45,8 @@ static void say_goodbye(struct link *link)
     forget(link);
 }
 
-// The first time, and then once in a while; only for control, as the others suffer the same.
+// Logs the first failure, then at most one a minute. Only the control link logs, because the other
+// links fail in the same way.
 static void complain(struct link *link, const char *why)
 {
     const struct peer_address *address = &link->peer->address;
@@ -72,7 +73,7 @@ static void on_lost(void *context, enum loss how, const char *why)
                   link->peer->address.node, channel_name(link->channel), log_quote(quoted, why));
     else if (how != LOSS_GONE)
         complain(link, why);
-    else if (link->silent_ends++ > 0) // a process that has just died does that once
+    else if (link->silent_ends++ > 0) // once is normal for a process that has just died
         complain(link, "it closed the connection before saying who it is (do both use TLS?)");
     if (worked)
         dialler_start(&link->dialler);
@@ -100,7 +101,7 @@ void link_refuse(struct link *link, const char *sentence)
     peer_note_refusal(link->peer, sentence, true);
 }
 
-// ---- Introduction ------------------------------------------------------------------------------
+// ---- Handshake ---------------------------------------------------------------------------------
 
 static void on_hello(void *context, enum peer_channel channel,
                      const struct introduction *introduction)
@@ -119,7 +120,7 @@ static void on_hello(void *context, enum peer_channel channel,
     peers->ports.hello(peers->ports.context, link->token, &introduction->hello);
 }
 
-// A listener has nothing to say after its introduction: the session lets no data through.
+// Never called: a listener sends no data frames, and the HTTP/2 layer rejects them.
 static void on_frame(void *context, const void *data, size_t length)
 {
     (void)context;
@@ -209,7 +210,7 @@ static const struct dialler_events dialler_events = {
     .closed = on_closed,
 };
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Lifecycle ---------------------------------------------------------------------------------
 
 void link_init(struct link *link, struct peer *peer, enum peer_channel channel)
 {

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// What this node dials: one link for each other node and channel. It carries what this node sends.
+// Outbound connections: one link for each peer and channel. Links carry everything that this node
+// sends.
 //
-//   dialling --connected--> introducing --the other's hello--> asked --peers_accept--> up
-//   any but dialling --lost or refused--> dialling
+//   dialling --connected--> hello sent --peer's hello--> owner asked --peers_accept--> up
+//   any state except dialling --lost or refused--> dialling
 #pragma once
 
 #include "paxos/net/table.h"
 
-// Begins to dial.
+// Initialises the link and starts to dial.
 void link_init(struct link *link, struct peer *peer, enum peer_channel channel);
-// Ends the connection in good order and dials anew.
+// Ends the connection gracefully and dials again.
 void link_restart(struct link *link);
-// Both end everything, for good; peer_link_closed follows when the loop has run. Either the other node is no peer
-// any more, or this process ends: then a control connection has `linger_ms` to write what is queued.
+// Both end the link permanently; the loop calls peer_link_closed later. link_remove is for a node
+// that is no longer a peer. link_close is for shutdown, and gives a control connection `linger_ms`
+// to write what is queued.
 void link_remove(struct link *link);
 void link_close(struct link *link, uint64_t linger_ms);
 

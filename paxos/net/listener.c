@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Accepts a few connections per turn, so that a crowd at the door delays nobody inside.
+// Accepts only a few connections per loop iteration, so that a burst of new ones does not delay the
+// established ones.
 #include "paxos/net/listener.h"
 
 #include <errno.h>
@@ -29,7 +30,7 @@ static void on_pause_over(uv_timer_t *timer)
     watch(listener);
 }
 
-// Without descriptors the socket would stay readable and the loop spin.
+// Without free descriptors, the socket would stay readable and the loop would spin.
 static void pause_accepting(struct listener *listener, int error)
 {
     log_write(LOG_ERROR, "no connection of another node can be accepted for now", "reason=\"%s\"",

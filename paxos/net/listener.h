@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The socket at which other nodes arrive.
+// The listening socket for connections from other nodes.
 #pragma once
 
 #include <uv.h>
@@ -12,11 +12,12 @@ struct listener {
     uv_timer_t pause; // runs while there are no file descriptors for new connections
     int fd;
     uint16_t port;
-    void (*arrived)(void *context, int fd); // takes fd
+    void (*arrived)(void *context, int fd); // takes ownership of `fd`
     void *context;
 };
 
-// Errors: IO, with a sentence. The listener must stay where it is until its handles are closed.
+// Starts to listen. The listener must not move in memory until its handles are closed. Errors: IO,
+// with a message.
 enum error listener_open(struct listener *listener, uv_loop_t *loop,
                          const struct peer_address *address, void (*arrived)(void *context, int fd),
                          void *context, struct failure *failure);

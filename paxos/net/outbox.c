@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// One block of memory: bytes are taken at its start and what is left moves there when at least half
-// of it has left, so each byte moves once or so.
+// One block of memory. Bytes are taken from the front. Once at least half are taken, the next
+// append moves the rest to the start, so each byte moves about once.
 #include "paxos/net/outbox.h"
 
 #include <string.h>
 
-enum { MEMORY_KEPT_BYTES = 1 << 20 }; // while empty
+enum { MEMORY_KEPT_BYTES = 1 << 20 }; // buffer memory kept while the outbox is empty
 
 void outbox_deinit(struct outbox *outbox)
 {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes that wait for their turn on a connection, in order.
+// A queue of bytes that wait to be sent on a connection.
 #pragma once
 
 #include "base/bytes.h"
 
-// Zeroed: empty.
+// A zeroed outbox is empty.
 struct outbox {
     struct buffer bytes;
-    size_t head; // bytes at the start of `bytes` that have left
+    size_t head; // bytes at the start of `bytes` that were already taken
 };
 
 void outbox_deinit(struct outbox *outbox);

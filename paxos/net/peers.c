@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The public functions.
+// The public functions of peers.h.
 #include "paxos/net/peers.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "paxos/net/guest.h"
 #include "paxos/net/link.h"
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Lifecycle ---------------------------------------------------------------------------------
 
 static void on_arrived(void *context, int fd)
 {
@@ -52,7 +52,7 @@ static void remove_peer(struct peers *peers, struct peer *peer)
         link_remove(&peer->links[channel]);
 }
 
-// What is up stays: it leads to the node, wherever that is to be sought from now on.
+// Links that are up stay, because they already reach the node.
 static void move_peer(struct peer *peer, const struct peer_address *address)
 {
     memcpy(peer->address.incarnation, address->incarnation, sizeof address->incarnation);
@@ -193,7 +193,7 @@ void peers_note_format(struct peers *peers, uint32_t format)
     peers->hello.format = format;
 }
 
-// ---- Verdicts ----------------------------------------------------------------------------------
+// ---- Accepting and refusing --------------------------------------------------------------------
 
 static struct link *link_by_token(const struct peers *peers, uint64_t token)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A proof is the HMAC-SHA256, keyed with the secret, of: who proves u8, the other's nonce, the own introduction as it is
-// sent.
+// A proof is an HMAC-SHA256, keyed with the secret, of: enum prover u8, the other end's nonce, the
+// prover's encoded hello.
 #include "paxos/net/secret.h"
 
 #include <gnutls/crypto.h>
@@ -18,14 +18,14 @@ struct line {
 };
 
 struct secret {
-    char text[SECRET_FILE_MAX]; // of the file
+    char text[SECRET_FILE_MAX]; // the content of the file
     size_t count;
     struct line lines[SECRET_LINES_MAX];
 };
 
 // ---- The file ----------------------------------------------------------------------------------
 
-// These give what is wrong, NULL if nothing is.
+// These functions return an error message, or NULL on success.
 static const char *add_line(struct secret *secret, const char *text, size_t length)
 {
     while (length > 0 && memchr(" \t\r", text[length - 1], 3) != NULL)

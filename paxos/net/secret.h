@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The secret of a cluster: only nodes that know it talk to each other. Each end of a connection proves that by an HMAC
-// over its own introduction and the other's nonce, so nothing of the secret is said, and what was heard of one
-// connection is of no use at another, nor at the other end.
+// The cluster's shared secret: only nodes that know it can connect. Each end proves its knowledge
+// with an HMAC of its own hello and the other end's nonce. So the secret is never sent, and a proof
+// cannot be replayed on another connection or in the other direction.
 //
 //   dialler  --hello, with its nonce--> listener
-//            <------its nonce---------            (frames.h: a challenge)
-//            -------proof------------>            and only then is the dialler's owner believed
+//            <------its nonce---------            (FRAME_CHALLENGE in frame.h)
+//            -------proof------------>            only now is the dialler's hello trusted
 //            <------hello, proof------
 //
-// What follows is neither encrypted nor signed: that takes TLS.
+// Later traffic is neither encrypted nor signed; use TLS for that.
 #pragma once
 
 #include "base/failure.h"
@@ -17,27 +17,28 @@
 enum {
     SECRET_FILE_MAX = 4096, // bytes
     SECRET_LINES_MAX = 8,
-    SECRET_BYTES_MIN = 16, // of a line
+    SECRET_BYTES_MIN = 16, // minimum length of a line
     PROOF_BYTES = 32,
 };
 
 struct secret;
 
-// Each line is a secret that is accepted, and the first is the one that this node shows: so it can be changed while the
-// cluster runs. Blanks at the end of a line and empty lines do not count. Gives what is wrong, without telling anything
-// of the text; NULL if nothing is.
+// Parses a secret file's text. Each line is an accepted secret, and this node proves the first one,
+// so the secret can be changed while the cluster runs. Trailing whitespace and empty lines are
+// ignored. Returns NULL on success, or an error message that reveals nothing of the text.
 const char *secret_parse(const char *text, size_t length, struct secret **secret);
-// Likewise of a file that not everybody can read; a path that is NULL gives NULL. Errors: IO with a sentence.
+// Reads and parses a file, which must not be world-readable. If `path` is NULL, `*secret` is NULL.
+// Errors: IO, with a message.
 enum error secret_read(const char *path, struct secret **secret, struct failure *failure);
 void secret_free(struct secret *secret);
 
-// Who proves: what one end says is worth nothing from the other.
+// Which end makes a proof. A proof of one end is not valid for the other.
 enum prover { PROVER_DIALLER = 1, PROVER_LISTENER };
 
-// `own`: the introduction of who proves. `nonce`: that of the other end.
+// Computes a proof. `own` is the prover's hello, and `nonce` is the other end's.
 void secret_prove(const struct secret *secret, enum prover prover, const struct introduction *own,
                   const uint8_t nonce[NONCE_BYTES], uint8_t proof[PROOF_BYTES]);
-// `theirs`: the introduction of who has proved. `nonce`: that of this end.
+// Verifies a proof. `theirs` is the prover's hello, and `nonce` is this end's.
 bool secret_is_proved(const struct secret *secret, enum prover prover,
                       const struct introduction *theirs, const uint8_t nonce[NONCE_BYTES],
                       const uint8_t proof[PROOF_BYTES]);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// One stream at a time on each connection: the conversation of two nodes, which lasts, or the
-// question of somebody with an HTTP/2 tool. What is received without being data of a conversation has
-// a budget, which data refill: it ends floods of every kind.
+// Each connection has one stream at a time: the endless stream between two nodes, or a request from
+// a tool such as curl. Received bytes other than the data of a node's stream use up a budget, which
+// that data refills. This ends floods of every kind.
 #include "paxos/net/session.h"
 
 #include <inttypes.h>
@@ -18,11 +18,11 @@
 
 enum {
     NUMBER_MAX = 21,              // bytes of a number in a header, with its NUL
-    WINDOW_BYTES = 8 << 20,       // flow control: what may be under way to us
-    FRAME_PAYLOAD_MAX = 64 << 10, // of one HTTP/2 frame
-    HEADER_BYTES_MAX = 8 << 10,   // of one request or response
-    BUDGET_BYTES = 16 << 10,      // received that are no data, beside what data allow
-    TEXT_MAX = 512,               // of a small answer
+    WINDOW_BYTES = 8 << 20,       // flow control window for incoming data
+    FRAME_PAYLOAD_MAX = 64 << 10, // maximum payload of one HTTP/2 frame
+    HEADER_BYTES_MAX = 8 << 10,   // limit on the headers of one request or response
+    BUDGET_BYTES = 16 << 10,      // initial and maximum value of `budget`
+    TEXT_MAX = 512,               // size of a short reply
 };
 
 static const char log_end_name[] = "curlew-log-end";
@@ -38,47 +38,47 @@ struct session {
     nghttp2_session *h2;
     const struct session_events *events;
     void *context;
-    uint16_t node;               // this one
-    char own_end[NUMBER_MAX];    // last slot of its log when it started, in digits
-    char own_format[NUMBER_MAX]; // the newest that it knows
+    uint16_t node;               // this node
+    char own_end[NUMBER_MAX];    // last slot of this node's log at startup, in decimal
+    char own_format[NUMBER_MAX]; // the newest format that this node knows
     bool dialled;
     bool muted;
-    bool speaks;    // HTTP/2 frames have come
-    bool answers;   // one of them, or a proof, answered what this side has said
-    bool talking;   // the stream is a conversation of nodes
-    bool met;       // the other node has introduced itself
-    bool doubted;   // it has to prove the secret now
-    bool told;      // its introduction was passed on
-    bool asked;     // the listener has asked the dialler to prove it
-    bool over;      // the conversation has ended
-    bool farewell;  // the other side ends the connection in good order
+    bool speaks;    // HTTP/2 frames have arrived
+    bool answers;   // a SETTINGS ack or a proof has shown that the other side is alive
+    bool talking;   // the stream carries frames between nodes
+    bool met;       // the other node's hello has arrived
+    bool doubted;   // its proof of the secret is awaited
+    bool told;      // its hello was passed to the callback
+    bool asked;     // the listener has sent a challenge
+    bool over;      // the stream between the nodes has ended
+    bool farewell;  // the other side has sent a GOAWAY without an error
     bool finish;    // the stream ends when the outbox is empty
-    bool deferred;  // nghttp2 waits until it is told that the outbox holds something
+    bool deferred;  // nghttp2 waits to be resumed when the outbox has data
     int32_t stream; // the one stream; -1: none
-    int64_t budget; // bytes that may still come without being data
+    int64_t budget; // bytes other than data that may still arrive
     enum peer_channel channel;
     struct outbox outbox;
     struct frame_reader frames;
     const char *problem;
     const struct secret *secret;     // borrowed; NULL: none
-    struct introduction own, theirs; // `own` has its nonce from the beginning
+    struct introduction own, theirs; // `own.nonce` is set at creation
     // The request or response that is being received.
     size_t header_bytes;
     char method[8];
     char path[32];
     int status;
-    char log_end[NUMBER_MAX];    // empty: the other node does not say
-    char format[NUMBER_MAX];     // likewise
-    char sentence[SENTENCE_MAX]; // of a response that is not 200
+    char log_end[NUMBER_MAX];    // empty: the other node did not send it
+    char format[NUMBER_MAX];     // empty: the other node did not send it
+    char sentence[SENTENCE_MAX]; // a refusal, or the body of a response other than 200
     size_t sentence_length;
 };
 
 static void challenge(struct session *session);
 static void prove(struct session *session, const uint8_t nonce[NONCE_BYTES]);
 
-// ---- What the other side says ------------------------------------------------------------------
+// ---- Receiving ---------------------------------------------------------------------------------
 
-// Ends the session; for return from a callback of nghttp2.
+// Records a fatal problem. Returns the error code for an nghttp2 callback.
 static int give_up(struct session *session, const char *problem)
 {
     session->problem = problem;
@@ -101,8 +101,8 @@ static uint64_t read_number(const char *digits, uint64_t otherwise)
     return known ? strtoull(digits, NULL, 10) : otherwise;
 }
 
-// What a process has written still comes when it is dead, maybe after its successor's introduction. So a
-// listener passes on only who has answered it.
+// Bytes from a dead process can still arrive, even after the hello of its successor. So a listener
+// passes on a hello only once the dialler has replied to it.
 static void tell_hello(struct session *session)
 {
     if (!session->met || session->doubted || session->told ||
@@ -115,7 +115,7 @@ static void tell_hello(struct session *session)
     session->events->hello(session->context, session->channel, &session->theirs);
 }
 
-// Only when both have a secret there is something to be proved.
+// A proof is needed only if both nodes have a secret.
 static int take_hello(struct session *session, const struct frame *frame)
 {
     static const uint8_t none[NONCE_BYTES];
@@ -236,7 +236,7 @@ static int on_begin_headers(nghttp2_session *h2, const nghttp2_frame *frame, voi
     return 0;
 }
 
-// Longer values than fit equal none that matters.
+// A value that does not fit is stored as empty, because no expected value is that long.
 static void keep_value(char *into, size_t size, const uint8_t *value, size_t length)
 {
     if (length >= size)
@@ -270,7 +270,7 @@ static int on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint
     return 0;
 }
 
-// ---- What this side says -----------------------------------------------------------------------
+// ---- Sending -----------------------------------------------------------------------------------
 
 static ssize_t read_outbox(nghttp2_session *h2, int32_t stream, uint8_t *into, size_t length,
                            uint32_t *flags, nghttp2_data_source *source, void *context)
@@ -328,7 +328,7 @@ static nghttp2_nv header(const char *name, const char *value)
                         .valuelen = strlen(value)};
 }
 
-// Answers the stream with what the outbox holds and will hold.
+// Submits the response. Its body is the present and future content of the outbox.
 static void respond(struct session *session, const char *status, const char *type)
 {
     const nghttp2_nv headers[] = {header(":status", status), header("content-type", type),
@@ -344,7 +344,7 @@ static void respond(struct session *session, const char *status, const char *typ
         session->over = true;
 }
 
-// The response begins with it, so a refusal has to follow as a frame.
+// The challenge starts a 200 response, so a later refusal must be a frame.
 static void challenge(struct session *session)
 {
     session->asked = true;
@@ -423,7 +423,8 @@ static void answer_request(struct session *session, bool has_body)
                         "a port of its own.");
 }
 
-// What a node says has no end; somebody may try with a tool what this port does.
+// A node's request never ends. A request that ends without a hello is probably from a person who
+// tries the port with a tool.
 static void end_request(struct session *session)
 {
     session->over = session->met;
@@ -498,7 +499,7 @@ static int on_stream_close(nghttp2_session *h2, int32_t stream, uint32_t error, 
     return 0;
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Lifecycle ---------------------------------------------------------------------------------
 
 static nghttp2_session_callbacks *make_callbacks(void)
 {
@@ -535,7 +536,7 @@ static void start(struct session *session)
     ASSERT(wrong == 0);
     nghttp2_option_del(option);
     nghttp2_session_callbacks_del(callbacks);
-    // Only a client may speak of push.
+    // Only a client may send SETTINGS_ENABLE_PUSH.
     wrong =
         nghttp2_submit_settings(session->h2, NGHTTP2_FLAG_NONE, settings, session->dialled ? 5 : 4);
     ASSERT(wrong == 0);
@@ -601,7 +602,7 @@ void session_free(struct session *session)
     free(session);
 }
 
-// ---- In and out --------------------------------------------------------------------------------
+// ---- Input and output --------------------------------------------------------------------------
 
 static bool of_use(struct session *session)
 {

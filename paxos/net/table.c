@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is known of each other node as a whole.
+// The state of each peer, across all of its connections.
 #include "paxos/net/table.h"
 
 #include <stdio.h>
@@ -62,7 +62,7 @@ void peer_established(struct peer *peer, enum peer_channel channel)
     peer_changed(peer);
 }
 
-// A process that dies takes all its connections with it; that is one loss.
+// A process that dies closes all its connections. That is reported as one loss.
 void peer_gone(struct peer *peer)
 {
     struct peers *peers = peer->peers;
