@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading of checkpoints. The format stands in checkpoint_format.h. Nothing in a file is believed before the
-// checksum over it was verified, and lengths are bounded before that.
+// Reads checkpoints; checkpoint_format.h describes the format. No data is trusted until its
+// checksum is verified, and lengths are checked against limits before that.
 #include "storage/durable/checkpoint.h"
 
 #include <string.h>
@@ -12,13 +12,13 @@ struct source {
     const char *name;
     uint64_t size;
     uint64_t offset;
-    struct buffer bytes; // of the part that was read last
+    struct buffer bytes; // the part that was read last
     struct checkpoint_sum sum;
     uint8_t cluster[16];
     struct state_position position;
     struct executed executed;
     struct failure *failure;
-    bool received;                               // not written by this disk
+    bool received;                               // written by another incarnation
     bool (*pace)(void *context, uint64_t bytes); // may be NULL
     void *context;
 };
@@ -55,7 +55,7 @@ static bool checksum_holds(const struct buffer *bytes)
     return bytes_get_u64(bytes->data + length) == hash64(bytes->data, length, 0);
 }
 
-// Without an identity the checkpoint may be of any cluster and slot.
+// If `identity` is NULL, the checkpoint may be of any cluster and slot.
 static enum error check_owner(struct source *source, const struct identity *identity,
                               paxos_slot slot)
 {
@@ -158,7 +158,7 @@ static enum error load_rows(struct source *source, struct state *state, uint32_t
     return reader_done(&reader) ? ERROR_OK : corrupt(source, "the rows of the chunk");
 }
 
-// MISSING at the trailer.
+// Returns MISSING when it reaches the trailer.
 static enum error read_chunk(struct source *source, struct state *state)
 {
     enum error error = take(source, CHECKPOINT_CHUNK_HEADER_BYTES, "a chunk's header");
@@ -234,7 +234,8 @@ static enum error read_file(struct source *source, const struct identity *identi
     return state_is_at(state, &source->position) ? ERROR_OK : load(source, state);
 }
 
-// Reads the file of a slot, into the state if there is one. The source has what the caller chooses.
+// Reads a checkpoint file, and loads it unless `state` is NULL. The caller sets `name`, `failure`
+// and optionally `pace` in `source`.
 static enum error read_checkpoint(struct disk *disk, const struct identity *identity,
                                   const char *name, paxos_slot slot, struct state *state,
                                   struct source source, struct checkpoint_info *info)

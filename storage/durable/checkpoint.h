@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checkpoints: the whole state at one slot as one file of sorted, checksummed records. The same
-// file starts a node, brings a lagging peer up to date and is a backup.
+// A checkpoint is the whole state at one slot, as one file of sorted, checksummed records. The same
+// file starts a node, brings a lagging peer up to date, and serves as a backup.
 //
-// File "checkpoint/<slot, 16 hex digits>": header (magic, format version, cluster id, node,
-// incarnation, state position), chunks of rows with a checksum each, trailer with the row count and
-// a digest over everything. Written under a temporary name, synced, renamed, directory synced.
+// The file is "checkpoint/<slot, 16 hex digits>". It has a header (magic, format version, cluster
+// id, node, incarnation, state position), chunks of rows with a checksum each, and a trailer with
+// the row count and a digest over everything. It is written under a temporary name, synced and
+// renamed; then the directory is synced.
 #pragma once
 
 #include "base/failure.h"
@@ -15,55 +16,58 @@
 struct checkpoint_info {
     struct state_position position; // of the state it holds
     uint64_t bytes;                 // file size
-    bool received;                  // another node, or another disk, has written it
-    uint8_t cluster[16];            // whose state it is; set by whoever reads a file
-    struct executed executed;       // set by whoever verifies a file
+    bool received;                  // written by another node or incarnation
+    uint8_t cluster[16];            // the cluster id; set when a file is read
+    struct executed executed;       // set when a file is verified
 };
 
 // How the caller controls a checkpoint while it is written.
 struct checkpoint_pace {
-    // Called after each chunk, and each piece that is flushed, with the size of the file so far. NULL: the
-    // checkpoint is written to its end. False: the temporary file is removed, ERROR_DRAINING.
+    // Called with the size of the file so far, after each chunk and each flushed piece. If it
+    // returns false, the temporary file is removed and the write fails with ERROR_DRAINING. May be
+    // NULL.
     bool (*go_on)(void *context, uint64_t bytes);
     void *context;
-    // True: checkpoint_draft does not wait for the device. The view is open for a shorter time, but the
-    // file lies in the page cache until checkpoint_finish. go_on may set it.
+    // If true, checkpoint_draft does not wait for the device. The view is then open for a shorter
+    // time, but the file stays in the page cache until checkpoint_finish. `go_on` may set it.
     bool hurry;
 };
 
-// A checkpoint without its name: all rows are copied, but not all are durable.
+// A checkpoint under its temporary name: all rows are copied, but not all are durable.
 struct checkpoint_draft;
 
-// Copies the rows of the view, which is not needed afterwards. Only checkpoint_finish frees the draft.
-// `pace` must live until then. Errors: CORRUPT when the rows are not what was written into the state; after
-// any error nothing is kept. Thread: bulk.
+// Copies the rows of the view, which is not needed afterwards. Only checkpoint_finish frees the
+// draft, and `pace` must stay valid until then. After an error nothing is kept. Errors: CORRUPT if
+// the rows differ from what was written into the state. Thread: bulk.
 enum error checkpoint_draft(struct disk *disk, const struct identity *identity, struct view *view,
                             struct checkpoint_pace *pace, struct checkpoint_draft **draft);
-// Returns when the checkpoint is durable and has its name. After an error nothing is kept.
+// Makes the checkpoint durable, gives it its final name, and frees the draft. After an error
+// nothing is kept.
 enum error checkpoint_finish(struct checkpoint_draft *draft, struct checkpoint_info *info);
-// Both in one call.
+// Calls checkpoint_draft and checkpoint_finish.
 enum error checkpoint_write(struct disk *disk, const struct identity *identity, struct view *view,
                             bool (*go_on)(void *context, uint64_t bytes), void *context,
                             struct checkpoint_info *info);
-// Verifies every checksum of the file of that slot and loads it into the state. If the state is at
-// the checkpoint's position already, only the header is read. Errors: MISSING, CORRUPT, FOREIGN
-// (format version, cluster, state version) with a sentence that names the file and what is wrong.
+// Verifies every checksum in the checkpoint of `slot`, and loads it into the state. If the state is
+// already at the checkpoint's position, only the header is read. Errors: MISSING, CORRUPT, FOREIGN
+// (format version, cluster, state version); `failure` names the file and what is wrong.
 enum error checkpoint_load(struct disk *disk, const struct identity *identity, paxos_slot slot,
                            struct state *state, struct checkpoint_info *info,
                            struct failure *failure);
-// Verifies without loading. `pace` as in checkpoint_write; NULL is allowed.
+// Verifies a checkpoint without loading it. `pace` works like `go_on` in struct checkpoint_pace;
+// NULL is allowed.
 enum error checkpoint_verify(struct disk *disk, const struct identity *identity, paxos_slot slot,
                              bool (*pace)(void *context, uint64_t bytes), void *context,
                              struct checkpoint_info *info, struct failure *failure);
-// The same of a backup: a checkpoint of any cluster, in any file. Without a state it is only verified. `called`:
-// how the sentence names it.
+// Like checkpoint_load, but for a backup: a checkpoint of any cluster, in any file. If `state` is
+// NULL, it is only verified. `called` is the file's name in error messages.
 enum error checkpoint_read_backup(struct disk *disk, const char *name, const char *called,
                                   struct state *state, struct checkpoint_info *info,
                                   struct failure *failure);
-// Slots of the checkpoint files, newest first, at most `capacity`; removes temporary leftovers, but not
-// what was received so far of a checkpoint of another node.
+// Lists the slots of the checkpoint files, newest first, at most `capacity`. Removes leftover
+// temporary files, but keeps partly received checkpoints.
 enum error checkpoint_list(struct disk *disk, paxos_slot *slots, size_t capacity, size_t *count);
-// Removes all files but those of these slots. Named, and not just the newest ones, because a file
-// with a higher slot may be damaged: counting it would remove a whole one instead. Of what was received
-// of others only what is newer than all of these stays.
+// Removes all checkpoints except those of the slots in `kept`. The caller names them because the
+// newest file may be damaged, and keeping it would cost an intact one. A partly received checkpoint
+// stays only if it is newer than all of `kept`.
 enum error checkpoint_prune(struct disk *disk, const paxos_slot *kept, size_t count);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The files in the directory of checkpoints: which there are, and which may go.
+// Lists and removes the files in the checkpoint directory.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ void checkpoint_name(char name[CHECKPOINT_NAME_MAX], paxos_slot slot, bool tempo
 
 struct names {
     struct buffer slots;    // u64 each
-    struct buffer leftover; // names, NUL-terminated
+    struct buffer leftover; // names of temporary files, NUL-terminated
 };
 
 static bool parse_slot(const char *name, paxos_slot *slot)
@@ -48,7 +48,7 @@ static int compare_slots(const void *a, const void *b)
     return (left < right) - (left > right);
 }
 
-// Newest first. Ownership of the names: names_deinit.
+// Lists the directory, with the slots newest first. The caller must call names_deinit.
 static enum error read_names(struct disk *disk, struct names *names)
 {
     *names = (struct names){0};
@@ -142,7 +142,7 @@ enum error checkpoint_prune(struct disk *disk, const paxos_slot *kept, size_t co
     return error;
 }
 
-// ---- Parts of checkpoints of other nodes -------------------------------------------------------
+// ---- Partly received checkpoints ---------------------------------------------------------------
 
 struct stale_parts {
     const char *kept;    // name without the directory; may be NULL
@@ -183,7 +183,7 @@ enum error checkpoint_remove_parts(struct disk *disk, const char *kept, paxos_sl
         snprintf(path, sizeof path, CHECKPOINT_DIRECTORY "/%s", name);
         error = disk->operations->remove(disk, path);
         if (error == ERROR_MISSING)
-            error = ERROR_OK; // it has become a checkpoint meanwhile
+            error = ERROR_OK; // it was renamed to a checkpoint in the meantime
         at += strlen(name) + 1;
     }
     buffer_deinit(&stale.names);

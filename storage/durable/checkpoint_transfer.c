@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Both ends of a checkpoint's way to another data directory: see the header.
+// The sender's and the receiver's file operations for a checkpoint transfer.
 #include "storage/durable/checkpoint_transfer.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@ struct checkpoint_part {
     uint64_t unsynced; // bytes
 };
 
-// ---- The giving end ----------------------------------------------------------------------------
+// ---- The sender --------------------------------------------------------------------------------
 
 static enum error open_checkpoint(struct disk *disk, paxos_slot slot, struct disk_file **file,
                                   uint64_t *bytes)
@@ -35,7 +35,7 @@ static enum error open_checkpoint(struct disk *disk, paxos_slot slot, struct dis
     return error;
 }
 
-// A file that is too short is none that could be given to anybody.
+// Computes the tag. A file that is too short for a header and a trailer counts as MISSING.
 static enum error read_ends(struct disk_file *file, struct checkpoint_file *found)
 {
     const struct disk_operations *operations = file->disk->operations;
@@ -82,7 +82,7 @@ enum error checkpoint_read(struct disk *disk, paxos_slot slot, uint64_t offset, 
     return error;
 }
 
-// ---- The receiving end -------------------------------------------------------------------------
+// ---- The receiver ------------------------------------------------------------------------------
 
 static enum error open_left(struct checkpoint_part *part, struct disk *disk, uint64_t bytes)
 {

@@ -1,45 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkpoint on its way from one data directory to another: read in ranges, written in ranges, and
-// taken for one only when every checksum of it was verified. Thread: one at a time; beside
-// checkpoint_write and checkpoint_prune on another.
+// Copies a checkpoint from one data directory to another. It is read and written in ranges, and
+// becomes a checkpoint only after all its checksums are verified.
+//
+// Thread: one at a time. Another thread may run checkpoint_write and checkpoint_prune concurrently.
 #pragma once
 
 #include "storage/durable/checkpoint.h"
 
-// Tells a checkpoint file from every other one of the cluster: two nodes' files of one slot hold the same
-// rows and differ all the same, because a file says who wrote it. Ranges of the two must not be mixed.
+// Identifies a checkpoint file within the cluster. Two nodes' files for the same slot hold the same
+// rows but still differ, because the header names the writer. Their ranges must not be mixed.
 struct checkpoint_file {
     paxos_slot slot;
     uint64_t bytes;
-    uint64_t tag; // over the header and the trailer, which vouches for the rest
+    uint64_t tag; // hash of the header and the trailer, which covers the rest
 };
 
-// ---- The giving end ----------------------------------------------------------------------------
+// ---- The sender --------------------------------------------------------------------------------
 
-// Looks at the checkpoint file of that slot. Errors: MISSING (no such checkpoint, or no longer), IO.
+// Describes the checkpoint file of `slot` in *file. Errors: MISSING (never written, or removed),
+// IO.
 enum error checkpoint_find(struct disk *disk, paxos_slot slot, struct checkpoint_file *file);
-// Reads bytes of the checkpoint file of that slot. *length in: how many are wanted; out: how many there
-// were up to the end of the file. Errors: MISSING (no such checkpoint, or no longer), IO.
+// Reads up to *length bytes of the checkpoint file of `slot`, and sets *length to the number read,
+// which is less only at the end of the file. Errors: MISSING (never written, or removed), IO.
 enum error checkpoint_read(struct disk *disk, paxos_slot slot, uint64_t offset, void *into,
                            size_t *length);
 
-// ---- The receiving end: file "checkpoint/<slot>-<tag>.part" ------------------------------------
+// ---- The receiver: file "checkpoint/<slot>-<tag>.part" -----------------------------------------
 
 struct checkpoint_part;
 
-// Starts to receive, or goes on with what a previous try of the same file left. Removes the parts of
-// others. *offset: how much of it is there. Errors: IO, DISK_FULL.
+// Starts to receive a file, or resumes an earlier attempt at the same file. Removes all other
+// ".part" files. Sets *offset to the number of bytes already received. Errors: IO, DISK_FULL.
 enum error checkpoint_part_open(struct disk *disk, const struct checkpoint_file *file,
                                 struct checkpoint_part **part, uint64_t *offset);
-// NULL is allowed. The file stays.
+// Closes the part but keeps its file. NULL is allowed.
 void checkpoint_part_close(struct checkpoint_part *part);
-// Closes and gives back the room. Errors: IO.
+// Closes the part and removes its file. Errors: IO.
 enum error checkpoint_part_drop(struct checkpoint_part *part);
-// Writes at the end, and syncs from time to time so that a flush of the journal does not queue behind
-// the whole. Errors: IO, DISK_FULL.
+// Appends to the file. Syncs from time to time, so that a journal flush never queues behind the
+// whole file. Errors: IO, DISK_FULL.
 enum error checkpoint_part_write(struct checkpoint_part *part, const void *data, size_t length);
-// The file is complete: syncs it, verifies all of it and gives it its name, durably. Closes the part in
-// any case. Errors: CORRUPT, FOREIGN (the part is removed), MISSING (checkpoint_prune has removed it: a
-// newer checkpoint was written here), IO.
+// Syncs and verifies the complete file, and durably gives it its final name. Always closes the
+// part. Errors: CORRUPT or FOREIGN (the file is removed), MISSING (checkpoint_prune has removed it,
+// because this node wrote a newer checkpoint), IO.
 enum error checkpoint_part_finish(struct checkpoint_part *part, const struct identity *identity,
                                   struct checkpoint_info *info, struct failure *failure);

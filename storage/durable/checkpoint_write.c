@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writing of checkpoints: the rows of a view, streamed through a buffer of one chunk.
+// Writes checkpoints: streams the rows of a view through a buffer of one chunk.
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -13,7 +13,7 @@ struct checkpoint_draft {
     struct state_position position;
     struct checkpoint_pace *pace;
     uint64_t offset;
-    uint64_t written_out; // of that, to the device
+    uint64_t written_out; // bytes of the file that were handed to the device
     struct buffer chunk;  // chunk header and payload
     uint32_t chunk_rows;
     struct checkpoint_sum sum;
@@ -116,7 +116,7 @@ static enum error add_row(void *context, uint8_t table, const void *key, size_t 
 {
     struct checkpoint_draft *draft = context;
 
-    ASSERT(key_length <= UINT16_MAX); // as much as the row has room to say
+    ASSERT(key_length <= UINT16_MAX); // the key length is stored as a u16
     buffer_u8(&draft->chunk, table);
     buffer_u16(&draft->chunk, (uint16_t)key_length);
     buffer_u32(&draft->chunk, (uint32_t)value_length);
@@ -159,7 +159,7 @@ static enum error create_file(struct disk *disk, const char *name, struct disk_f
 
     if (error != ERROR_OK)
         return error;
-    error = disk->operations->remove(disk, name); // what a crash left
+    error = disk->operations->remove(disk, name); // a crash may have left one
     if (error != ERROR_OK && error != ERROR_MISSING)
         return error;
     return disk->operations->open(disk, name, DISK_CREATE, file);
@@ -196,7 +196,8 @@ enum error checkpoint_draft(struct disk *disk, const struct identity *identity, 
     return error;
 }
 
-// What was copied in a hurry goes to the device in pieces, so that the journal's flushes get their turn.
+// Hands the data that `hurry` left in the page cache to the device in pieces, so that journal
+// flushes can run in between. Then syncs.
 static enum error flush(struct checkpoint_draft *draft)
 {
     enum error error = ERROR_OK;
@@ -219,7 +220,8 @@ enum error checkpoint_finish(struct checkpoint_draft *draft, struct checkpoint_i
     free_draft(draft);
     checkpoint_name(temporary, info->position.applied, true);
     checkpoint_name(name, info->position.applied, false);
-    // Whole and durable before it has its name: the journal is trimmed by what the names say.
+    // The file must be complete and durable before the rename, because the journal is trimmed
+    // according to the checkpoint names.
     if (error == ERROR_OK)
         error = disk->operations->rename(disk, temporary, name);
     if (error == ERROR_OK)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What every disk can do with the operations of any disk: replace a small file atomically.
+// Atomic replacement of a small file, built on the operations of any disk.
 #include "storage/durable/disk.h"
 
 #include <stdio.h>
@@ -29,7 +29,7 @@ enum error disk_replace(struct disk *disk, const char *directory, const char *na
     int written = snprintf(temporary, sizeof temporary, "%s.new", name);
 
     ASSERT(written > 0 && (size_t)written < sizeof temporary);
-    // A crash may have left one behind.
+    // A crash may have left a temporary file.
     enum error error = disk->operations->remove(disk, temporary);
     if (error != ERROR_OK && error != ERROR_MISSING)
         return error;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The disk port on Linux: every name is looked up below one directory descriptor, and an error is
-// logged here, once, with the kernel's reason.
+// The disk interface on Linux. Every name is resolved relative to one directory descriptor. Errors
+// are logged here, once, with the kernel's reason.
 #include "storage/durable/disk_posix.h"
 
 #include <dirent.h>
@@ -61,7 +61,7 @@ static enum error error_of_errno(void)
     }
 }
 
-// A name that does not exist is an answer and no event.
+// Logs `errno` and converts it. A missing file is a normal result and is not logged.
 static enum error report(const char *operation, const char *name)
 {
     char quoted_name[LOG_QUOTED_MAX];
@@ -74,7 +74,8 @@ static enum error report(const char *operation, const char *name)
     return error;
 }
 
-// What devices and file systems answer where something was written and cannot be read any more.
+// Returns whether this errno is one by which devices and file systems report that stored data is
+// unreadable.
 static bool is_damage(int number)
 {
     return number == EIO || number == EUCLEAN || number == EBADMSG || number == ENODATA ||
@@ -114,8 +115,8 @@ static enum error posix_open(struct disk *disk, const char *name, enum disk_open
     if (descriptor < 0)
         return mode != DISK_CREATE ? report_reading("open", name) : report("open", name);
     // After a failed flush, Linux can keep data in the page cache that the disk never got, and the
-    // next process would take it for durable. No test: it needs a device whose flush fails below a
-    // file system.
+    // next process would take it for durable. So drop the cached pages. No test covers this: it
+    // needs a device whose flush fails below a file system.
     if (mode == DISK_WRITE)
         posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
     struct posix_file *opened = memory_zalloc(sizeof *opened);
@@ -164,8 +165,9 @@ static enum error posix_read(struct disk_file *file, uint64_t offset, void *into
     return ERROR_OK;
 }
 
-// Some file systems take a file for writing past the page cache and then refuse blocks of 4 KiB: a device may
-// have larger ones. Nothing was written then.
+// Switches O_DIRECT off, and returns whether it did. Some file systems accept O_DIRECT at open and
+// then refuse 4 KiB writes, because the device has larger blocks. A refused write has written
+// nothing.
 static bool leave_direct(int descriptor)
 {
     int flags = fcntl(descriptor, F_GETFL);
@@ -197,7 +199,8 @@ static enum error posix_write(struct disk_file *file, uint64_t offset, const voi
 
 static enum error posix_sync(struct disk_file *file)
 {
-    // Not repeated, not even for EINTR: after a failed flush the kernel may have dropped the pages.
+    // Never retried, not even for EINTR: after a failed flush the kernel may have dropped the
+    // pages.
     if (fdatasync(file_of(file)->descriptor) != 0)
         return report("sync", file_of(file)->name);
     return ERROR_OK;
@@ -253,8 +256,9 @@ static enum error sync_parent_of(struct disk *disk, const char *name)
     return error;
 }
 
-// Whether the file has no name any more and nobody else has it open: only then is a lease given. It is given
-// back at once, since whoever breaks one has the kernel send a signal that ends the process.
+// Returns whether the file has no name left and is not open anywhere else. The kernel grants a
+// write lease only if there is no other open descriptor. The lease is released immediately, because
+// breaking it sends a signal that ends this process.
 static bool is_ours_alone(int descriptor)
 {
     struct stat status;
@@ -264,16 +268,18 @@ static bool is_ours_alone(int descriptor)
            fcntl(descriptor, F_SETLEASE, F_UNLCK) == 0;
 }
 
-// Where the file system discards what is freed, the device does nothing else meanwhile: 40 ms for 100 MB, in
-// which every flush waits. So a large file is cut down in pieces before it goes, once it cannot come back.
-// No test: the delay shows only on a real device that is mounted with `discard`.
+// If the file system discards freed blocks, the device does nothing else during that time: 40 ms
+// for 100 MB, while every flush waits. So a large file is truncated in pieces before it is closed,
+// once its removal is durable. No test covers this: the delay shows only on a real device mounted
+// with `discard`.
 static enum error shrink(struct disk *disk, const char *name, int descriptor)
 {
     off_t size = lseek(descriptor, 0, SEEK_END);
 
     if (size <= DISK_BULK_BYTES)
         return ERROR_OK;
-    // The kernel tells of a failed sync once: whoever syncs the directory next would not hear of it.
+    // Return a failure: the kernel reports it only once, so the next sync of the directory would
+    // miss it.
     enum error error = sync_parent_of(disk, name);
     if (error != ERROR_OK || !is_ours_alone(descriptor))
         return error;
@@ -365,7 +371,7 @@ static enum error sync_parent(int directory)
 {
     int parent = openat(directory, "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-    // Without the right to read the parent its entry is the operator's business.
+    // If the parent is not readable, the operator must make the directory entry durable.
     if (parent < 0)
         return errno == EACCES ? ERROR_OK : ERROR_IO;
     int result = fsync(parent);
@@ -375,7 +381,8 @@ static enum error sync_parent(int directory)
     return result == 0 ? ERROR_OK : ERROR_IO;
 }
 
-// What containers restart on for ever: the directory is somebody else's.
+// Reports a failure to open. A directory that belongs to another user gets advice, because this is
+// a common reason for containers to restart in a loop.
 static enum error refuse_access(const char *directory, const char *what, struct failure *failure)
 {
     const char *reason = strerror(errno);
@@ -410,7 +417,7 @@ static enum error open_data_directory(const char *directory, int *descriptor,
     return ERROR_IO;
 }
 
-// What nodes and restores make in a data directory.
+// Returns whether a node or a restore creates this name in a data directory.
 static bool is_ours(const char *name)
 {
     static const char *const ours[] = {"identity", "restoring", "journal", "checkpoint"};
@@ -422,14 +429,15 @@ static bool is_ours(const char *name)
     return false;
 }
 
-// What a blank one may hold: a file system's own, and the trace of a start that went no further.
+// Returns whether an otherwise empty directory may hold this name: it belongs to the file system,
+// or was left by a start that ended early.
 static bool is_trace(const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
            strcmp(name, "lock") == 0 || strcmp(name, "live") == 0;
 }
 
-// Who names /etc has made a mistake.
+// Refuses a directory that holds only unrelated files, such as /etc given by mistake.
 static enum error refuse_other_files(const char *directory, struct failure *failure)
 {
     DIR *stream = opendir(directory);
@@ -467,15 +475,16 @@ static enum error lock_in_use(const char *directory, int descriptor, struct fail
                        directory, owner);
 }
 
-// The owner's process id stands in the file for whoever finds it locked.
+// Writes the process id to the lock file, for the error message of a process that finds it locked.
 static void write_owner(int descriptor)
 {
     if (ftruncate(descriptor, 0) == 0)
         dprintf(descriptor, "%ld\n", (long)getpid());
 }
 
-// The directory itself is locked as well: the file "lock" can be removed while it is locked, and
-// then a second process would lock another one. Some file systems lock files only.
+// Locks both the directory and the file "lock". The file alone is not enough: it can be removed
+// while locked, and a second process would then lock a new one. But some file systems can lock only
+// files.
 static enum error lock_both(const char *directory, int data_directory, int lock,
                             struct failure *failure)
 {

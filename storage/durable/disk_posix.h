@@ -5,13 +5,15 @@
 #include "base/failure.h"
 #include "storage/durable/disk.h"
 
-// Makes the directory (mode 0700) if it is absent, opens it and locks it against a second process
-// (flock on the file "lock", tried for 250 ms because the kernel may release a killed owner's lock
-// late). Errors: LOCKED, FOREIGN (nothing but other files is there; nothing was changed), IO with a sentence.
+// Creates the directory (mode 0700) if it is absent, opens it, and locks it against other
+// processes. The lock is an flock on the directory and on its file "lock". It is retried for
+// 250 ms, because the kernel may release a killed owner's lock late. Errors, described in
+// `failure`: LOCKED, FOREIGN (the directory holds only unrelated files; nothing was changed), IO.
 // Ownership: disk_posix_close.
 enum error disk_posix_open(const char *directory, struct disk **disk, struct failure *failure);
 // Releases the lock; NULL is allowed. All files must be closed.
 void disk_posix_close(struct disk *disk);
 
-// Files anywhere, by their paths: to read a backup. Nothing is locked. Ownership: disk_posix_close.
+// Returns a disk whose names are ordinary paths, for reading a backup. It locks nothing. Ownership:
+// disk_posix_close.
 struct disk *disk_posix_anywhere(void);

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The identity file: two blocks of 4 KiB, each a whole copy. The copy with version v lies in block
-// v mod 2, so the newer one is never overwritten before the next is durable. A second file has the same
-// content: whoever acts on what was written does so when both are durable, so either is enough.
+// The identity file has two blocks of 4 KiB, each a complete copy. Version v is in block v mod 2,
+// so the newest copy is never overwritten before the next is durable. A second file has the same
+// content. An update returns only when both files are durable, so either is enough for recovery.
 //
-// A block: magic u64, checksum u64 (XXH3-64 of all bytes behind it), format u32, journal_made u8,
-// member_count u8, node u16, version u64, boot_count u64, cluster 16 bytes, incarnation 16 bytes, for
-// each of up to 12 members node u16, 6 zeros, incarnation 16 bytes, boot u64, run u64; at 560 the founders, u16
-// each, then zeros; at 640 the runs, u64 each; at 1024 for each member its port u16 and its host, 254 bytes. All
-// little-endian.
+// A block, all little-endian:
+//   0     magic u64, checksum u64 (XXH3-64 of all bytes after it), format u32, journal_made u8,
+//         member_count u8, node u16, version u64, boot_count u64, cluster (16), incarnation (16)
+//   72    for each of up to 12 members: node u16, 6 zeros, incarnation (16), boot u64, run u64
+//   560   the initial members, u16 each, then zeros
+//   640   the runs, u64 each
+//   1024  for each member: port u16, host (254)
 #include "storage/durable/identity.h"
 
 #include <inttypes.h>
@@ -139,7 +141,7 @@ static void note_name(void *context, const char *name)
 {
     bool *any = context;
 
-    // What a file system of its own begins with.
+    // The directory may be the root of its own file system.
     *any |= strcmp(name, "lost+found") != 0;
 }
 
@@ -150,7 +152,8 @@ static enum error holds_files(struct disk *disk, const char *directory, bool *an
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-// The identity file is missing: that is right only where there is nothing else.
+// Called when the identity file is missing, which is valid only if there is no journal or
+// checkpoint.
 static enum error require_blank(struct disk *disk, struct failure *failure)
 {
     bool any = false;
@@ -209,7 +212,7 @@ static enum error read_copies(struct disk_file *file, struct copy copies[COPIES]
     uint8_t blocks[COPIES * COPY_BYTES];
     uint64_t size;
 
-    // What is acted on must be on the device and not only in a cache.
+    // Sync first: the node must act only on data that is on the device, not just in a cache.
     enum error error = operations->sync_directory(file->disk, "");
     if (error == ERROR_OK)
         error = operations->sync(file);
@@ -267,7 +270,7 @@ static enum error choose_copy(const struct copy copies[COPIES], const struct cop
     return ERROR_OK;
 }
 
-// Whether the second file has the same as the first but for the copy that was written last.
+// Returns whether the second file equals the first, apart from the copy at `written_at`.
 static bool follows(struct disk_file *second, const uint8_t *blocks, uint64_t written_at)
 {
     const struct disk_operations *operations = second->disk->operations;
@@ -280,8 +283,9 @@ static bool follows(struct disk_file *second, const uint8_t *blocks, uint64_t wr
            memcmp(other, blocks + other_at, sizeof other) == 0;
 }
 
-// Written in place, where it can be: a node whose disk is full must be able to note whom it meets. Like the first file
-// it then has the older copy whole for as long as the newer one is not.
+// Updates the second file, in place if possible, because a node with a full disk must still be able
+// to record its peers' starts. As in the first file, the older copy stays intact while the newer
+// one is written.
 static enum error write_second(struct disk_file *file, uint64_t written_at)
 {
     const struct disk_operations *operations = file->disk->operations;
@@ -302,7 +306,7 @@ static enum error write_second(struct disk_file *file, uint64_t written_at)
     return in_place ? error : disk_replace(file->disk, "", second_name, blocks, sizeof blocks);
 }
 
-// Writes the identity over the older copy, as the version behind the newest.
+// Writes the identity over the older copy, with the next version.
 static enum error write_next(struct disk_file *file, const struct copy *newest,
                              const struct identity *identity, struct failure *failure)
 {
@@ -322,8 +326,8 @@ static enum error write_next(struct disk_file *file, const struct copy *newest,
     return ERROR_OK;
 }
 
-// Where one copy is unreadable it may have been the newer one, so the boot that it may have counted
-// is skipped: a boot_count is never used twice.
+// An unreadable copy may have been the newer one. So one boot_count is skipped in that case,
+// because a boot_count must never be used twice.
 static void count_boot(const struct copy copies[COPIES], const struct copy *newest,
                        struct identity *identity)
 {
@@ -390,7 +394,7 @@ static enum error boot(struct disk *disk, uint16_t node, struct identity *identi
     return error;
 }
 
-// Puts the content of the second file in the place of the first. Returns whether it is good.
+// Replaces the first file with the content of the second, if that is valid. Returns whether it did.
 static bool restore(struct disk *disk)
 {
     const struct disk_operations *operations = disk->operations;
@@ -409,7 +413,7 @@ static bool restore(struct disk *disk)
     return good && disk_replace(disk, "", file_name, blocks, sizeof blocks) == ERROR_OK;
 }
 
-// Whether the first file was at fault, and is good again.
+// If `error` means that the first file is missing or damaged, restores it. Returns whether it did.
 static bool is_restored(struct disk *disk, enum error error)
 {
     if ((error != ERROR_MISSING && error != ERROR_CORRUPT) || !restore(disk))
@@ -449,7 +453,7 @@ static enum error write_times(struct disk *disk, const struct identity *identity
     return error;
 }
 
-// Writes the identity, `times` times: after twice both copies hold it.
+// Writes the identity `times` times. After two writes, both copies hold it.
 static enum error update(struct disk *disk, const struct identity *identity, unsigned times,
                          struct failure *failure)
 {
@@ -531,8 +535,8 @@ struct paxos_members identity_founders(const struct identity *identity)
     return founders;
 }
 
-// Whether the node remembers the run that was met last. One that has been away for more runs than it
-// remembers is believed.
+// Returns whether the peer's list of runs contains the run that this node saw last. A peer that has
+// restarted too often for its list to reach back that far is trusted.
 static bool remembers(const struct node_met *met, const struct cluster_member *known)
 {
     if (known->boot == 0 || met->boot - known->boot >= PAXOS_RUNS_KEPT)

@@ -10,14 +10,14 @@
 #include "storage/durable/journal_internal.h"
 
 enum {
-    BUFFER_STEP = 64 << 10, // the group buffer grows by multiples of it
-    BUFFER_KEEP = 1 << 20,  // and is given back above this
-    HEAD_KEEP = 64 << 10,   // the same for the scratch memory of heads
+    BUFFER_STEP = 64 << 10, // the group buffer grows in multiples of this
+    BUFFER_KEEP = 1 << 20,  // a larger group buffer is freed after use
+    HEAD_KEEP = 64 << 10,   // the same for the buffer of group heads
     SEGMENT_BYTES_MIN = 2 * JOURNAL_ALIGNMENT,
 };
 
-// The largest group that callers may make fits into a segment: values and two heads in sectors that
-// carry 480 of 512 bytes, and the padding of a block.
+// The largest allowed group must fit into a segment: its values and two heads, in sectors that
+// carry 480 of 512 bytes, plus one block of padding.
 _Static_assert((JOURNAL_GROUP_BYTES_MAX +
                 2LL * (JOURNAL_GROUP_HEADER_BYTES +
                        (long long)JOURNAL_GROUP_RECORDS_MAX * JOURNAL_RECORD_HEADER_BYTES)) /
@@ -28,7 +28,8 @@ _Static_assert((JOURNAL_GROUP_BYTES_MAX +
 
 // ---- The group buffer --------------------------------------------------------------------------
 
-// Mapped and not from the heap: it is aligned, and a large one goes back to the kernel at once.
+// The buffer comes from mmap, not the heap, so that it is aligned and a large one returns to the
+// kernel immediately.
 static void sectors_release(struct journal *journal)
 {
     if (journal->sectors != NULL)
@@ -57,7 +58,7 @@ static void release_excess(struct journal *journal)
         buffer_deinit(&journal->head);
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Opening and closing -----------------------------------------------------------------------
 
 enum error journal_open(struct disk *disk, const struct identity *identity,
                         const struct journal_handler *handler, struct journal **journal,
@@ -115,7 +116,8 @@ static void require(const char *complaint)
         assert_failed(complaint, __FILE__, __LINE__, "journal_append");
 }
 
-// What recovery would refuse must not be written.
+// Asserts the rules that recovery checks, so that the journal never holds a group that recovery
+// would refuse.
 static void require_rules(struct journal *journal, const struct paxos_record *records, size_t count,
                           const struct paxos_scalars *scalars)
 {
@@ -131,8 +133,8 @@ static void require_rules(struct journal *journal, const struct paxos_record *re
     require(journal_rules_end(&journal->rules));
 }
 
-// Goes on in the next segment. The table follows when the group is durable, so that the segment
-// before it cannot be removed earlier.
+// Switches to the next segment. The table is updated only once the group is durable, so that the
+// previous segment cannot be removed before that.
 static enum error enter_next_segment(struct journal *journal)
 {
     const struct disk_operations *operations = journal->disk->operations;
@@ -143,7 +145,7 @@ static enum error enter_next_segment(struct journal *journal)
     if (error != ERROR_OK)
         return error;
     pthread_mutex_lock(&journal->table);
-    ASSERT(journal->used_count < journal->segment_count); // only this thread uses spares up
+    ASSERT(journal->used_count < journal->segment_count); // only this thread consumes spares
     uint64_t sequence = journal->segments[journal->used_count].sequence;
     pthread_mutex_unlock(&journal->table);
 
@@ -172,8 +174,8 @@ static void seal_group(struct journal *journal, uint64_t sectors)
     }
 }
 
-// Groups lie one behind the other in whole blocks: the page cache is passed by, and what a torn write can hit
-// is never part of a group that was flushed before.
+// Groups are written consecutively in whole blocks. So they can bypass the page cache, and a torn
+// write never touches a group that was flushed earlier.
 static enum error write_group(struct journal *journal, size_t bytes)
 {
     const struct disk_operations *operations = journal->disk->operations;
@@ -185,7 +187,7 @@ static enum error write_group(struct journal *journal, size_t bytes)
     return error == ERROR_OK ? operations->sync(journal->file) : error;
 }
 
-// From here on readers follow the table into the group, so it is told of nothing that is not durable.
+// Adds a group to the table. The group must be durable, because readers can find it from then on.
 static void note_group(struct journal *journal, bool entered, size_t bytes,
                        const struct paxos_record *records, size_t count)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a damaged flush group held: told from whichever of its two heads survived.
+// Describes the contents of a damaged flush group, using whichever of its two heads survived.
 #include "storage/durable/journal_internal.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@ static void range_add(struct slot_range *range, paxos_slot slot)
         range->last = slot;
 }
 
-// Whether every sector that holds payload bytes [from, to) is readable.
+// Returns whether every sector that holds payload bytes [from, to) is readable.
 static bool is_whole(const struct journal_extent *extent, uint64_t from, uint64_t to)
 {
     struct journal_sector sector;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which segments there are, before any of them is opened.
+// Lists the journal's segments, before any of them is opened.
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -9,7 +9,7 @@
 
 enum { MISSING_MAX = 1000 };
 
-// The files of the directory.
+// The sequence numbers of the files in the directory.
 struct listing {
     uint64_t *sequences;
     size_t count;
@@ -59,7 +59,8 @@ static enum error remove_unfinished(struct disk *disk, const struct listing *lis
     return error;
 }
 
-// Those that are missing in between have their places, too: what they held may not be needed.
+// Segments that are missing in between also get table entries, because recovery may not need their
+// contents.
 static enum error fill_table(struct journal *journal, const struct listing *listing,
                              struct failure *failure)
 {

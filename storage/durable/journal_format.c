@@ -91,7 +91,7 @@ static bool header_checksum_holds(const uint8_t *block)
            hash64(block + HEADER_CHECKED_AT, JOURNAL_HEADER_BYTES - HEADER_CHECKED_AT, 0);
 }
 
-// Whether it is a header, and one that this program reads.
+// Checks the magic, the checksum and the format version.
 static enum error header_check_form(const uint8_t *block, const char *name, struct failure *failure)
 {
     uint32_t format = bytes_get_u32(block + HEADER_FORMAT_AT);
@@ -217,7 +217,8 @@ bool journal_group_is_whole(const uint8_t *sectors, uint64_t bytes, struct journ
     return true;
 }
 
-// The place of a payload offset, and how many bytes lie behind it in its sector.
+// Converts a payload offset to an offset in the sectors. *room receives the payload bytes from
+// there to the end of the sector.
 static size_t payload_place(uint64_t offset, size_t *room)
 {
     uint64_t within = offset % JOURNAL_PAYLOAD_BYTES;

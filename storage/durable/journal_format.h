@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The journal's format on disk, and the functions that know it. Private to storage/durable/journal*.c and
-// their tests. All integers are little-endian; what has no meaning is zero and is checked to be.
+// The journal's format on disk, and the functions that encode and decode it. Private to
+// storage/durable/journal*.c and their tests. All integers are little-endian. Unused bytes are
+// zero, and are checked to be.
 //
-// FILES. Directory "journal"; a segment's name is its sequence as 16 hex digits, the first is 1,
-// without gaps. "<name>.new" is a segment in the making: zeros and a header, synced, then renamed,
-// then the directory synced. So a segment under its own name is a complete file, and writing groups
-// into it changes no metadata. Segments behind the newest one with groups are spares.
+// FILES. In the directory "journal", a segment's name is its sequence as 16 hex digits. Sequences
+// start at 1 and have no gaps. A segment is created as "<name>.new": it is filled with a header and
+// zeros, synced and renamed, and then the directory is synced. So a segment with its final name is
+// a complete file, and writing groups into it changes no metadata. Segments after the newest one
+// with groups are spares.
 //
 // SEGMENT. A header block of 4096 bytes, then flush groups without gaps, then zeros.
 //
@@ -21,32 +23,31 @@
 //     incarnation                        56  16 bytes
 //     zero                               72
 //
-// GROUP. What one append writes and one flush makes durable: sectors of 512 bytes, a multiple of 8,
-// so that groups start and end on 4096. A group goes into the current segment if it fits into the
-// rest of it, else to the start of the next one.
+// GROUP. One append writes one group, and one flush makes it durable. It consists of a multiple of
+// 8 sectors of 512 bytes, so groups start and end at multiples of 4096. A group goes into the
+// current segment if it fits there, and otherwise to the start of the next one.
 //
 //   sector
 //     checksum                            0  u64, XXH3-64 of bytes 8..511, seeded with XXH3-64 of
 //                                            (incarnation, u64 segment sequence, u64 number of the
 //                                            sector in the file)
-//     flush sequence                      8  u64, of the group; +1 per group over the whole journal,
-//                                            the first is 1; the number of a torn group is used
-//                                            again
+//     flush sequence                      8  u64, of the group; counts groups over the whole
+//                                            journal, from 1; a torn group's number is reused
 //     boot_count                         16  u64, of the boot that wrote it
 //     index                              24  u32, of the sector in the group, from 0
 //     sectors                            28  u32, in the group
 //     payload                            32  480 bytes
 //
-// The payloads of a group's sectors, one after the other, hold:
+// The concatenated payloads of a group's sectors hold:
 //
 //   HEAD   group header and one record header per record
-//   BODY   the values of the APPEND records, one after the other
+//   BODY   the values of the APPEND records, concatenated
 //   zeros
-//   TAIL   HEAD again, ending 4 bytes before the end and touching no sector that HEAD touches
+//   TAIL   a copy of HEAD that ends 4 bytes before the end and shares no sector with HEAD
 //   u32    bytes of HEAD, in the last 4 bytes
 //
-// So the rot of any one sector leaves one whole copy of HEAD: what was accepted (slot, origin,
-// hash) is known even where a value is lost. The number of sectors is the least multiple of 8 that
+// So damage to any one sector leaves one intact copy of HEAD: the accepted entries (slot, origin,
+// hash) are known even if a value is lost. The number of sectors is the smallest multiple of 8 that
 // holds these parts.
 //
 //   group header: counts, then struct paxos_scalars before the group's records, with the group's
@@ -68,9 +69,10 @@
 //   record header
 //     type                                0  u8, enum record_type
 //     entry type                          1  u8, APPEND
-//     node                                2  u16, of the ballot (PROMISE, SYNC, LEARN) or origin (APPEND)
-//     count or length                     4  u32, entries that follow (SYNC, LEARN), value bytes (APPEND)
-//     epoch                               8  u64, of the record or, APPEND, of the entry
+//     node                                2  u16, of the origin (APPEND), else of the ballot
+//     count or length                     4  u32, entries that follow (SYNC, LEARN), or bytes of
+//                                            the value (APPEND)
+//     epoch                               8  u64, of the record, or of the entry (APPEND)
 //     round                              16  u64, of the ballot or origin
 //     slot                               24  u64
 //     hash                               32  u64 low, u64 high
@@ -98,30 +100,31 @@ enum {
 
 // ---- Segment files (journal_format.c) ----------------------------------------------------------
 
-// "journal/<sequence><suffix>".
+// Writes "journal/<sequence><suffix>" to `name`.
 void journal_segment_name(char name[JOURNAL_NAME_MAX], uint64_t sequence, const char *suffix);
-// Parses a name within the directory: 16 lower-case hex digits, or those and ".new".
+// Parses a file name without the directory: 16 lower-case hex digits, optionally followed by
+// ".new".
 bool journal_parse_name(const char *name, uint64_t *sequence, bool *unfinished);
 
 void journal_header_encode(uint8_t block[JOURNAL_HEADER_BYTES], const struct identity *identity,
                            uint64_t sequence, uint64_t segment_bytes);
-// Errors: CORRUPT, FOREIGN, with a sentence that names the file.
+// Errors: CORRUPT, FOREIGN; `failure` names the file.
 enum error journal_header_check(const uint8_t block[JOURNAL_HEADER_BYTES],
                                 const struct identity *identity, uint64_t sequence,
                                 uint64_t segment_bytes, struct failure *failure);
 
-// Whether the header has lost its checksum, but is not all zeros: a file that was zeroed as a whole would look like one
-// without groups.
+// Returns whether the header has a wrong magic or checksum, but is not all zeros. Zeros are
+// excluded because a completely zeroed file would pass for one without groups.
 bool journal_header_is_hit(const uint8_t block[JOURNAL_HEADER_BYTES]);
 
-// Sets cluster, node and incarnation to those of the header. Errors: CORRUPT, FOREIGN, likewise.
+// Copies cluster, node and incarnation from the header. Errors: as for journal_header_check.
 enum error journal_header_owner(const uint8_t block[JOURNAL_HEADER_BYTES],
                                 struct identity *identity, const char *name,
                                 struct failure *failure);
 
 // ---- Sectors (journal_format.c) ----------------------------------------------------------------
 
-// What the sectors of one segment are seeded with.
+// The seed for the sector checksums of one segment.
 struct journal_seed {
     uint8_t bytes[32]; // incarnation, sequence, number of the sector
 };
@@ -134,32 +137,33 @@ struct journal_sector {
     uint32_t index;
     uint32_t sectors;
 };
-// Writes the header; the payload stands already. `number` counts sectors from the file's start.
+// Writes the sector's header; the payload must already be there. `number` counts sectors from the
+// start of the file.
 void journal_sector_seal(uint8_t *at, const struct journal_sector *sector,
                          struct journal_seed *seed, uint64_t number);
 
 enum journal_sector_state { JOURNAL_SECTOR_ZERO, JOURNAL_SECTOR_VALID, JOURNAL_SECTOR_BAD };
-// `sector` is set when VALID.
+// Classifies a sector, and fills in `sector` if it is VALID.
 enum journal_sector_state journal_sector_open(const uint8_t *at, struct journal_seed *seed,
                                               uint64_t number, struct journal_sector *sector);
 
-// Whether a group begins at `sectors` and all of it lies, whole, within the `bytes` there; *first
-// becomes the header of its first sector, whose number in the file is `number`.
+// Returns whether a complete, intact group begins at `sectors` and ends within `bytes`. `number` is
+// the number of its first sector in the file, and *first receives that sector's header.
 bool journal_group_is_whole(const uint8_t *sectors, uint64_t bytes, struct journal_seed *seed,
                             uint64_t number, struct journal_sector *first);
 
-// Copy between contiguous bytes and the payload of the sectors at `sectors`, from `offset` on.
+// Copy between contiguous bytes and the payloads of `sectors`, starting at payload offset `offset`.
 void journal_payload_put(uint8_t *sectors, uint64_t offset, const void *data, size_t length);
 void journal_payload_get(const uint8_t *sectors, uint64_t offset, void *into, size_t length);
 
 // ---- Groups (journal_group.c) ------------------------------------------------------------------
 
-// Sectors of a group, a multiple of 8.
+// Returns the number of sectors that a group needs, a multiple of 8.
 uint64_t journal_group_sectors(size_t records, uint64_t body_bytes);
-// Sum of the values' bytes.
+// Returns the total size of the records' values.
 uint64_t journal_group_body(const struct paxos_record *records, size_t count);
 
-// Writes the payload of a group into journal_group_sectors() sectors; they need not be zero.
+// Writes the payload of a group into journal_group_sectors() sectors, which need not be zeroed.
 // `head` is scratch memory.
 void journal_group_encode(uint8_t *sectors, uint64_t sector_count,
                           const struct paxos_record *records, size_t count,
@@ -175,17 +179,18 @@ struct journal_group {
 // *reason is a clause such as "its two heads differ". Ownership: journal_group_deinit.
 enum error journal_group_open(const uint8_t *sectors, uint64_t sector_count,
                               struct journal_group *group, const char **reason);
-// Reads one copy of HEAD alone, whatever the other says; `tail` chooses. Returns false where it
-// makes no sense. For the description of damage.
+// Reads only HEAD, or only TAIL if `tail` is set, in order to describe damage. Returns false if
+// that copy is invalid.
 bool journal_group_open_copy(const uint8_t *sectors, uint64_t sector_count, bool tail,
                              struct journal_group *group);
 void journal_group_deinit(struct journal_group *group);
-// Decodes record `index` without its value (entry.value is NULL); *value_length is that of APPEND.
+// Decodes record `index` without its value (entry.value is NULL). *value_length is the length of
+// the value for APPEND, otherwise 0.
 void journal_group_record(const struct journal_group *group, uint32_t index,
                           struct paxos_record *record, uint32_t *value_length);
-// Where BODY begins in the payload.
+// Returns the payload offset of BODY.
 uint64_t journal_group_body_offset(const struct journal_group *group);
-// Gives an entry of the group its value, which stands at payload offset `at`; the caller owns the
-// reference. Returns NULL, or a clause when the entry does not have its hash with it.
+// Reads the value at payload offset `at` into entry->value; the caller owns the reference. Returns
+// NULL, or an error clause if the entry with this value does not match its hash.
 const char *journal_group_value(const uint8_t *sectors, uint64_t at, uint32_t length,
                                 struct entry *entry);

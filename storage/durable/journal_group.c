@@ -53,10 +53,10 @@ static uint64_t payload_bytes(uint64_t sectors)
     return sectors * JOURNAL_PAYLOAD_BYTES;
 }
 
-// The bytes alone decide: that TAIL touches no sector of HEAD follows from the sizes. Where two
-// heads and the footer fit, a head, being a multiple of 80, is at least 80 shorter than half the
-// payload; half the payload is a whole number of sectors, so HEAD ends in the first half and TAIL,
-// with the footer, fits into the second.
+// journal_group_sectors counts only bytes, yet TAIL never shares a sector with HEAD. A head's size
+// is a multiple of 80, so if two heads and the footer fit, each is at least 80 bytes shorter than
+// half the payload. Half the payload is a whole number of sectors. So HEAD ends in the first half,
+// and TAIL with the footer fits into the second.
 _Static_assert(JOURNAL_GROUP_HEADER_BYTES == 80 && JOURNAL_RECORD_HEADER_BYTES == 80 &&
                    JOURNAL_PAYLOAD_BYTES % 80 == 0 && JOURNAL_FOOTER_BYTES <= 80 &&
                    JOURNAL_BLOCK_SECTORS % 2 == 0,
@@ -112,7 +112,7 @@ static void encode_append(uint8_t *at, const struct entry *entry)
     bytes_put_u64(at + RECORD_WALL_AT, entry->wall_ms);
 }
 
-// Whether the record keeps the log up to a slot and entries follow it.
+// Returns whether the record truncates the log after a slot and announces entries that follow.
 static bool cuts(const struct paxos_record *record)
 {
     return record->type == RECORD_SYNC || record->type == RECORD_LEARN;
@@ -233,7 +233,7 @@ void journal_group_record(const struct journal_group *group, uint32_t index,
     record->count = bytes_get_u32(at + RECORD_COUNT_AT);
 }
 
-// Every type stands here: the compiler says if one is missing.
+// No `default`, so that the compiler warns if a type is missing.
 static bool is_known(uint8_t type)
 {
     switch ((enum record_type)type) {
@@ -247,8 +247,8 @@ static bool is_known(uint8_t type)
     return false;
 }
 
-// A record header is understood if encoding what was decoded gives the same bytes again: so no
-// byte without a meaning is set.
+// Returns whether decoding and re-encoding a record header gives the same bytes, which proves that
+// all unused bytes are zero.
 static bool record_header_is_exact(const struct journal_group *group, uint32_t index,
                                    uint32_t *value_length)
 {
@@ -282,8 +282,8 @@ static const char *check_records(const struct journal_group *group)
     return body == group->body_bytes ? NULL : "the lengths of its values do not add up";
 }
 
-// Takes the head at payload offset `at`. The group header lies within the payload; what follows it
-// is not yet known to.
+// Reads the head at payload offset `at`. The caller ensures that the group header is within the
+// payload; the record headers are checked here.
 static const char *open_head(const uint8_t *sectors, uint64_t sector_count, uint64_t at,
                              struct journal_group *group)
 {
@@ -311,7 +311,7 @@ static uint64_t tail_offset(uint64_t sector_count, uint64_t head)
     return payload_bytes(sector_count) - JOURNAL_FOOTER_BYTES - head;
 }
 
-// Between BODY and TAIL there is nothing.
+// Checks that the gap between BODY and TAIL holds only zeros.
 static bool gap_is_zero(const uint8_t *sectors, uint64_t from, uint64_t to)
 {
     uint8_t bytes[JOURNAL_PAYLOAD_BYTES];

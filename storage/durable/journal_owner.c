@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whose journal it is, by the journal itself: for a directory whose identity file is lost.
+// Reads the owner of a journal from its oldest segment, for a directory whose identity file is
+// lost.
 #include <string.h>
 
 #include "storage/durable/journal_format.h"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading back: follows the log through its records as recovery does, from the segment that holds the
-// wanted slot on, and keeps what the log has from that slot on until it is known to be final.
+// The reader replays the records as recovery does, starting at the segment that holds the wanted
+// slot. It buffers the entries from that slot on until they are known to be final.
 //
-// Only groups whose flush has returned are read. They are never rewritten, so what does not read back
-// whole is damage.
+// Only groups whose flush has returned are read. They are never rewritten, so a group that does not
+// read back intact is damaged.
 #include "storage/durable/journal_read.h"
 
 #include <inttypes.h>
@@ -23,28 +23,28 @@ enum {
 struct journal_reader {
     struct journal *journal; // borrowed
 
-    // The place.
+    // The read position.
     uint64_t sequence;      // of the segment
     struct disk_file *file; // NULL: not opened yet
     struct journal_seed seed;
-    uint64_t at;    // where the next group begins
-    uint64_t flush; // of the group before it, 0 = none was read yet
+    uint64_t at;    // offset of the next group
+    uint64_t flush; // of the previous group; 0: none was read yet
     uint8_t *bytes; // owned: [bytes_at, bytes_at + bytes_length) of the file
     size_t bytes_capacity;
     uint64_t bytes_at;
     size_t bytes_length;
 
-    // The log at that place.
+    // The state of the log at that position.
     struct journal_rules rules;
-    paxos_slot unseen; // what it has up to here was written before the place where reading began
-    paxos_slot final;  // what it has up to here will never be replaced by anything else
-    paxos_slot next;   // first slot that was not handed out yet
-    struct entry *entries; // owned: what it has from there on, with a reference to each value
+    paxos_slot unseen;     // entries up to here were written before the point where reading began
+    paxos_slot final;      // entries up to here will never be replaced
+    paxos_slot next;       // first slot that was not returned yet
+    struct entry *entries; // owned: the entries from `next` on, with a reference to each value
     size_t count;
     size_t capacity;
 };
 
-// ---- What the log has --------------------------------------------------------------------------
+// ---- Buffered entries --------------------------------------------------------------------------
 
 static void push(struct journal_reader *reader, const struct entry *entry)
 {
@@ -62,9 +62,9 @@ static void drop_from(struct journal_reader *reader, size_t count)
         blob_unref(reader->entries[--reader->count].value);
 }
 
-// After a record that is no entry: what was cut off goes, and all of it where the log begins anew behind
-// a checkpoint. What was read of a slot may be replaced until it is decided: whoever handed it out at once would
-// teach a peer a value that no quorum has.
+// Called after a record other than APPEND. Drops the buffered entries that it truncated, or all of
+// them if it installed a checkpoint. This is why entries are buffered until they are decided:
+// otherwise a peer could learn a value that no quorum has.
 static void follow_cut(struct journal_reader *reader, bool anew)
 {
     paxos_slot last = reader->rules.scalars.last;
@@ -115,7 +115,7 @@ static const char *take_records(struct journal_reader *reader, const uint8_t *se
     return reason;
 }
 
-// Whether the log has gone past the wanted slot without an entry for it.
+// Returns whether the log has gone past the wanted slot without an entry for it.
 static bool was_skipped(const struct journal_reader *reader)
 {
     return reader->count == 0 && reader->next > reader->unseen &&
@@ -135,7 +135,7 @@ static enum error damaged(const struct journal_reader *reader, const char *reaso
     return ERROR_CORRUPT;
 }
 
-// Has the next `need` bytes in memory, and some of those behind them that are there up to `end`.
+// Makes sure that the next `need` bytes are in memory. Reads ahead, but not past `end`.
 static enum error fill(struct journal_reader *reader, uint64_t need, uint64_t end)
 {
     if (reader->at >= reader->bytes_at &&
@@ -229,7 +229,7 @@ static enum error open_segment(struct journal_reader *reader)
     return disk->operations->open(disk, name, DISK_READ, &reader->file);
 }
 
-// Reads one group, or goes to the next segment; *ended: all that is durable was read.
+// Reads one group, or moves to the next segment. Sets *ended if all durable groups have been read.
 static enum error read_on(struct journal_reader *reader, bool *ended)
 {
     enum error error = ERROR_OK;
@@ -251,7 +251,7 @@ static enum error read_on(struct journal_reader *reader, bool *ended)
     return error == ERROR_OK ? read_group(reader, end) : error;
 }
 
-// ---- The whole ---------------------------------------------------------------------------------
+// ---- Public functions --------------------------------------------------------------------------
 
 enum error journal_reader_open(struct journal *journal, paxos_slot from,
                                struct journal_reader **reader)
@@ -284,7 +284,8 @@ paxos_slot journal_reader_slot(const struct journal_reader *reader)
     return reader->next;
 }
 
-// How many entries can be handed out; *full: it would be no more if more were read.
+// Returns how many entries are ready for the caller. Sets *full if reading further would not add
+// any.
 static size_t count_ready(const struct journal_reader *reader, paxos_slot executed, size_t capacity,
                           size_t bytes_max, bool *full)
 {

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opening a journal: reads every group, tells the end and a torn tail from damage, replays.
+// Opens a journal: reads and replays every group, and distinguishes a clean end and a torn tail
+// from damage.
 //
-// At any time at most one group is written and not yet flushed, and it lies directly behind the
-// last whole one: at the place where it fits. So behind whole group n there may be, anywhere, only
-// zeros (a clean end) or zeros and valid sectors of one incomplete group n+1 at that place (a torn
-// tail: its flush never returned, so nothing was promised on it). Everything else is damage.
+// At most one group is ever written but not yet flushed. It directly follows the last complete
+// group, or starts the next segment if it does not fit. So after the last complete group n there
+// may be only zeros (a clean end), or zeros and valid sectors of an incomplete group n+1 at that
+// position (a torn tail). A torn group's flush never returned, so no promise depends on it.
+// Everything else is damage.
 //
-// Damage costs nothing where a checkpoint holds the same. The head of each group has all that the acceptor knew before
-// it but the entries, so behind the damage the journal is read as if it began there.
+// Damage is harmless if a checkpoint holds the same data. Each group's head has the acceptor's
+// whole state before that group, except for the entries. So after the damage, the journal is read
+// as if it began there.
 #include "storage/durable/journal_internal.h"
 
 #include <inttypes.h>
@@ -19,7 +22,7 @@
 #include "base/memory.h"
 
 enum {
-    UNREADABLE_MAX = 16, // blocks of a file; with more of them the whole file counts as damaged
+    UNREADABLE_MAX = 16, // unreadable blocks per file; with more, the whole file counts as damaged
     UNREADABLE_BYTE = 0xff,
 };
 
@@ -27,32 +30,31 @@ struct recovery {
     struct journal *journal;
     const struct journal_handler *handler;
     struct failure *failure;
-    uint8_t *bytes;  // the segment that is looked at, whole
+    uint8_t *bytes;  // the whole current segment
     size_t index;    // of that segment in the table
-    uint32_t cut_at; // where its file ends
+    uint32_t cut_at; // offset at which its file ends
     char name[JOURNAL_NAME_MAX];
     struct journal_seed seed;
 
-    uint64_t next_flush;    // 0: not known before the first group
-    uint64_t boot_count;    // of the last group
-    uint64_t previous_rest; // bytes behind the last group of the segment before: a group that
-                            // would fit there cannot begin in this one
-    bool started;           // handler.start was called
-    bool ended;             // a torn group was found: only zeros may follow
+    uint64_t next_flush; // 0: not known before the first group
+    uint64_t boot_count; // of the last group
+    // Free bytes in the previous segment; a group that fits there cannot start this one.
+    uint64_t previous_rest;
+    bool started; // handler.start was called
+    bool ended;   // a torn group was found: only zeros may follow
 
     size_t used_count; // segments up to the one that holds the last group
-    uint64_t position; // behind the last group
-    bool torn;         // a torn group was found:
+    uint64_t position; // offset after the last group
+    bool torn;         // a torn group was found, at this location:
     uint64_t torn_sequence;
     uint64_t torn_at;
     uint64_t torn_bytes;
-    uint64_t
-        stray_sequence; // of the segment with a bad block where nothing was written yet; 0: none
+    uint64_t stray_sequence; // segment with a bad block in unused space; 0: none
     uint64_t stray_at;
     uint64_t stray_end;
 
-    bool lost;             // damage was found, and no whole group behind it yet
-    struct failure damage; // what is damaged
+    bool lost;             // damage was found, and no intact group after it yet
+    struct failure damage; // description of that damage
 };
 
 // ---- One file ----------------------------------------------------------------------------------
@@ -63,8 +65,8 @@ static enum error io_failure(struct recovery *recovery, enum error error)
                        error == ERROR_CORRUPT ? "it cannot be read" : error_entry(error)->title);
 }
 
-// What the device cannot read, and what is missing at the end of the file, becomes sectors without a checksum, so that all
-// others count.
+// Reads a segment file. Unreadable blocks and a missing end are filled with bytes that fail the
+// sector checksum, so that the other sectors can still be used.
 static enum error read_blocks(struct recovery *recovery, struct disk_file *file, uint64_t size)
 {
     const struct disk_operations *operations = file->disk->operations;
@@ -89,7 +91,8 @@ static enum error read_blocks(struct recovery *recovery, struct disk_file *file,
     return unreadable > UNREADABLE_MAX ? ERROR_CORRUPT : ERROR_OK;
 }
 
-// The groups of a file prove whose they are, so a damaged header costs nothing if there may be some.
+// Checks the segment's header. A damaged one is tolerated in a segment that may hold groups,
+// because their checksums prove which journal they belong to.
 static enum error check_header(const struct recovery *recovery, uint64_t size)
 {
     struct journal *journal = recovery->journal;
@@ -116,7 +119,7 @@ static enum error read_segment(struct recovery *recovery, struct disk_file *file
     struct journal *journal = recovery->journal;
     uint64_t size = 0;
 
-    // What is acted on must be on the device and not only in a cache.
+    // Sync first: the node must act only on data that is on the device, not just in a cache.
     enum error error = operations->sync(file);
     if (error == ERROR_OK)
         error = operations->size(file, &size);
@@ -166,7 +169,7 @@ static enum journal_sector_state sector_at(struct recovery *recovery, uint64_t a
     return journal_sector_open(recovery->bytes + at, &recovery->seed, at / JOURNAL_SECTOR, sector);
 }
 
-// ---- Replay of a whole group -------------------------------------------------------------------
+// ---- Replay of an intact group -----------------------------------------------------------------
 
 static enum error group_failure(struct recovery *recovery, uint64_t at, const char *reason)
 {
@@ -208,8 +211,9 @@ static enum error replay_start(struct recovery *recovery, const struct paxos_sca
     return recovery->handler->start(recovery->handler->context, scalars, recovery->failure);
 }
 
-// The group's decided mark, less what its own records may replace. A group that installs a checkpoint
-// may carry a mark that only the checkpoint's history reaches.
+// Returns the group's decided mark, lowered to exclude slots that its own records may replace.
+// Returns 0 if the group installs a checkpoint, because its mark may then refer to the checkpoint's
+// history.
 static paxos_slot settled_slot(const struct journal_group *group)
 {
     paxos_slot settled = group->scalars.decided;
@@ -271,9 +275,10 @@ static enum error replay_group(struct recovery *recovery, uint64_t at, uint64_t 
     return error;
 }
 
-// ---- Telling whole, torn and damaged -----------------------------------------------------------
+// ---- Distinguishing intact, torn and damaged groups --------------------------------------------
 
-// Whether a sector may belong to the group that comes next, if it begins at `base`.
+// Returns NULL if the sector can belong to the next group, which begins at `base`. Otherwise
+// returns the reason why not.
 static const char *complain_about_group(const struct recovery *recovery, uint64_t base,
                                         const struct journal_sector *sector)
 {
@@ -292,7 +297,8 @@ static const char *complain_about_group(const struct recovery *recovery, uint64_
     return NULL;
 }
 
-// Replays the groups from the segment's start up to the first place that holds no whole next group.
+// Replays groups from offset *at on, and leaves *at at the first offset that does not hold the next
+// intact group.
 static enum error replay_groups(struct recovery *recovery, uint64_t *at)
 {
     struct journal_segment *segment = &recovery->journal->segments[recovery->index];
@@ -321,7 +327,8 @@ static enum error replay_groups(struct recovery *recovery, uint64_t *at)
     return error;
 }
 
-// A sector that is neither zero nor has its checksum. `base` is where the next group begins.
+// Describes the sector at `bad`, which is neither zero nor valid. `base` is where the next group
+// begins.
 static enum error bad_sector(struct recovery *recovery, uint64_t base, uint64_t bad)
 {
     char damage[JOURNAL_DAMAGE_MAX];
@@ -356,7 +363,8 @@ static enum error bad_sector(struct recovery *recovery, uint64_t base, uint64_t 
                        bad);
 }
 
-// A valid sector behind the last whole group, which ends at `base`.
+// Checks that a valid sector after the last intact group, which ends at `base`, belongs to a torn
+// tail.
 static enum error check_torn_sector(struct recovery *recovery, uint64_t base, uint64_t at,
                                     const struct journal_sector *sector)
 {
@@ -388,8 +396,9 @@ static enum error check_torn_sector(struct recovery *recovery, uint64_t base, ui
     return ERROR_OK;
 }
 
-// A bad block where nothing was written yet is written anew, and so is an end that is missing: behind a whole block of
-// zeros there is no group. One such place is repaired; more of them are no accident of the device.
+// Records a bad block, or a missing end of the file, for repair if it is in unused space. The space
+// is unused if a whole block of zeros follows the last group. Only one such range is repaired,
+// because more suggest a real fault. Returns whether the sector at `at` is in that range.
 static bool note_stray(struct recovery *recovery, uint64_t base, uint64_t at)
 {
     static const uint8_t zeros[JOURNAL_ALIGNMENT];
@@ -408,7 +417,7 @@ static bool note_stray(struct recovery *recovery, uint64_t base, uint64_t at)
     return true;
 }
 
-// Looks at everything behind the last whole group of the segment.
+// Checks every sector after the last intact group of the segment.
 static enum error classify_rest(struct recovery *recovery, uint64_t base)
 {
     struct journal_sector sector;
@@ -425,8 +434,8 @@ static enum error classify_rest(struct recovery *recovery, uint64_t base)
     return error;
 }
 
-// The first group of a journal without its beginning is not whole: for the description of what is
-// wrong the first readable sector says which group that is.
+// Used if the journal was trimmed and its first remaining group is not intact. Takes that group's
+// number from the first readable sector, for the error message.
 static void guess_flush(struct recovery *recovery)
 {
     struct journal_sector sector;
@@ -439,7 +448,7 @@ static void guess_flush(struct recovery *recovery)
         }
 }
 
-// Looks at what lies behind the last whole group, which ends at `at`.
+// Checks the rest of the segment after the last intact group, which ends at `at`.
 static enum error check_rest(struct recovery *recovery, uint64_t at)
 {
     bool without_beginning = recovery->next_flush == 0;
@@ -456,7 +465,7 @@ static enum error check_rest(struct recovery *recovery, uint64_t at)
     return error;
 }
 
-// ---- Behind damage -----------------------------------------------------------------------------
+// ---- Resuming after damage ---------------------------------------------------------------------
 
 static void note_damage(struct recovery *recovery)
 {
@@ -468,7 +477,7 @@ static void note_damage(struct recovery *recovery)
     recovery->previous_rest = 0;
 }
 
-// Whether a checkpoint holds all that the log had before the group.
+// Returns whether a checkpoint holds everything that the log had before this group.
 static bool is_covered(struct recovery *recovery, uint64_t at, const struct journal_sector *first)
 {
     const struct journal_handler *handler = recovery->handler;
@@ -499,8 +508,8 @@ static void begin_anew(struct recovery *recovery, uint64_t at, uint64_t flush)
     recovery->lost = false;
 }
 
-// Finds the next whole group behind damage. MISSING: there is none in this segment. CORRUPT: it builds on what was
-// lost.
+// Finds the next intact group after damage. Errors: MISSING (there is none in this segment),
+// CORRUPT (it depends on lost data).
 static enum error find_whole(struct recovery *recovery, uint64_t *at)
 {
     uint64_t end = recovery->journal->segment_bytes;
@@ -512,7 +521,7 @@ static enum error find_whole(struct recovery *recovery, uint64_t *at)
     if (*at >= end)
         return ERROR_MISSING;
     if (*at == JOURNAL_HEADER_BYTES && recovery->started && first.flush == recovery->next_flush)
-        recovery->lost = false; // the damage lies behind the last group of the segment before
+        recovery->lost = false; // the damage was after the previous segment's last group
     else if (first.flush >= recovery->next_flush && is_covered(recovery, *at, &first))
         begin_anew(recovery, *at, first.flush);
     else
@@ -520,9 +529,10 @@ static enum error find_whole(struct recovery *recovery, uint64_t *at)
     return ERROR_OK;
 }
 
-// ---- The whole ---------------------------------------------------------------------------------
+// ---- The whole journal -------------------------------------------------------------------------
 
-// From damage on, or from the first group.
+// Replays from *at up to the end of the segment or the next damage. After damage, first searches
+// for an intact group.
 static enum error scan_from(struct recovery *recovery, uint64_t *at)
 {
     enum error error = recovery->lost ? find_whole(recovery, at) : ERROR_OK;
@@ -558,14 +568,15 @@ static uint64_t largest_group(void)
            JOURNAL_SECTOR;
 }
 
-// A segment is begun when the one before it has a group: behind one that has none it was never used, and
-// nothing is lost when it is made anew.
+// Loads a segment, and recreates it if it is damaged but was never used. A segment is entered only
+// when the previous one has a group, so a segment after an empty one is unused.
 static enum error load_or_replace(struct recovery *recovery, size_t index)
 {
     struct journal *journal = recovery->journal;
     enum error error = load_segment(recovery, index);
 
-    // The last group has room behind it for any other: then none was written here.
+    // It is also unused if even the largest group would still have fitted into the previous
+    // segment.
     bool unused = index > recovery->used_count ||
                   (index == recovery->used_count && recovery->previous_rest >= largest_group());
     if (error != ERROR_CORRUPT || !unused || recovery->lost)
@@ -577,7 +588,7 @@ static enum error load_or_replace(struct recovery *recovery, size_t index)
     return error != ERROR_OK ? io_failure(recovery, error) : load_segment(recovery, index);
 }
 
-// What was lost is not there twice.
+// Handles damage that no checkpoint covers: fails, unless `up_to_damage` is set.
 static enum error end_at_damage(struct recovery *recovery)
 {
     char quoted[LOG_QUOTED_MAX];
@@ -606,7 +617,7 @@ static enum error scan_segments(struct recovery *recovery)
         if (error == ERROR_OK) {
             error = scan_segment(recovery);
         } else if (error == ERROR_CORRUPT) {
-            note_damage(recovery); // what it held may not be needed: the next one tells
+            note_damage(recovery); // the next segment shows whether its data is needed
             error = ERROR_OK;
         }
     }
@@ -615,7 +626,7 @@ static enum error scan_segments(struct recovery *recovery)
     if (error != ERROR_OK)
         return error;
     const struct paxos_scalars none = {0};
-    recovery->failure->text[0] = '\0'; // of damage that cost nothing
+    recovery->failure->text[0] = '\0'; // clears the message about harmless damage
     return replay_start(recovery, &none);
 }
 
@@ -639,9 +650,10 @@ static enum error write_zeros(struct recovery *recovery, uint64_t sequence, uint
     return error == ERROR_OK ? ERROR_OK : io_failure(recovery, error);
 }
 
-// Zeroes what is left of a group whose flush never returned: the next group gets its number and perhaps its place,
-// and sectors of both together would be damage at the start after this one. With the next function it is the only
-// place that destroys something, so it must lie behind everything that was replayed.
+// Zeroes the remains of a group whose flush never returned. The next group gets the same number and
+// perhaps the same position, and a mix of their sectors would look like damage at the next start.
+// This function and repair_stray destroy data, so the range must come after everything that was
+// replayed.
 static enum error repair_torn(struct recovery *recovery)
 {
     if (!recovery->torn)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The rules of the acceptor's log: see the header.
+// The rules of the acceptor's log: see journal_rules.h.
 #include "storage/durable/journal_rules.h"
 
 #include <stdlib.h>
@@ -44,7 +44,8 @@ static const char *start(struct journal_rules *rules, const struct paxos_scalars
     return NULL;
 }
 
-// The last entry of the epoch is decided, and the next epoch begins behind it.
+// Enters `epoch` if it is the next one and the log is sealed. That shows that the old epoch's last
+// entry is decided. Returns whether it did.
 static bool next_epoch(struct journal_rules *rules, uint64_t epoch)
 {
     struct paxos_scalars *scalars = &rules->scalars;
@@ -95,7 +96,8 @@ static const char *apply_promise(struct journal_rules *rules, const struct paxos
     return NULL;
 }
 
-// What lies before the oldest segment is not known any more: there the SYNC's word is taken.
+// If the slot's hash is unknown, as for slots before the oldest segment, the record's hash is
+// trusted.
 static bool sync_hash_is_right(const struct journal_rules *rules, const struct paxos_record *record)
 {
     if (record->slot == rules->scalars.last)
@@ -105,7 +107,7 @@ static bool sync_hash_is_right(const struct journal_rules *rules, const struct p
     return hash128_equal(record->hash, rules->hashes[record->slot - rules->base]);
 }
 
-// SYNC and LEARN: the log is kept up to the slot, entries follow.
+// SYNC and LEARN truncate the log after the record's slot, and announce entries that follow.
 static const char *apply_cut(struct journal_rules *rules, const struct paxos_record *record)
 {
     struct paxos_scalars *scalars = &rules->scalars;
@@ -143,8 +145,8 @@ static const char *apply_learn(struct journal_rules *rules, const struct paxos_r
     return complaint;
 }
 
-// The mark of the checkpoint's own group may be one that was reached behind it. A checkpoint may lead into any later
-// epoch.
+// The slot is compared with `settled`, because the decided mark of the record's own group may
+// already be past the checkpoint. A checkpoint may lead into any later epoch.
 static const char *apply_install(struct journal_rules *rules, const struct paxos_record *record)
 {
     struct paxos_scalars *scalars = &rules->scalars;

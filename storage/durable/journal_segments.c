@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The life of segment files beside the hot path: made ahead as spares, removed when a checkpoint
-// has made them superfluous, counted.
+// Segment files outside the hot path: creating spares ahead of time, removing segments that a
+// checkpoint has made unnecessary, and statistics.
 #include "storage/durable/journal_internal.h"
 
 #include <stdlib.h>
@@ -9,9 +9,9 @@
 #include "base/assert.h"
 #include "base/memory.h"
 
-enum { FILL_BYTES = 128 << 10 }; // of one write
+enum { FILL_BYTES = 128 << 10 }; // bytes per write
 
-// ---- Making ------------------------------------------------------------------------------------
+// ---- Creating ----------------------------------------------------------------------------------
 
 static enum error fill(struct disk_file *file, const struct identity *identity, uint64_t sequence,
                        uint32_t segment_bytes)
@@ -73,7 +73,7 @@ void journal_table_add(struct journal *journal, uint64_t sequence)
 {
     size_t count = journal->segment_count + 1;
 
-    // A segment is found by its distance from the oldest one.
+    // Lookups index the table by the distance from the oldest sequence.
     ASSERT(count == 1 || sequence == journal->segments[count - 2].sequence + 1);
     journal->segments = memory_realloc(journal->segments, count * sizeof *journal->segments);
     journal->segments[count - 1] = (struct journal_segment){.sequence = sequence};
@@ -126,13 +126,15 @@ enum error journal_make_spares(struct journal *journal, unsigned wanted)
 
     while (error == ERROR_OK && !enough)
         error = journal_spare_make(journal, wanted, &enough);
-    // A full disk leaves no half-made file, and what is written already does not depend on it.
+    // A full disk is not final: it leaves no partial file, and does not affect the data already
+    // written.
     return error == ERROR_DISK_FULL ? error : journal_latch(journal, error);
 }
 
 // ---- Removing ----------------------------------------------------------------------------------
 
-// The oldest segment, unless it is the newest in use or holds something above the slot.
+// Removes the oldest segment from the table, unless it is the newest in use or holds an entry above
+// `slot`. Returns whether it did.
 static bool take_oldest(struct journal *journal, paxos_slot slot, uint64_t *sequence)
 {
     bool found = journal->used_count > 1 && journal->segments[0].highest <= slot;
@@ -147,15 +149,15 @@ static bool take_oldest(struct journal *journal, paxos_slot slot, uint64_t *sequ
     return found;
 }
 
-// One directory sync per file: otherwise a crash could bring back an older one without a younger,
-// which would look like a segment lost in the middle.
+// Syncs the directory after each file. Otherwise a crash could bring back an older segment without
+// a newer one, which would look like a segment lost in the middle.
 static enum error remove_segment(struct disk *disk, uint64_t sequence)
 {
     char name[JOURNAL_NAME_MAX];
 
     journal_segment_name(name, sequence, "");
     enum error error = disk->operations->remove(disk, name);
-    if (error == ERROR_OK || error == ERROR_MISSING) // it was lost before
+    if (error == ERROR_OK || error == ERROR_MISSING) // MISSING: it was already lost
         error = disk->operations->sync_directory(disk, "journal");
     return error;
 }
@@ -178,8 +180,9 @@ enum error journal_trim(struct journal *journal, paxos_slot slot)
 
 // ---- Finding -----------------------------------------------------------------------------------
 
-// A slot's final entry stands behind every entry of a lower slot that was later cut off and written
-// again, and no segment behind it has an entry at or below the slot.
+// Searches for the newest segment with an entry at or below `slot`. It holds the slot's final
+// entry, because rewriting a lower slot truncates the log, so that `slot` is written again
+// afterwards.
 uint64_t journal_segment_of(struct journal *journal, paxos_slot slot)
 {
     uint64_t sequence = 0;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lock is held while a piece is read, so that a file that is called back is closed at once.
+// Reads hold the lock, one piece at a time, so that a revoked file can be closed immediately.
 #include "storage/durable/loan.h"
 
 #include <pthread.h>
@@ -14,8 +14,8 @@ struct loan {
     atomic_uint references;
     struct checkpoint_file about;
     uint64_t zxid;
-    pthread_mutex_t lock;   // guards:
-    struct disk_file *file; // NULL: called back
+    pthread_mutex_t lock;   // guards `file`
+    struct disk_file *file; // NULL: revoked
 };
 
 enum error loan_new(struct disk *disk, const struct checkpoint_info *info, struct loan **loan)

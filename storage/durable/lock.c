@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// flock and not fcntl: it goes with the open file, so a second one in this process is refused too.
+// Uses flock, not fcntl: an flock belongs to the open file, so a second lock in the same process is
+// refused too.
 #include "storage/durable/lock.h"
 
 #include <errno.h>

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lock that one process takes on a directory or file of its own, so that no second one works in
-// the same place.
+// An exclusive lock on a directory or file, which keeps a second process from using it.
 #pragma once
 
 #include "base/errors.h"
 
-// Locks the open file for as long as it is open. A process that is just ending gets a moment to let
-// go. Errors: LOCKED, IO (errno says why).
+// Locks the file for as long as it stays open. Retries for 250 ms, so that an exiting process can
+// release it. Errors: LOCKED, IO (see errno).
 enum error lock_try(int descriptor);
