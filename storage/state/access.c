@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The operations on users and tokens. All is checked before anything is changed.
+// The operations on users and tokens. Each one finishes its checks before it changes anything.
 #include "storage/state/access.h"
 
 #include <string.h>
@@ -14,7 +14,8 @@ struct step {
     struct op_result *result;
 };
 
-// Whether he may do all of it. What somebody without `admin` has made never does, whatever his user may by now.
+// Whether the requester may manage all users and tokens. A dependent token never may, even if its
+// user got `admin` later.
 static bool administers(const struct principal *asker)
 {
     return !asker->dependent && principal_level(asker, "/", 1, NULL) == LEVEL_ADMIN;
@@ -35,7 +36,7 @@ static enum error find_user(const struct step *step, struct user *user)
     return user_find(step->transaction, step->op->access.user, step->op->access.user_length, user);
 }
 
-// If-Match and If-None-Match. user: NULL if there is none.
+// Checks If-Match and If-None-Match. `user` is NULL if the user does not exist.
 static enum error check_match(const struct op *op, const struct user *user)
 {
     bool matches = op->match_count == 0;
@@ -65,7 +66,8 @@ static void answer(const struct step *step, const struct user *user, const struc
     }
 }
 
-// Whether the text is a token of this user already, which *token is then. Errors: CREDENTIAL_TAKEN, ACCESS_FULL.
+// Sets *exists, and fills in *token, if the user already has a token with this text. Errors:
+// CREDENTIAL_TAKEN, ACCESS_FULL.
 static enum error check_text(const struct step *step, const struct user *user, struct token *token,
                              bool *exists)
 {
@@ -79,7 +81,7 @@ static enum error check_text(const struct step *step, const struct user *user, s
     return user->token_count < USER_TOKENS_MAX ? ERROR_OK : ERROR_ACCESS_FULL;
 }
 
-// As far as the command says it.
+// Builds a token from the command, without its grants.
 static struct token token_of(const struct step *step, const struct user *user)
 {
     const struct access_op *access = &step->op->access;
@@ -98,7 +100,8 @@ static struct token token_of(const struct step *step, const struct user *user)
     return token;
 }
 
-// The token can do no more, and live no longer, than the one with which it is made. `merged` keeps its grants.
+// Limits the grants and the lifetime of a new token to those of the requester's token. `merged`
+// provides the memory for the resulting grants.
 static enum error depend(const struct step *step, struct token *token, struct buffer *merged)
 {
     const struct who *who = &step->stamp->asker->who;
@@ -108,7 +111,7 @@ static enum error depend(const struct step *step, struct token *token, struct bu
     if (who->token != 0)
         error = token_read(step->transaction, who->user, who->token, &maker);
     if (error != ERROR_OK)
-        return error == ERROR_NOT_FOUND ? ERROR_CORRUPT : error; // the asker was just looked up
+        return error == ERROR_NOT_FOUND ? ERROR_CORRUPT : error; // the requester was just looked up
     token->dependent = true;
     token->maker = maker.id;
     if (maker.due_us != 0 && maker.due_us < token->due_us) {
@@ -123,16 +126,16 @@ static enum error depend(const struct step *step, struct token *token, struct bu
         buffer_append(merged, maker.grants.data, maker.grants.length);
     token->narrowed = true;
     token->grants = (struct grants){merged->data, merged->length};
-    return grants_plausible(token->grants) ? ERROR_OK : ERROR_BAD_ARGUMENTS; // too many together
+    return grants_plausible(token->grants) ? ERROR_OK : ERROR_BAD_ARGUMENTS; // merged list too long
 }
 
-// Adds it and counts it in its user.
+// Adds the token and increments its user's token count.
 static enum error add_token(const struct step *step, struct user *user, const struct token *token)
 {
     enum error error = token_add(step->transaction, token);
 
     if (error == ERROR_OK)
-        error = user_read(step->transaction, user->id, user); // it may have moved
+        error = user_read(step->transaction, user->id, user); // its row may have moved
     if (error != ERROR_OK)
         return error;
     user->token_count++;
@@ -176,11 +179,12 @@ static enum error make_token(const struct step *step)
     return error;
 }
 
-// Removes what a token of the user has made, or with 0 what he has made without one, and counts it in *removed.
+// Removes the user's tokens that the token `maker` created, and adds their number to *removed. With
+// `maker` 0, removes the dependent tokens that were created without a token.
 static enum error remove_dependent(const struct step *step, uint64_t user, uint64_t maker,
                                    uint32_t *removed)
 {
-    struct token token = {.id = maker}; // which is older
+    struct token token = {.id = maker}; // its tokens have higher ids
     enum error error;
 
     while ((error = token_next(step->transaction, user, token.id, &token)) == ERROR_OK) {
@@ -213,7 +217,8 @@ static enum error drop_token(const struct step *step, const struct token *token)
     return user_write(step->transaction, &user);
 }
 
-// Whether he may delete it, who does not administer: with a token that is less than himself only that one and its own.
+// Checks that a requester without `admin` may delete the token. A dependent or narrowed token may
+// delete only itself and the tokens that it created.
 static enum error check_own(const struct step *step, uint64_t maker)
 {
     const struct principal *asker = step->stamp->asker;
@@ -277,7 +282,7 @@ static enum error check_subject(const struct step *step, uint64_t id)
     return error == ERROR_OK && other.id != id ? ERROR_CREDENTIAL_TAKEN : error;
 }
 
-// What he has made with a certificate ends with it.
+// If the user's subject changes, removes the dependent tokens created with the old certificate.
 static enum error leave_subject(const struct step *step, struct user *user)
 {
     uint32_t removed = 0;
@@ -295,7 +300,7 @@ static enum error leave_subject(const struct step *step, struct user *user)
     return error;
 }
 
-// The user as he was, or a new one; with what the command says of him.
+// Reads the user or starts a new one, and applies the fields of the command to *user.
 static enum error prepare_user(const struct step *step, struct user *user, bool *created)
 {
     const struct access_op *access = &step->op->access;
@@ -340,7 +345,7 @@ static enum error put_user(const struct step *step)
     if (error == ERROR_OK && makes)
         error = check_text(step, &user, &existing, &exists);
     if (error == ERROR_OK && existing.dependent)
-        error = ERROR_CREDENTIAL_TAKEN; // it may end with what made it
+        error = ERROR_CREDENTIAL_TAKEN; // it could be deleted with its maker
     if (error != ERROR_OK)
         return error;
     answer(step, &user, exists ? &existing : NULL);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// User: u64 mzxid, ctime, mtime, u32 tokens, u32 requests in a second, name, subject, grants. Token: u64 maker, ctime, expiry, deadline, u8 flags, hash,
-// label, grants. The grants go to the end of the row.
+// A user's record: u64 mzxid, ctime, mtime, u32 token count, u32 requests per second, name,
+// subject, grants. A token's record: u64 maker, ctime, expiry, deadline, u8 flags, hash, label,
+// grants. The grants take the rest of the row.
 #include "storage/state/access_rows.h"
 
 #include <string.h>
@@ -13,7 +14,7 @@ enum { TOKEN_DEPENDENT = 1, TOKEN_NARROWED = 2, TOKEN_FLAGS = 3 };
 enum {
     USER_KEY_BYTES = 9,
     TOKEN_KEY_BYTES = 17,
-    TOKEN_ID_BYTES = 16, // the user's and its own
+    TOKEN_ID_BYTES = 16, // user id and token id
     DUE_KEY_BYTES = DUE_PREFIX_BYTES + 8,
 };
 
@@ -49,7 +50,7 @@ static struct bytes token_key(uint8_t key[TOKEN_KEY_BYTES], uint64_t user, uint6
     return (struct bytes){.data = key, .length = TOKEN_KEY_BYTES};
 }
 
-// Of what refers to a user or token by a text.
+// Builds the key of an index row, which maps a name, subject or hash to a user or token.
 static struct bytes text_key(uint8_t key[TABLE_KEY_MAX], uint8_t kind, const void *text,
                              size_t length)
 {
@@ -250,7 +251,7 @@ static enum error put_number(struct transaction *transaction, struct bytes key, 
     return table_put(transaction, TABLE_ACCESS, key, (struct bytes){value, sizeof value});
 }
 
-// What is known to be there.
+// Removes a row that must exist.
 static enum error remove_row(struct transaction *transaction, enum table table, struct bytes key)
 {
     enum error error = table_remove(transaction, table, key);
@@ -284,7 +285,7 @@ enum error user_write(struct transaction *transaction, const struct user *user)
     struct buffer record = {0};
     struct user before;
 
-    // What is in the tables may move with the first change.
+    // `user` may point into the tables, whose rows can move with the first write.
     if (user->subject_length > 0)
         memcpy(subject, user->subject, user->subject_length);
     buffer_u64(&record, user->mzxid);
@@ -354,7 +355,7 @@ enum error token_add(struct transaction *transaction, const struct token *token)
 enum error token_remove(struct transaction *transaction, const struct token *token)
 {
     uint8_t key[TABLE_KEY_MAX];
-    struct token ids = *token; // the rest may move with the first change
+    struct token ids = *token; // a copy, because the first write can invalidate the pointers
 
     enum error error = remove_row(transaction, TABLE_ACCESS,
                                   text_key(key, ROW_HASH, token->hash, TOKEN_HASH_BYTES));
@@ -410,7 +411,8 @@ enum error view_token(struct view *view, const uint8_t *hash, struct token *toke
     return token_find(&view->transaction, hash, token);
 }
 
-// The user with the next name. No name has a byte below '-', so what ends with NUL stands right behind it.
+// Reads the user with the next name. No name contains NUL, so `after` plus a NUL is the smallest
+// key after it.
 static enum error next_user(struct transaction *transaction, const char *after, size_t length,
                             struct user *user)
 {

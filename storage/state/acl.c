@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// An entry: u32 permissions, u8 scheme, u16 length and bytes of the id. The checks of ids are those of ZooKeeper's providers.
+// An entry is encoded as u32 permissions, u8 scheme, u16 length and bytes of the id. Ids are
+// validated as by ZooKeeper's authentication providers.
 #include "storage/state/acl.h"
 
 #include <arpa/inet.h>
@@ -73,10 +74,10 @@ static void append_once(struct buffer *list, const struct acl_entry *entry)
 struct network {
     uint8_t address[16];
     unsigned bytes; // 4 or 16
-    unsigned bits;  // that count
+    unsigned bits;  // prefix length
 };
 
-// Digits alone, as many as a number of bits may have.
+// Parses a prefix length: one to three digits, with a value up to `most`.
 static bool read_bits(const char *text, unsigned most, unsigned *bits)
 {
     size_t length = strlen(text);
@@ -109,7 +110,7 @@ static bool read_network(const char *id, size_t length, struct network *network)
     return slash == NULL || read_bits(slash + 1, network->bits, &network->bits);
 }
 
-// A name and a hash. Colons at the end say nothing.
+// Whether the id has the form name:hash. Trailing colons are ignored.
 static bool is_digest(const char *id, size_t length)
 {
     while (length > 0 && id[length - 1] == ':')
@@ -118,7 +119,7 @@ static bool is_digest(const char *id, size_t length)
     return colon != NULL && memchr(colon + 1, ':', length - (size_t)(colon + 1 - id)) == NULL;
 }
 
-// A name, or one of Kerberos: name/host@REALM.
+// Whether the id is a plain name or a Kerberos principal, name/host@REALM.
 static bool is_sasl(const char *id, size_t length)
 {
     const char *at = memchr(id, '@', length);
@@ -132,7 +133,7 @@ static bool is_sasl(const char *id, size_t length)
     return slash == NULL && memchr(at + 1, '@', (size_t)(end - at - 1)) == NULL;
 }
 
-// Each part between commas names an attribute and has a value, which may stand in quotes.
+// Whether each comma-separated part has the form attribute=value. A value may be quoted.
 static bool is_subject(const char *id, size_t length)
 {
     bool named = false, escaped = false, quoted = false;
@@ -185,16 +186,17 @@ bool acl_plausible(struct acl acl)
     return acl.length == 0;
 }
 
-// ---- What somebody has shown of himself --------------------------------------------------------
+// ---- The requester's identities ----------------------------------------------------------------
 
-// Who has shown no credential is no user to a list, even where the grants of `anonymous` are his.
+// A client without a credential has no user name in access lists, even if it has the grants of
+// `anonymous`.
 static bool has_name(const struct principal *principal)
 {
     return principal->who.kind == WHO_ROOT ||
            (principal->who.kind == WHO_USER && strcmp(principal->name, USER_ANONYMOUS) != 0);
 }
 
-// The next digest of those that a client of ZooKeeper has shown: a length and its bytes.
+// Takes the next digest that a ZooKeeper client has presented. Each is a u16 length and its bytes.
 static bool next_digest(struct acl *rest, const char **id, size_t *length)
 {
     if (rest->length < 2)
@@ -213,7 +215,7 @@ static struct acl digests_of(const struct principal *principal)
     return (struct acl){principal->who.digests, principal->who.digests_length};
 }
 
-// ---- Making one --------------------------------------------------------------------------------
+// ---- Building a list ---------------------------------------------------------------------------
 
 static enum error refuse(const char **reason, const char *text)
 {
@@ -336,7 +338,7 @@ bool acl_read_words(const char *text, size_t length, struct acl_words *words)
     return true;
 }
 
-// ---- What it gives -----------------------------------------------------------------------------
+// ---- Evaluating a list -------------------------------------------------------------------------
 
 static bool is_from(const struct who *who, const struct acl_entry *entry)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A list is found by its hash, and then compared: two lists of one hash may be made on purpose. The second of them is not shared.
+// A list is found by its hash and then compared, because a client can construct two lists with the
+// same hash. The second of them is not shared.
 #include "storage/state/acl_rows.h"
 
 #include <string.h>
@@ -70,7 +71,7 @@ enum error acl_check(struct transaction *transaction, uint32_t id, const struct 
     return principal_refusal(asker);
 }
 
-// The id that the hash leads to; MISSING when there is none.
+// Looks up the id for a hash. Returns MISSING if there is none.
 static enum error find_hash(struct transaction *transaction, struct bytes key, uint32_t *id)
 {
     struct bytes value;
@@ -83,7 +84,8 @@ static enum error find_hash(struct transaction *transaction, struct bytes key, u
     return error;
 }
 
-// Numbers of znodes and values are never used twice; their lower halves come again after four billions of them.
+// Takes the low 32 bits of `next_id`. They repeat after 2^32 ids, so this skips ids that are in
+// use.
 static enum error choose_id(struct tree *tree, uint32_t *id)
 {
     uint8_t key[ID_BYTES];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A session counts its ephemerals only at the end, because they may arrive before it or outlive it.
+// The ephemerals of each session are counted only at the end, because they can arrive before the
+// session or outlive it.
 #include "storage/state/adopt.h"
 
 #include <stdlib.h>
@@ -57,7 +58,8 @@ static enum error enter_parent(struct adoption *adoption, const char *path, size
     return error;
 }
 
-// Like find, but keeps the parent. *parent_found says which of the two is missing.
+// Like `find`, but caches the parent. After NO_NODE, *parent_found is false if the parent is
+// missing too.
 static enum error find_child(struct adoption *adoption, const char *path, size_t length,
                              struct spot *spot, bool *parent_found)
 {
@@ -136,7 +138,7 @@ enum error adoption_get(struct adoption *adoption, const char *path, size_t leng
     return error;
 }
 
-// Gives a new znode its key and its place among the children. The caller writes its row.
+// Assigns a new znode its key and id, and counts it in its parent. The caller writes its row.
 static enum error add_child(struct adoption *adoption, const char *path, size_t length,
                             const struct adopted_fields *fields, struct spot *spot)
 {
@@ -380,7 +382,7 @@ enum error adoption_complete(struct adoption *adoption, struct adopted_start *st
     return error;
 }
 
-// ---- A pause -----------------------------------------------------------------------------------
+// ---- Saving and resuming -----------------------------------------------------------------------
 
 enum error state_save(struct state *state, const char *name)
 {

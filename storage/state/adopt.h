@@ -19,7 +19,7 @@ struct adopted_fields {
     int32_t version;
     int32_t creates; // not negative
     int32_t aversion;
-    // These do not change after the znode is made:
+    // These do not change after the znode is created:
     uint8_t kind;    // enum znode_kind
     uint64_t owner;  // EPHEMERAL
     uint64_t ttl_ms; // CONTAINER, TTL
@@ -33,14 +33,15 @@ struct adopted_value {
 
 // Ownership: adoption_end.
 enum error adoption_begin(struct state *state, struct adoption **adoption);
-// Commits if `error` is ERROR_OK, and else gives up and returns it.
+// Commits if `error` is ERROR_OK. Otherwise aborts, and returns `error`.
 enum error adoption_end(struct adoption *adoption, enum error error);
 
-// `value`, if not NULL, receives a copy of the value. Errors: NO_NODE.
+// Reads a znode. `value`, if not NULL, receives a copy of the value. Errors: NO_NODE.
 enum error adoption_get(struct adoption *adoption, const char *path, size_t length,
                         struct adopted_fields *fields, struct buffer *value);
-// Makes or changes a znode. Its parent only counts it. Without `value` or `acl` that part stays, or
-// is empty in a new znode. Errors: NO_NODE (the parent), NO_CHILDREN_FOR_EPHEMERALS.
+// Creates or changes a znode. In the parent, only the number of children changes. If `value` or
+// `acl` is NULL, that part stays as it is, or is empty in a new znode. Errors: NO_NODE (the parent
+// is missing), NO_CHILDREN_FOR_EPHEMERALS.
 enum error adoption_put(struct adoption *adoption, const char *path, size_t length,
                         const struct adopted_fields *fields, const struct adopted_value *value,
                         const struct acl *acl);
@@ -49,27 +50,28 @@ enum error adoption_put(struct adoption *adoption, const char *path, size_t leng
 enum error adoption_remove(struct adoption *adoption, const char *path, size_t length,
                            bool recursive, uint64_t zxid);
 
-// Adds a session, or leaves one that exists. Errors: BAD_ARGUMENTS, SESSIONS_FULL.
+// Adds a session, unless it already exists. Errors: BAD_ARGUMENTS, SESSIONS_FULL.
 enum error adoption_open_session(struct adoption *adoption, uint64_t id, uint64_t time_ms,
                                  const struct session_op *session);
 // Removes a session, if it exists. Requires that it owns nothing.
 enum error adoption_close_session(struct adoption *adoption, uint64_t id);
-// Replaces *path with that of an ephemeral of this owner, which need not be a session. Errors: MISSING.
+// Sets *path to the path of one ephemeral of `owner`. The owner's session need not exist. Errors:
+// MISSING.
 enum error adoption_first_owned(struct adoption *adoption, uint64_t owner, struct buffer *path);
 
 struct adopted_start {
-    uint64_t zxid; // above all in the state
+    uint64_t zxid; // higher than every zxid in the state
     uint64_t wall_ms;
     uint32_t format;
     struct paxos_members members;
     uint64_t orphans; // result: ephemerals that were deleted because they had no session
 };
-// The last change: makes the state the first one of a cluster. It gets the /zookeeper of every new
-// cluster, and the user `anonymous` with `write` on the root.
+// Turns the state into the first state of a cluster; call it after all other changes. Adds the
+// /zookeeper of a new cluster, and the user `anonymous` with `write` on the root.
 enum error adoption_complete(struct adoption *adoption, struct adopted_start *start);
 
 // Flushes the state and leaves it as the file `name` in its directory. Only state_close may follow.
 enum error state_save(struct state *state, const char *name);
-// Makes a new state the saved one, and removes that name. Errors: MISSING, also for a file that was
-// cut off; the state is then still new.
+// Replaces a new state with the one saved as `name`, and removes that name. Errors: MISSING, even
+// for a truncated file; the state is then still new.
 enum error state_resume(struct state *state, const char *name);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// How changes come into the history: noted one by one while a command is executed, kept as rows when
-// it has succeeded, and dropped when they are too many. Private to storage/.
+// Writing the history. Changes are collected while a command executes, and stored as rows if it
+// succeeds. The oldest rows are dropped when the history is full. Private to storage/.
 //
-// A row is keyed by zxid (8 bytes, big-endian) and part (4, big-endian): what one zxid changed is one
-// sequence of bytes, in parts that are small enough for LMDB to put several on a page.
+// A row's key is the zxid (8 bytes, big-endian) and a part number (4, big-endian). The changes of
+// one zxid are one byte sequence, split into parts small enough for LMDB to put several on a page.
 #pragma once
 
 #include "storage/state/history.h"
@@ -18,17 +18,17 @@ enum {
 struct changes {
     struct buffer
         row; // u32 length of what follows, u64 time, user, the changes; empty when there are none
-    struct buffer path; // of the last one: a path is kept as what differs from the one before
-    const char *user;   // who asks; borrowed. NULL: nobody that has a name
-    bool too_long;      // for the history
+    struct buffer path; // the previous change's path; a path is stored as the difference to it
+    const char *user;   // the requester's user name, borrowed; NULL if there is none
+    bool too_long;      // the changes exceed HISTORY_BYTES_MAX
 };
 
-// All but zxid and last are noted.
+// Collects a change. Its `zxid`, `time_ms`, `user` and `last` are ignored.
 void changes_note(struct changes *changes, const struct change *change);
 void changes_forget(struct changes *changes);
 void changes_deinit(struct changes *changes);
 
-// Keeps what was noted as the changes of zxid, which is above all others, and forgets it.
+// Stores the collected changes under `zxid`, which must be the highest so far, and clears them.
 enum error history_keep(struct transaction *transaction, struct state_position *position,
                         struct changes *changes, uint64_t zxid, uint64_t time_ms);
 // Drops the oldest changes until the rest is within the bounds. It runs after each batch, so all
@@ -42,7 +42,8 @@ struct erasure {
     uint32_t changes; // erased so far; in the history of watchers, a transaction counts once
     bool more;        // the step has stopped before the end
 };
-// Call this before erasing a change. The first call always returns true, so each step makes progress.
+// Call this before erasing a change. The first call always returns true, so each step makes
+// progress.
 static inline bool erasure_continues(struct erasure *erasure)
 {
     erasure->more = erasure->rows > erasure->op->limit;
@@ -52,7 +53,7 @@ static inline bool erasure_continues(struct erasure *erasure)
 enum error history_erase(struct transaction *transaction, struct state_position *position,
                          struct erasure *erasure);
 
-// Checks rows that are loaded, in order. Zeroed before the first.
+// Validates the history rows of a checkpoint, in order. Zero it before the first row.
 struct history_load {
     uint64_t zxid;
     uint32_t part;

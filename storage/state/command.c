@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Encoding and decoding of commands and results.
+// Encoding and decoding of commands and results. Fields in brackets are optional.
 //
-// command: u8 flags, u32 op count, u32 work, [who: u8 kind, u8 address length, address, digests, [u64 user, u64 token]],
-// [u8 key length, key, u64 x 2 identity, u64 retention, u32 capacity], [u64 actor, proof, u64 tenure],
-// [u8 count, u64 each: places], ops.
-// op: u8 type, u8 kind, u16 flags, u32 version, u32 limit, u8 match count, u64 each, path, data,
-// [u64 TTL: of a CREATE of that kind], [u32 next sequence: with that flag], [access list: of a SET_ACL, or with its flag].
-// op on a session: u8 type, then what that type needs (write_session).
-// op that enters a line: u8 type, then what write_place says.
-// op on a member: u8 type, u16 node, u8 wish, u32 departures, incarnation, address.
-// op on a user or token: u8 type, u16 flags, u8 match count, u64 each, u8 what is given, name, u64 user, u64 token,
-// [hash], grants, subject, label, u64 TTL.
-// result: u8 error, u8 flags, u64 zxid, u32 failed op, u32 op count, ops.
-// op result: u8 type, u8 error, u8 flags, u32 deleted, [path], [stat], [u64 user, mzxid, token, expiry], [u64 number].
+// - command: u8 flags, u32 op count, u32 work, [requester: u8 kind, u8 address length, address,
+//   digests, [u64 user, u64 token]], [u8 key length, key, u64 x 2 identity, u64 retention, u32
+//   capacity], [u64 actor, proof, u64 tenure], [u8 count, u64 lock tokens], ops.
+// - op on a path: u8 type, u8 kind, u16 flags, u32 version, u32 limit, u8 match count, u64 each,
+//   path, data, [u64 TTL: CREATE of a TTL znode or container], [u32 next sequence: OP_NUMBERED],
+//   [access list: SET_ACL or OP_LISTED], [u64 max znodes, u64 max bytes: QUOTA_PUT].
+// - op on a session: u8 type, then see write_session.
+// - ENTER: u8 type, then see write_place.
+// - op on a member: u8 type, u16 node, u8 `wish`, u32 departures, incarnation, address.
+// - op on a user or token: u8 type, u16 flags, u8 match count, u64 each, u8 ACCESS_* flags, name,
+//   u64 user, u64 token, [hash], grants, u32 requests per second, subject, label, u64 TTL.
+// - result: u8 error, u8 flags, u64 zxid, u32 failed op, u32 op count, op results.
+// - op result: u8 type, u8 error, u8 flags, u32 deleted, [path], [stat], [u64 user, mzxid, token,
+//   expiry], [u64 number].
 #include "storage/state/command.h"
 
 #include <string.h>
@@ -29,7 +31,7 @@ enum {
     COMMAND_KEYED = 2,
     COMMAND_ACTOR = 4,
     COMMAND_FENCED = 8,
-    COMMAND_ASKED = 16, // by somebody: there is a who
+    COMMAND_ASKED = 16, // the command has a requester
     COMMAND_TRIES = 32,
     COMMAND_FLAGS = COMMAND_MULTI | COMMAND_KEYED | COMMAND_ACTOR | COMMAND_FENCED | COMMAND_ASKED |
                     COMMAND_TRIES,
@@ -38,7 +40,7 @@ enum { RESULT_REPLAYED = 1, RESULT_MULTI = 2, RESULT_FLAGS = RESULT_REPLAYED | R
 enum {
     OP_FLAGS = OP_SEQUENTIAL | OP_PARENTS | OP_NULL_DATA | OP_HAS_VERSION | OP_MUST_EXIST |
                OP_MUST_NOT_EXIST | OP_PARTIAL | OP_NUMBERED | OP_ADDS,
-    OP_LISTED = 512, // stands in the bytes alone: there is an access list
+    OP_LISTED = 512, // only in the encoding: an access list follows
     OP_RESULT_FLAGS = RESULT_CREATED | RESULT_HAS_STAT | RESULT_HAS_PATH | RESULT_MORE |
                       RESULT_NO_EFFECT | RESULT_HAS_ACCESS | RESULT_HAS_NUMBER,
 };
@@ -202,7 +204,7 @@ static bool session_plausible(const struct session_op *session)
            !has_nul(session->address, session->address_length);
 }
 
-// ---- Entering a line ---------------------------------------------------------------------------
+// ---- Entering a lock queue ---------------------------------------------------------------------
 
 static void write_place(struct buffer *into, const struct op *op)
 {
@@ -288,7 +290,7 @@ static void read_member(struct reader *reader, struct member_op *member)
         (const char *)reader_string(reader, MEMBER_ADDRESS_MAX - 1, &member->address_length);
 }
 
-// An empty address is that of a cluster of one.
+// The member of a single-node cluster can have an empty address.
 static bool member_plausible(const struct op *op)
 {
     const struct member_op *member = &op->member;
@@ -489,7 +491,8 @@ static bool op_plausible(const struct op *op, bool multi)
     }
 }
 
-// The first format whose decoder accepts the operation. A new flag or a wider field adds its condition here.
+// Returns the first format whose decoder accepts the operation. Add a condition here for each new
+// flag or wider field.
 static uint32_t op_format(const struct op *op, bool multi)
 {
     const struct op_entry *entry = op_entry(op->type);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Znodes that are due: kept by the changes of the tree, read by the leader.
+// The deadlines of containers and TTL znodes. Changes of the tree update them, and the leader reads
+// them.
 #include "storage/state/due.h"
 
 #include <string.h>

@@ -10,7 +10,7 @@
 
 #include "storage/state/tree.h"
 
-// Like operation_execute.
+// Executes one step; like operation_execute.
 enum error erase_execute(struct tree *tree, const struct op *op, struct op_result *result);
-// Whether an encoded result is that of a step that must be repeated.
+// Returns whether an encoded result is from a step that must be repeated.
 bool erase_is_unfinished(const struct blob *encoded);

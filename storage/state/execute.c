@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Execution of decided entries: which commands run (origins, idempotency keys), each command all or
-// nothing at one zxid, and what it answers.
+// Executes decided entries. Skips duplicates (by origin and by idempotency key), runs each command
+// atomically at one zxid, and builds its result.
 #include <string.h>
 
 #include "base/assert.h"
@@ -17,12 +17,14 @@
 
 enum {
     REAPED_PER_ENTRY = 16,
-    REAPED_PER_KEYED_COMMAND = 2, // more than one, so that the table cannot only grow
+    // More than one, so that expired keys go faster than new ones come.
+    REAPED_PER_KEYED_COMMAND = 2,
 };
 
 // ---- One command -------------------------------------------------------------------------------
 
-// Whether it takes a zxid. Members are none of the data that clients follow.
+// Whether the operation uses up a zxid. Changes of members do not, because clients do not watch
+// them.
 static bool has_changed(const struct op_result *done)
 {
     if (op_subject(done->type) == ON_MEMBER)
@@ -71,8 +73,8 @@ static enum error run_ops(struct state *state, struct command command, const str
     return ERROR_OK;
 }
 
-// Like run_ops. With format 19, quotas judge only the end of a multi. A single operation either
-// grows or shrinks a subtree, so it gets the same answer before it writes anything.
+// Like run_ops. With format 19, quotas are checked only at the end of a multi. A single operation
+// either grows or shrinks a subtree, so checking it before it writes gives the same answer.
 static enum error run_within_quotas(struct state *state, const struct command *command,
                                     const struct stamp *stamp, struct result *result,
                                     struct op_result *failed)
@@ -90,8 +92,8 @@ static enum error run_within_quotas(struct state *state, const struct command *c
     return error;
 }
 
-// The stat that goes with a refused precondition must be one that exists: in a multi the op may
-// have seen what earlier ops did and what was then taken back.
+// Reads the stat for a failed precondition again, after the rollback. In a multi, the failing op
+// may have seen changes of earlier ops that were rolled back.
 static enum error refresh_stat(struct state *state, const struct op *op, struct op_result *failed)
 {
     struct spot spot;
@@ -109,7 +111,8 @@ static enum error refresh_stat(struct state *state, const struct op *op, struct 
     return operation_error_is_fatal(error) ? error : ERROR_OK;
 }
 
-// As ZooKeeper answers: OK before the failing op, its error, and RUNTIME_INCONSISTENCY behind it.
+// Writes the op results as ZooKeeper does: OK before the failing op, then its error, then
+// RUNTIME_INCONSISTENCY.
 static enum error write_failure(struct state *state, struct command command, uint32_t failed_op,
                                 struct op_result *failed)
 {
@@ -148,7 +151,7 @@ static struct blob *encode_result(struct state *state, const struct result *resu
     return blob;
 }
 
-// Notes which session was opened, bound or closed: such an op stands alone.
+// Records which session was opened, bound or closed. Such an op is never part of a multi.
 static void note_session(struct state *state, struct command command, const struct result *result)
 {
     struct op op;
@@ -160,7 +163,8 @@ static void note_session(struct state *state, struct command command, const stru
         buffer_u64(&state->sessions, op.session.id);
 }
 
-// Only a command of several ops can have changed something when it fails (see operations.h), or one that a quota refuses.
+// A failed command needs a rollback only if it has several ops (see operations.h), or if a quota
+// can refuse it.
 static enum error run(struct state *state, const struct command *command, struct result *result,
                       const struct entry *entry)
 {
@@ -201,8 +205,9 @@ static enum error run(struct state *state, const struct command *command, struct
     return error != ERROR_OK ? error : write_failure(state, *command, result->failed_op, &failed);
 }
 
-// Whether the state stores the outcome of a command under its Idempotency-Key. It follows the HTTP status, which never changes.
-// Not of a member that begins to vote, nor of a lock that others have: who asks again is answered by what is then.
+// Whether the outcome of a command is stored under its Idempotency-Key. This follows the HTTP
+// status, which never changes. The exceptions are temporary conflicts (a member has just become a
+// voter, or other clients have the lock): a retry must see the current state.
 static bool is_kept(enum error error)
 {
     int status = error_entry(error)->status;
@@ -212,7 +217,7 @@ static bool is_kept(enum error error)
     return (status >= 200 && status < 300) || status == 404 || status == 409 || status == 412;
 }
 
-// The command fails before its first op.
+// Builds the result of a command that fails before its first op.
 static struct blob *refuse(struct state *state, struct result *result, enum error error)
 {
     result->error = (uint8_t)error;
@@ -221,7 +226,8 @@ static struct blob *refuse(struct state *state, struct result *result, enum erro
     return encode_result(state, result);
 }
 
-// ERROR_OK with a result that needs no execution, MISSING when it does.
+// Checks the idempotency key. Returns ERROR_OK if *blob already has the result, or MISSING if the
+// command must be executed.
 static enum error admit(struct state *state, const struct command *command,
                         const struct entry *entry, struct result *result, struct blob **blob)
 {
@@ -236,14 +242,15 @@ static enum error admit(struct state *state, const struct command *command,
     return ERROR_OK;
 }
 
-// Looks up who asks, unless he asked last and nothing has changed since. Errors: UNAUTHENTICATED.
+// Looks up the requester. Skips the lookup if the previous command had the same one, and no user or
+// token has changed since. Errors: UNAUTHENTICATED.
 static enum error identify(struct state *state, const struct who *who)
 {
     const struct who *last = &state->asker.who;
     bool same = who->kind == last->kind && who->user == last->user && who->token == last->token &&
                 state->asker_zxid == state->position.access_zxid;
 
-    state->asker.who = *who; // his address and digests are those of this command
+    state->asker.who = *who; // the address and digests can differ between commands
     if (same)
         return ERROR_OK;
     enum error error = principal_read(&state->writer, who, &state->asker);
@@ -289,7 +296,7 @@ static enum error execute_command(struct state *state, const struct entry *entry
     enum error actor = check_actor(state, &command);
     if (operation_error_is_fatal(actor))
         return actor;
-    // What a session asked while it lived may be asked again when it is gone: the outcome is known.
+    // A request can be repeated after its session has ended, and still gets the stored outcome.
     enum error error = actor == ERROR_SESSION_DENIED ? ERROR_MISSING
                                                      : admit(state, &command, entry, &result, blob);
     if (error != ERROR_MISSING)
@@ -319,7 +326,7 @@ static enum error execute_command(struct state *state, const struct entry *entry
 
 struct progress {
     uint64_t boot;
-    uint64_t next; // sequence of the next command that runs
+    uint64_t next; // the sequence number of the next command to execute
 };
 
 enum { ORIGIN_KEY_BYTES = 2, ORIGIN_BYTES = 16 };
@@ -400,7 +407,8 @@ enum error origin_begin(struct transaction *transaction, uint16_t node, uint64_t
     return write_progress(transaction, node, &(struct progress){.boot = boot});
 }
 
-// A node that has left, perhaps with the command before, says nothing that counts, and nothing is kept of it.
+// Skips the commands of a node that has left, even if it left with the previous command, and stores
+// no progress for it.
 static enum error execute_part(struct state *state, const struct entry *entry,
                                struct batch_part *part, state_result receive, void *context)
 {
@@ -450,7 +458,7 @@ static enum error execute_batch(struct state *state, const struct entry *entry,
 
     if (batch_open(entry->value->data, entry->value->length, &parts) != ERROR_OK)
         return ERROR_CORRUPT;
-    // A leader that has not executed the switch yet names the lower format after it.
+    // The format only rises. A leader that has not executed the switch yet still names the old one.
     if (batch_format(entry->value->data) > state->position.format) {
         state->position.format = batch_format(entry->value->data);
         state->members_changed = true; // struct members has the format
@@ -466,7 +474,7 @@ static enum error execute_batch(struct state *state, const struct entry *entry,
     return error == ERROR_MISSING ? history_trim(&state->writer, &state->position) : ERROR_CORRUPT;
 }
 
-// The entry is the last of its epoch: the next slot is decided by whom it names.
+// Executes the last entry of an epoch. The voters that it names decide the next slot.
 static enum error change_members(struct state *state, const struct entry *entry)
 {
     struct paxos_members *members = &state->position.members;

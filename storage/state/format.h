@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The formats of the replicated state. A format stands for the encodings of commands, results and rows, and for every
-// rule by which a command changes the state.
+// The formats of the replicated state. A format defines the encodings of commands, results and
+// rows, and every rule by which a command changes the state.
 //
-// The *active* format is `format` in the state's position. It is 18 in an empty state, and from then on the highest
-// number that a batch in the log has named. So every node switches at the same slot. A switch rewrites no rows: each row
-// shows its own shape. Code asks `format >= FORMAT_19` where a rule differs. The old branch stays for ever, because an
-// old journal must execute to the results that its clients received.
+// The *active* format is `format` in the state's position. It is 18 in an empty state, and from
+// then on the highest number that a batch in the log has named. So every node switches at the same
+// slot. A switch rewrites no rows: each row shows its own shape. Code tests `format >= FORMAT_19`
+// where a rule differs. The old branch stays for ever, because an old journal must execute to the
+// results that its clients received.
 #pragma once
 
 #include <stdbool.h>
@@ -16,7 +17,8 @@ enum {
     // 19 changes these rules:
     // - Quotas judge the end of a multi, not each of its operations (quota.c).
     // - A multi can set access lists (op_table.h).
-    // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as erased.
+    // - HISTORY_ERASE erases old values or all changes; a change in a history can be marked as
+    //   erased.
     // - The default history keeps the value that each change replaces (history.h).
     // - A name has up to 8,192 bytes instead of 500 (names.h).
     // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (places.h).
@@ -24,7 +26,7 @@ enum {
     FORMAT_19 = 19,
 
     FORMAT_FIRST = FORMAT_18,
-    FORMAT_NEWEST = FORMAT_19, // that this program executes
+    FORMAT_NEWEST = FORMAT_19, // the newest one that this program can execute
 };
 
 static inline bool format_is_known(uint32_t format)
@@ -32,11 +34,11 @@ static inline bool format_is_known(uint32_t format)
     return format >= FORMAT_FIRST && format <= FORMAT_NEWEST;
 }
 
-// The newest format that never changes again. A later one is a preview: a cluster switches to it only on request, and no
-// release promises to open its data.
+// Returns the newest format that never changes again. A later one is a preview: a cluster switches
+// to it only on request, and no release promises to open its data.
 uint32_t format_frozen(void);
 
-// The first release that knew a format. Requires one below FORMAT_NEWEST.
+// Returns the first release that knew a format. Requires a format below FORMAT_NEWEST.
 static inline const char *format_release(uint32_t format)
 {
     static const char *const releases[FORMAT_NEWEST - FORMAT_FIRST] = {"0.2.0"};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A grant: u8 level, u16 length, path. A path stands behind all that cover it, since the order is that of the bytes: so
-// the last one that covers another path is the longest.
+// A grant is encoded as u8 level, u16 length, path. In byte order, a path comes after all paths
+// that cover it. So the last grant that covers a path is the longest.
 #include "storage/state/grants.h"
 
 #include <stdlib.h>
@@ -119,9 +119,9 @@ bool grants_plausible(struct grants grants)
     return true;
 }
 
-// ---- Answers -----------------------------------------------------------------------------------
+// ---- Looking up levels -------------------------------------------------------------------------
 
-// Whether a path is at or below another one.
+// Whether `path` is at or below `top`.
 static bool covers(const char *top, size_t top_length, const char *path, size_t length)
 {
     if (top_length == 1) // "/"

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Grants: what somebody may do where. One list has one answer for each path: the longest granted path that covers
-// it decides, by whole components ("/web" covers "/web/a", not "/website"); where none does it is LEVEL_NONE.
+// Grants: the access level of a user or token for each subtree. The longest granted path that
+// covers a path decides its level. Paths match by whole components: "/web" covers "/web/a", but not
+// "/website". A path that no grant covers has LEVEL_NONE.
 //
-// A list is a sequence of bytes, the same in commands, rows and memory: sorted by path, each path once.
-// Under every format, the components of these paths have at most ZNODE_NAME_MAX bytes.
-// Pure: knows no state. Thread: any.
+// A list has the same encoding in commands, rows and memory. It is sorted by path, without
+// duplicates. Under every format, the components of these paths have at most ZNODE_NAME_MAX bytes.
+// These functions do not use the state. Thread: any.
 #pragma once
 
 #include <stdbool.h>
@@ -17,8 +18,8 @@
 enum level {
     LEVEL_NONE,
     LEVEL_READ,
-    LEVEL_WRITE, // as any client of ZooKeeper
-    LEVEL_ADMIN, // as ZooKeeper's super
+    LEVEL_WRITE, // like an ordinary ZooKeeper client
+    LEVEL_ADMIN, // like ZooKeeper's super user
     LEVEL_COUNT
 };
 
@@ -33,30 +34,33 @@ struct grant {
     uint8_t level; // enum level
 };
 
-// A list, borrowed. Zero is the empty one.
+// An encoded list, borrowed. A zeroed struct is the empty list.
 struct grants {
     const uint8_t *data;
     size_t length;
 };
 
-// "none", "read", "write", "admin"; LEVEL_COUNT for a word that is none of them.
+// These convert between a level and "none", "read", "write" or "admin". level_parse returns
+// LEVEL_COUNT for any other text.
 const char *level_name(enum level level);
 enum level level_parse(const char *text, size_t length);
 
-// Appends the list of these grants, which it sorts. Errors: BAD_ARGUMENTS, with *reason, a sentence without a full stop:
-// too many, a path that is none or stands there twice.
+// Sorts the grants and appends them as an encoded list. Errors: BAD_ARGUMENTS (too many grants, or
+// an invalid or duplicate path); *reason is then a sentence without a full stop.
 enum error grants_write(struct buffer *into, struct grant *grants, size_t count,
                         const char **reason);
-// Whether bytes are a list that grants_write can have made.
+// Returns whether the bytes are a list that grants_write could have written.
 bool grants_plausible(struct grants grants);
-// Takes the first grant from the list; false when it is empty.
+// Takes the first grant from *rest, or returns false if the list is empty.
 bool grants_next(struct grants *rest, struct grant *grant);
 
-// The level at a path. *because, if wanted, is the grant that decided; its path is NULL if none did.
+// Returns the level at a path. `because`, if not NULL, receives the grant that decided; its path is
+// NULL if no grant applies.
 enum level grants_level(struct grants grants, const char *path, size_t length,
                         struct grant *because);
-// The lowest level anywhere at or below a path, and likewise the grant that gives it.
+// Returns the lowest level at or below a path. Sets `because` as grants_level does.
 enum level grants_lowest(struct grants grants, const char *path, size_t length,
                          struct grant *because);
-// Appends the list that gives at each path the lower level of the two; at most as long as both together.
+// Appends a list that gives each path the lower of its levels in `a` and `b`. It is no longer than
+// both together.
 void grants_merge(struct buffer *into, struct grants a, struct grants b);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The history of changes. What one zxid changed: u32 length of what follows, u64 time, u8 length and bytes of the user, the changes. Encoding of a
-// change: u8 kind, u8 flags, u16 bytes of the path shared with the change before, u16 length and bytes of the rest,
-// stat, [access list], [parent's stat: created, deleted], [its access list], [u32 length and bytes of the data: created, changed].
+// The history of changes. The record of a zxid: u32 length of what follows, u64 time, u8 length and
+// bytes of the user name, the changes.
+//
+// A change: u8 kind, u8 flags, u16 bytes of the path shared with the previous change, u16 length
+// and bytes of the rest, stat, [access list], [parent's stat: created, deleted], [parent's access
+// list], [u32 length and bytes of the data: created, changed].
 #include "storage/state/history.h"
 
 #include <string.h>
@@ -24,14 +27,14 @@ enum {
     HEADER_BYTES = LENGTH_BYTES + 8 + 1, // without the user's name
 };
 
-// ---- Noting ------------------------------------------------------------------------------------
+// ---- Collecting --------------------------------------------------------------------------------
 
 static size_t shared_length(const struct buffer *before, const char *path, size_t length)
 {
     size_t most = before->length < length ? before->length : length;
     size_t shared = 0;
 
-    // Whole words first: deep trees are deleted with paths that differ at their ends.
+    // Compare 64 bytes at a time first: the paths in a deep subtree differ only at their ends.
     while (shared + 64 <= most && memcmp(before->data + shared, path + shared, 64) == 0)
         shared += 64;
     while (shared < most && before->data[shared] == (uint8_t)path[shared])
@@ -51,7 +54,7 @@ static void note_path(struct changes *changes, const struct change *change)
     buffer_append(&changes->path, change->path + shared, rest);
 }
 
-// The length and the time are known when the command has succeeded.
+// Leaves room for the length and the time, which history_keep fills in.
 static void begin_row(struct changes *changes)
 {
     size_t length = changes->user != NULL ? strlen(changes->user) : 0;
@@ -106,7 +109,7 @@ void changes_deinit(struct changes *changes)
     buffer_deinit(&changes->path);
 }
 
-// ---- Keeping -----------------------------------------------------------------------------------
+// ---- Storing -----------------------------------------------------------------------------------
 
 static struct bytes history_key(uint8_t key[HISTORY_KEY_BYTES], uint64_t zxid, uint32_t part)
 {
@@ -139,7 +142,7 @@ static enum error write_parts(struct transaction *transaction, struct state_posi
     return error;
 }
 
-// How many rows the zxid takes whose first one this is. Errors: CORRUPT.
+// Computes the size and the number of rows of a zxid from its first row. Errors: CORRUPT.
 static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t *parts)
 {
     if (first->key.length != HISTORY_KEY_BYTES || first->value.length < HEADER_BYTES)
@@ -194,7 +197,7 @@ enum error history_trim(struct transaction *transaction, struct state_position *
     return error;
 }
 
-// Nothing before a gap is of use.
+// Empties the history, because changes before a gap are useless to watchers.
 static enum error leave_gap(struct transaction *transaction, struct state_position *position,
                             uint64_t zxid)
 {
@@ -246,7 +249,8 @@ enum error history_check_row(struct history_load *load, struct bytes key, struct
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-// All parts of the zxid that the cursor's row begins: borrowed from it or put together in `whole`.
+// Reads all parts of the zxid whose first row is at the cursor. *changes points into that row, or
+// into `whole` if there are several parts.
 static enum error gather(struct transaction *transaction, struct buffer *whole, struct row row,
                          uint64_t *zxid, struct bytes *changes)
 {
@@ -276,7 +280,7 @@ static enum error gather(struct transaction *transaction, struct buffer *whole, 
     return changes->length == bytes ? ERROR_OK : ERROR_CORRUPT;
 }
 
-// The view's buffer holds the path of the change before.
+// `path` holds the path of the previous change, and receives the new one.
 static void read_path(struct reader *reader, struct buffer *path, struct change *change)
 {
     size_t shared = reader_u16(reader), rest = reader_u16(reader);
@@ -323,7 +327,8 @@ static void read_change(struct reader *reader, struct buffer *path, struct chang
     change->last = reader_left(reader) == 0;
 }
 
-// What a list has hidden since must not be told of the time before, nor what one hid then.
+// Hides what the reader may not read, either by the access list at the time of the change or by the
+// current one.
 static enum error hide(struct view *view, struct change *change)
 {
     size_t length = change->path_length;
@@ -343,7 +348,8 @@ static enum error hide(struct view *view, struct change *change)
     return error;
 }
 
-// Whether the rest of the transaction deletes the znode. Another znode at its path can then have the same zxid and version.
+// Whether the rest of the transaction deletes the znode. Another znode at its path can then have
+// the same zxid and version.
 static bool is_deleted_later(struct reader rest, const struct change *change)
 {
     struct buffer path = {0};
@@ -360,7 +366,7 @@ static bool is_deleted_later(struct reader rest, const struct change *change)
     return deleted;
 }
 
-// *going becomes false when the visitor has enough.
+// Sets *going to false if the visitor stops.
 static enum error visit_changes(struct view *view, uint64_t zxid, struct bytes changes,
                                 change_visit visit, void *context, bool *going)
 {
@@ -424,7 +430,8 @@ uint64_t view_history_start(struct view *view)
     return view->position.history_start;
 }
 
-// Zxids without changes have no row, so each step looks at the first one from the middle on.
+// A binary search. Zxids without changes have no row, so each step uses the first row at or after
+// the middle.
 enum error view_history_since(struct view *view, uint64_t time_ms, uint64_t *position,
                               bool *complete)
 {
@@ -458,7 +465,7 @@ struct rewrite {
     struct buffer whole; // the changes of one zxid, if they are in several rows
     struct buffer path;
     struct buffer row; // the same changes without the values
-    bool erases;       // `row` lacks a value
+    bool erases;       // a value was left out of `row`
     bool deletes;      // the zxid deletes a znode at or below the path
 };
 
@@ -504,8 +511,9 @@ static enum error copy_erased(struct rewrite *rewrite, struct bytes changes, con
     return reader.failed ? ERROR_CORRUPT : ERROR_OK;
 }
 
-// A reader takes a missing value from the znode if zxid and version match. A transaction that deletes
-// a znode and creates it again can write two values with the same version, so its values are marked.
+// A reader takes a missing value from the znode if zxid and version match. A transaction that
+// deletes a znode and creates it again can write two values with the same version, so its values
+// get CHANGE_LOST.
 static enum error make_erased(struct rewrite *rewrite, struct bytes changes, const struct op *op)
 {
     enum error error = copy_erased(rewrite, changes, op, CHANGE_LEFT_OUT);

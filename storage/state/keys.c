@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A key's row stands under the hash of the key and holds the key itself; a row in `due` under its
-// deadline refers to it.
+// An outcome is stored under the hash of its key, and contains the key itself. A row in TABLE_DUE,
+// under the outcome's deadline, refers to it.
 #include "storage/state/keys.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "storage/state/line.h"
 
 static const uint64_t place_kept_us =
-    600000000; // an outcome by which somebody comes back to his place
+    600000000; // extension of an outcome whose lock entry still exists
 
 enum { HASH_BYTES = 16, DUE_KEY_BYTES = DUE_PREFIX_BYTES + HASH_BYTES };
 
@@ -101,7 +101,8 @@ static enum error drop(struct state *state, uint64_t deadline_us, const uint8_t 
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
 }
 
-// Who entered a line may come back to his place, so what he was told is kept for as long as that exists.
+// A client can reconnect to its lock entry by repeating the request, so the outcome of an ENTER is
+// needed while the entry exists.
 static enum error is_needed(struct transaction *writer, struct bytes encoded, bool *needed)
 {
     struct op_result entered = {0};
@@ -143,7 +144,7 @@ static enum error put_off(struct state *state, uint64_t deadline_us, const uint8
                                          (struct bytes){NULL, 0});
 }
 
-// The time of an outcome is over: it is dropped, or kept for longer. *dropped tells which.
+// Drops an expired outcome, or extends it if it is still needed. Sets *dropped accordingly.
 static enum error retire(struct state *state, uint64_t deadline_us, const uint8_t *in_table,
                          uint64_t now_us, bool *dropped)
 {

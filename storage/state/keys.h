@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Idempotency keys: the outcomes that are kept so that a repeated request gets the first answer.
-// Private to storage/.
+// Idempotency keys: outcomes are stored so that a repeated request gets the same result as the
+// first. Private to storage/.
 #pragma once
 
 #include "storage/state/due.h"
@@ -11,26 +11,28 @@ struct kept_outcome {
     const uint8_t *key;
     size_t key_length;
     struct hash128 identity;
-    uint64_t deadline_us; // log time until which it is kept
+    uint64_t deadline_us; // the log time at which it expires
     struct bytes result;  // encoded
 };
 
-// Whether a row of `due` can be one that reaping understands.
+// Returns whether a row of TABLE_DUE is a valid deadline of a key.
 bool keys_due_plausible(struct bytes key, struct bytes value);
 // Errors: CORRUPT.
 enum error kept_outcome_decode(struct bytes value, struct kept_outcome *outcome);
-// The row of a key. MISSING, also when another key has the same hash or when the time is over.
+// Finds the outcome of a key. Errors: MISSING, even if it has only expired or another key has the
+// same hash.
 enum error keys_find(struct transaction *transaction, const void *key, size_t key_length,
                      uint64_t now_us, struct kept_outcome *outcome);
-// A copy of a kept result that says that it is one.
+// Returns a copy of a stored result, marked as replayed.
 struct blob *keys_replay(struct bytes result);
 
-// Drops outcomes whose time is over, at most `limit`.
+// Drops at most `limit` expired outcomes.
 enum error keys_reap(struct state *state, uint64_t now_us, unsigned limit);
-// Decides about a command with a key: MISSING when it has to be executed; ERROR_OK with the kept
-// result (one reference); KEY_REUSED or KEYS_FULL. Others are the end of this replica.
+// Checks the key of a command. Returns MISSING if the command must be executed, or ERROR_OK with
+// the stored result (one reference). Errors: KEY_REUSED, KEYS_FULL; any other is fatal for this
+// replica.
 enum error keys_admit(struct state *state, const struct command *command, uint64_t now_us,
                       struct blob **result);
-// Keeps a result. Requires that keys_admit said MISSING.
+// Stores a result. Requires that keys_admit has returned MISSING.
 enum error keys_keep(struct state *state, const struct command *command, uint64_t now_us,
                      const struct blob *result);

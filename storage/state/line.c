@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names of one sort that we have given stand together, in the order of their numbers, so whoever is next in front is
-// one step back from a key. Only what others have named is looked at one by one.
+// The names that Curlew gives to one sort of entry are adjacent keys, in the order of their
+// numbers. So the nearest entry ahead is one cursor step back. Only *foreign* names, which clients
+// chose, are scanned one by one.
 #include "storage/state/line.h"
 
 #include <inttypes.h>
@@ -14,7 +15,7 @@ enum { DIGITS = 10, MARK_MAX = 16 };
 #define SLOT_MARK   "slots-"
 #define MEMBER_MARK "member-"
 
-static const uint64_t behind_all = 9999999999; // of ten digits
+static const uint64_t behind_all = 9999999999; // the highest ten-digit number
 
 // ---- Names -------------------------------------------------------------------------------------
 
@@ -45,7 +46,7 @@ static bool is_marked(const char *name, size_t length, const char *mark)
     return begins(name, length, mark) && length > strlen(mark) && is_digit(name[strlen(mark)]);
 }
 
-// The mark that begins a name of ours; NULL for a foreign one.
+// Returns the mark (prefix) with which one of Curlew's names begins, or NULL for a foreign name.
 static const char *mark_of(const char *name, size_t length)
 {
     static const char *const marks[] = {READER_MARK, WRITER_MARK, SLOT_MARK, MEMBER_MARK};
@@ -95,8 +96,8 @@ bool place_name_read(const char *name, size_t length, struct place_name *place)
     return length >= start + DIGITS && read_digits(name + start, &place->number);
 }
 
-// Curator's locks read what follows "lock-", its latch "latch-", its read-write locks the first mark; kazoo's locks read
-// the end.
+// The number is repeated for each library. Curator's locks read it after "lock-", its latch after
+// "latch-", and its read-write locks after the first mark. Kazoo's locks read the end.
 size_t place_name_write(char into[PLACE_NAME_MAX], const struct place_name *place)
 {
     uint64_t n = place->number;
@@ -122,7 +123,7 @@ size_t place_name_write(char into[PLACE_NAME_MAX], const struct place_name *plac
     return (size_t)length;
 }
 
-// ---- Who is in front ---------------------------------------------------------------------------
+// ---- Entries ahead -----------------------------------------------------------------------------
 
 static void note(struct place_ahead *ahead, uint64_t number, const char *name, size_t length)
 {
@@ -143,7 +144,7 @@ static struct bytes line_key(uint8_t key[NODE_KEY_MAX], uint64_t line, const cha
     return (struct bytes){.data = key, .length = 8 + length};
 }
 
-// Those with this mark and a lower number, from the nearest one on.
+// Counts up to `most` entries with this mark and a lower number, nearest first.
 static enum error look_back(struct transaction *transaction, uint64_t line, const char *mark,
                             uint64_t number, uint32_t most, struct place_ahead *ahead)
 {
@@ -170,7 +171,7 @@ static bool blocks(const struct place_name *other, const struct place_name *plac
     return other->number <= place->number && !both_read;
 }
 
-// What others have named, between our names.
+// Counts the blocking children with foreign names, and skips the ranges of Curlew's own names.
 static enum error look_at_foreign(struct transaction *transaction, uint64_t line,
                                   const struct place_name *place, struct place_ahead *ahead)
 {
@@ -220,7 +221,7 @@ enum error line_look(struct transaction *transaction, uint64_t line, const struc
 
 enum error line_next_number(struct transaction *transaction, uint64_t line, uint64_t *number)
 {
-    enum { LAST_NAMES = 64 }; // of each mark; a name that a client chose may have no number
+    enum { LAST_NAMES = 64 }; // per mark; a name that a client chose may have no number
     const struct place_name last = {.sort = PLACE_WRITER, .number = behind_all};
     struct place_ahead highest;
 
@@ -260,10 +261,11 @@ enum error line_pass_marked(struct transaction *transaction, uint64_t line, cons
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-// ---- Who may stand in it -----------------------------------------------------------------------
+// ---- Admission to a queue ----------------------------------------------------------------------
 
-// Whether all that count slots, if any do, count as many: the first and the last of them tell.
-// Only the beginning of a name matters, so the row of a stem serves as well as that of a znode.
+// Checks that all semaphore entries have this number of slots. Names are sorted, so the first and
+// the last one are enough. Only the start of a name matters, so a stem's row serves as well as a
+// znode's.
 static enum error same_slots(struct transaction *transaction, uint64_t line, uint16_t slots)
 {
     char mark[MARK_MAX];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A counted handle: each acquired view counts in the holder of the state that it was opened on.
+// Each acquired view holds a reference to the holder of the state on which it was opened.
 #include "storage/state/live.h"
 
 #include <pthread.h>
@@ -10,7 +10,7 @@
 
 struct holder {
     struct state *state;
-    size_t users; // acquired views, and one while it is the current one
+    size_t users; // acquired views, plus one while this is the current state
 };
 
 struct live {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The counted handle through which requests reach the live state, so that an installed checkpoint
-// can replace it while readers finish with the old one.
+// A reference-counted handle through which requests reach the state. An installed checkpoint can
+// replace the state while readers finish with the old one.
 #pragma once
 
 #include "storage/state/state.h"
@@ -11,19 +11,21 @@ struct live;
 struct live *live_new(struct state *state);
 // Closes the state. Requires that nothing is acquired. NULL is allowed.
 void live_free(struct live *live);
-// Makes another state the current one and takes ownership of it. The one before is closed when its
-// last view is released. Thread: apply.
+// Makes another state the current one and takes ownership of it. The previous state is closed when
+// its last view is released. Thread: apply.
 void live_replace(struct live *live, struct state *state);
-// Opens a view of the current state; release closes it. Errors of view_open. Thread: any.
+// A view of the current state. live_acquire opens it, and live_release closes it. Errors: as
+// view_open. Thread: any.
 struct live_view {
     struct view *view;
-    void *holder; // what keeps the state open
+    void *holder; // the reference that keeps the state open
 };
 enum error live_acquire(struct live *live, struct live_view *view);
 void live_release(struct live *live, struct live_view *view);
-// The active format of the current state, or FORMAT_FIRST if it cannot be read. Thread: any.
+// Returns the active format of the current state, or FORMAT_FIRST if it cannot be read. Thread:
+// any.
 uint32_t live_format(struct live *live);
-// state_room of the current state. Thread: any.
+// Calls state_room for the current state. Thread: any.
 enum error live_room(struct live *live, uint64_t enough, struct state_room *room);
-// The state for its writer. Thread: apply.
+// Returns the current state, for writing. Thread: apply.
 struct state *live_state(struct live *live);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// There are few rows, so an operation reads all of them and decides on the value. Records: numbers: u8 given,
-// u16 last, u32 departures; member: u8 wish, u16 replaces, incarnation, address; invitation: u64 until.
-// Format 19 appends u16 filled to the numbers and u64 epoch to a member, unless they are 0. It adds
-// rows for freed numbers: u32 departures (big-endian) -> u16 node. Only the first of these is read.
+// There are few rows, so an operation reads all of them into a struct members. The records:
+//   numbers       u8 given, u16 last, u32 departures, [u16 filled]
+//   member        u8 `wish`, u16 replaces, incarnation, address, [u64 epoch]
+//   invitation    u64 until
+//   freed number  u16 node, keyed by u32 departures (big-endian); only the first is read
+// Format 19 adds the freed numbers, and the fields in brackets unless they are 0.
 #include "storage/state/members.h"
 
 #include <string.h>
@@ -15,7 +17,7 @@ enum {
     MEMBER_KEY_BYTES = 3,
     FREED_KEY_BYTES = 5,
     NUMBERS_BYTES = 7,
-    LISTED_NUMBERS = PAXOS_VOTERS_MAX, // a place in a list of founders can be a wish
+    LISTED_NUMBERS = PAXOS_VOTERS_MAX, // a joining node can request a number up to this
 };
 
 // ---- Rows --------------------------------------------------------------------------------------
@@ -190,7 +192,7 @@ static enum error write_member(struct transaction *transaction, const struct mem
     return error;
 }
 
-// ---- What the rows say -------------------------------------------------------------------------
+// ---- Queries -----------------------------------------------------------------------------------
 
 const struct member *members_find(const struct members *members, uint16_t node)
 {
@@ -217,7 +219,7 @@ const struct member *members_replaced(const struct members *members, const struc
     return before != NULL && strcmp(before->address, member->address) == 0 ? before : NULL;
 }
 
-// Whose place a blank disk at this address takes; NULL: nobody's. The place is that of a voter, if there is one.
+// Returns the member that a new node at this address replaces, or NULL. A voter is preferred.
 static const struct member *find_predecessor(const struct members *members, const char *address)
 {
     const struct member *found = NULL;
@@ -234,7 +236,8 @@ static const struct member *find_predecessor(const struct members *members, cons
     return found;
 }
 
-// A spare that is not at this address any more, since another blank disk is; NULL: there is none.
+// Returns a spare at this address, other than the predecessor, that the new node makes obsolete; or
+// NULL.
 static const struct member *find_outdated(const struct members *members, const char *address)
 {
     const struct member *predecessor = find_predecessor(members, address);
@@ -344,7 +347,7 @@ static void give(struct members *members, uint16_t node)
         members->last = node;
 }
 
-// A new member, of whom the number and what is wanted are known.
+// Stores a new member. The caller has set its number and preferred role.
 static enum error add(struct transaction *transaction, struct members *members,
                       const struct member_op *op, struct member *member)
 {
@@ -355,7 +358,7 @@ static enum error add(struct transaction *transaction, struct members *members,
     return error == ERROR_OK ? write_numbers(transaction, members) : error;
 }
 
-// A founder, all of whom come in with one command.
+// Adds an initial member. One multi adds all of them.
 static enum error found(struct transaction *transaction, struct members *members,
                         const struct member_op *op)
 {
@@ -368,8 +371,8 @@ static enum error found(struct transaction *transaction, struct members *members
     return add(transaction, members, op, &member);
 }
 
-// With the row goes what is known of the node's commands: none will come any more.
-// A spare that leaves in the epoch in which it joined has never voted, so its number is freed.
+// Removes a member, and its row in TABLE_ORIGIN, because no more of its commands will run. A spare
+// that leaves in the epoch in which it joined has never voted, so its number is freed.
 static enum error dismiss(struct tree *tree, struct members *members, const struct member *member)
 {
     struct transaction *transaction = tree->transaction;
@@ -386,7 +389,7 @@ static enum error dismiss(struct tree *tree, struct members *members, const stru
                           (struct bytes){number, sizeof number});
     if (error == ERROR_OK)
         error = table_remove(transaction, TABLE_ORIGIN, origin);
-    if (error == ERROR_OK || error == ERROR_MISSING) // it may have said nothing yet
+    if (error == ERROR_OK || error == ERROR_MISSING) // it may not have sent a command yet
         error = write_numbers(transaction, members);
     return error;
 }
@@ -399,7 +402,8 @@ static enum error forget_invitation(struct transaction *transaction, const char 
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-// Returns 0 if there is none, or if another join has taken the unused number that this one names.
+// Returns 0 if no number is free, or if another join has taken the unused number that this one
+// names.
 static uint16_t choose_number(const struct members *members, const struct member_op *op)
 {
     uint16_t highest = members->last > LISTED_NUMBERS ? members->last : LISTED_NUMBERS;
@@ -416,14 +420,15 @@ static uint16_t choose_number(const struct members *members, const struct member
                : 0;
 }
 
-// Takes the first freed number. Late commands of its earlier holders get no effect, and no member
-// is to take the place of its new holder.
+// Takes the first freed number. Makes late commands of its earlier holders ineffective, and clears
+// `replaces` in members that name it, so that none replaces the new holder.
 static enum error reuse(struct transaction *transaction, const struct members *members)
 {
     uint8_t key[FREED_KEY_BYTES];
     struct members now;
 
-    enum error error = read_rows(transaction, &now); // without those that this join has dismissed
+    // Without the members that this join has removed.
+    enum error error = read_rows(transaction, &now);
     for (size_t i = 0; i < now.count && error == ERROR_OK; i++) {
         if (now.row[i].replaces != members->freed)
             continue;
@@ -437,7 +442,8 @@ static enum error reuse(struct transaction *transaction, const struct members *m
                : table_remove(transaction, TABLE_MEMBER, freed_key(key, members->freed_at));
 }
 
-// Of two that are to take one place the newer is there. It is wanted as its predecessor was.
+// Adds a node, which inherits the preferred role of its predecessor. An older node that was to
+// replace the same member is removed.
 static enum error enter(struct tree *tree, struct members *members, const struct member_op *op,
                         const char *address)
 {
@@ -470,8 +476,9 @@ static enum error move(struct transaction *transaction, const struct member *kno
     return write_member(transaction, &member);
 }
 
-// A disk that is known and asks to be let in is still blank. At another address it may be a copy: it gets a number of its
-// own, so that no two can ever be the same node. Only a member moves, which is said by its number alone.
+// A known incarnation that asks to join still has an empty directory. At another address it may be
+// a copy, so it gets a new number: two nodes must never share one. Only an existing member can
+// change its address; that command has its number and no incarnation.
 static enum error join(struct tree *tree, struct members *members, const struct member_op *op,
                        const char *address, struct op_result *result)
 {
@@ -514,7 +521,7 @@ static enum error leave(struct tree *tree, struct members *members, uint16_t nod
     return dismiss(tree, members, member);
 }
 
-// Whether somebody else may vote when this one does no more.
+// Whether another member is allowed to vote if this one stops.
 static bool has_heirs(const struct members *members, const struct member *member)
 {
     for (size_t i = 0; i < members->count; i++) {
@@ -539,7 +546,7 @@ static enum error note_wish(struct transaction *transaction, const struct member
     return write_member(transaction, &next);
 }
 
-// Those whose time is over go, and one more when there is no room.
+// Removes the expired invitations. If the list is still full, removes the one that expires first.
 static enum error trim_invitations(struct transaction *transaction, const struct members *members,
                                    uint64_t now_ms)
 {
@@ -561,7 +568,7 @@ static enum error trim_invitations(struct transaction *transaction, const struct
                : error;
 }
 
-// Also the address of a member: a blank disk may take its place.
+// The address may belong to a member, which a new node can then replace.
 static enum error invite(struct transaction *transaction, const struct members *members,
                          const char *address, uint64_t now_ms)
 {
@@ -588,7 +595,7 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
     if (error != ERROR_OK)
         return error;
     if (members.count == 0 && (op->type == OP_MEMBER_WISH || op->type == OP_MEMBER_GONE))
-        return ERROR_STARTING; // the founders are members, and come in in a moment
+        return ERROR_STARTING; // the initial members are about to be added
     copy_address(address, op->member.address, op->member.address_length);
     switch (op->type) {
     case OP_MEMBER_FOUND:

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stems of long names, and the walk through them. Every stem's id is greater than the id in its key.
+// Stems of long names, and the walk through them. Every stem's id is greater than the id in its
+// key.
 #include "storage/state/names.h"
 
 #include <string.h>
@@ -28,7 +29,8 @@ static struct bytes piece_key(uint8_t key[STEM_KEY_BYTES], uint64_t id, const ch
     return (struct bytes){.data = key, .length = 8 + length};
 }
 
-// The least key that is greater than the piece's own. For a whole piece, this is its stem's key.
+// Builds the smallest key that is greater than the piece's own. For a whole piece, this is its
+// stem's key.
 static struct bytes key_after(uint8_t key[STEM_KEY_BYTES], uint64_t id, const char *piece,
                               size_t length)
 {
@@ -184,7 +186,7 @@ static enum error take_name(struct children *children)
     return ERROR_OK;
 }
 
-// The table's cursor has moved with that result. Continues in its direction until the row is a child.
+// Continues a cursor move, which returned `error`, in the same direction until the row is a child.
 static enum error settle(struct children *children, enum error error, bool backwards)
 {
     const struct bytes *key = &children->row.key;

@@ -23,26 +23,26 @@ enum {
     STEM_KEY_BYTES = NODE_KEY_MAX + 1,
 };
 
-// How many stems lead to a name of that length. Each adds one to the node_work of creating or
-// deleting the znode, so that a transaction's limit also bounds its rows and its history.
+// Returns how many stems lead to a name of that length. Each adds one to the node_work of creating
+// or deleting the znode, so that a transaction's limit also bounds its rows and its history.
 static inline uint32_t name_stems(size_t length)
 {
     return length > NAME_PIECE_BYTES ? (uint32_t)((length - 1) / NAME_PIECE_BYTES) : 0;
 }
-// The same for the last name of a path.
+// Returns name_stems for the last component of a path.
 uint32_t path_stems(const char *path, size_t length);
 
-// The id that begins the key of a name's znode: that of its last stem, or `parent` if the name is
-// short. Errors: MISSING (then the znode does not exist), CORRUPT.
+// Finds the id with which the key of a name's znode begins: that of its last stem, or `parent` if
+// the name is short. Errors: MISSING (the znode does not exist), CORRUPT.
 enum error stems_find(struct transaction *transaction, uint64_t parent, const char *name,
                       size_t length, uint64_t *id);
-// The same, but adds the missing stems. They take their ids from *next_id.
+// Like stems_find, but adds the missing stems. They take their ids from *next_id.
 enum error stems_make(struct transaction *transaction, uint64_t parent, const char *name,
                       size_t length, uint64_t *next_id, uint64_t *id);
 // Removes the stems that no other name needs. Requires that the znode's row was removed.
 enum error stems_drop(struct transaction *transaction, uint64_t parent, const char *name,
                       size_t length);
-// The id in a row whose key has STEM_KEY_BYTES. Errors: CORRUPT.
+// Reads the id from a row whose key has STEM_KEY_BYTES. Errors: CORRUPT.
 enum error stem_decode(struct bytes key, struct bytes value, uint64_t *id);
 
 // A position among the children of a znode. It uses the transaction's cursor of TABLE_NODE.
@@ -54,7 +54,7 @@ struct children {
     struct transaction *transaction;
     unsigned depth;                   // how many stems lead to the row
     uint64_t ids[1 + NAME_STEMS_MAX]; // of the parent and these stems
-    char text[ZNODE_LONG_NAME_MAX];   // their pieces
+    char text[ZNODE_LONG_NAME_MAX];   // the pieces of these stems
 };
 
 // Errors of all moves: MISSING (there is no such child), CORRUPT.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one table of operations. The decoder, execution, access control and the audit log read it, so no code depends on
-// the order of the numbers. The log stores the numbers: a new operation gets the next one.
+// The one table of operations. The decoder, execution, access control and the audit log read it, so
+// no code depends on the order of the numbers. The log stores the numbers: a new operation gets the
+// next one.
 #pragma once
 
 #include <stdbool.h>
@@ -8,7 +9,8 @@
 
 #include "storage/state/format.h"
 
-// What an operation is about. The subject decides its encoding (command.c) and which file executes it (operations.c).
+// What an operation is about. The subject decides its encoding (command.c) and which file executes
+// it (operations.c).
 enum op_subject {
     ON_NOTHING, // the number is not an operation
     ON_ZNODE,
@@ -33,7 +35,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
 // X(number, name, subject, asker, first format, first format in a multi, takes data)
 // clang-format off
 #define OP_TABLE(X)                                                                                \
-    /* The version, or existence with version -1. */                                               \
+    /* Checks the version, or only existence with version -1. */                                   \
     X(1, CHECK, ZNODE, GRANT, 18, 18, false)                                                       \
     /* Fails if the znode exists. */                                                               \
     X(2, CREATE, ZNODE, GRANT, 18, 18, true)                                                       \
@@ -43,7 +45,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
     X(4, DELETE, ZNODE, GRANT, 18, 18, false)                                                      \
     /* Sets the znode, or creates a persistent one. */                                             \
     X(5, PUT, ZNODE, GRANT, 18, 18, true)                                                          \
-    /* The znode and everything below it, at most `limit` of work. */                              \
+    /* Deletes the znode and its descendants, at most `limit` of work. */                          \
     X(6, DELETE_TREE, ZNODE, GRANT, 18, 18, false)                                                 \
     /* Deletes an expired container or TTL znode. */                                               \
     X(7, REAP, ZNODE, NODE, 18, OP_ALONE, false)                                                   \
@@ -65,7 +67,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
     X(15, MEMBER_FOUND, MEMBER, NODE, 18, 18, false)                                               \
     /* Adds a directory as a spare, or records its new address. It is safe to repeat. */           \
     X(16, MEMBER_JOIN, MEMBER, NODE, 18, OP_ALONE, false)                                          \
-    /* A spare leaves for good. */                                                                 \
+    /* Removes a spare permanently. */                                                             \
     X(17, MEMBER_GONE, MEMBER, NODE, 18, OP_ALONE, false)                                          \
     /* An address may join for an hour. */                                                         \
     X(18, MEMBER_INVITE, MEMBER, NODE, 18, OP_ALONE, false)                                        \
@@ -76,11 +78,11 @@ enum { OP_ALONE = 0 }; // never part of a multi
        one, and cannot create tokens. A token with grants of its own, or one created in this way,  \
        deletes only itself and the tokens that it created. */                                      \
     X(20, USER_PUT, ACCESS, CLIENT, 18, OP_ALONE, false)                                           \
-    /* With the user's tokens. */                                                                  \
+    /* Also deletes the user's tokens. */                                                          \
     X(21, USER_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false)                                        \
-    /* The same text again has no effect. */                                                       \
+    /* Has no effect if the user already has a token with this text. */                            \
     X(22, TOKEN_MAKE, ACCESS, CLIENT, 18, OP_ALONE, false)                                         \
-    /* With the tokens that it created. */                                                         \
+    /* Also deletes the tokens that this token created. */                                         \
     X(23, TOKEN_DELETE, ACCESS, CLIENT, 18, OP_ALONE, false)                                       \
     /* Deletes the token if it has expired. */                                                     \
     X(24, TOKEN_EXPIRE, ACCESS, NODE, 18, OP_ALONE, false)                                         \
@@ -116,7 +118,8 @@ struct op_entry {
     bool takes_data;
 };
 
-// The row of any number. The subject is ON_NOTHING if the number is not an operation.
+// Returns the table's row for any number. The subject is ON_NOTHING if the number is not an
+// operation.
 static inline const struct op_entry *op_entry(uint8_t type)
 {
     static const struct op_entry entries[OP_LAST + 1] = {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One function per type of operation. The order of the checks is part of the rules: of a create, a
-// missing parent comes before a forbidden one, and that before an illegal name.
+// One function per type of operation. The order of the checks is part of the rules: a create
+// reports a missing parent first, then a forbidden one, then an illegal name.
 #include "storage/state/operations.h"
 
 #include <inttypes.h>
@@ -24,7 +24,7 @@ struct step {
     const struct op *op;
     const struct stamp *stamp;
     struct op_result *result;
-    char sum[SUM_TEXT_MAX]; // what a PUT that ADDS writes
+    char sum[SUM_TEXT_MAX]; // the new value of a PUT with OP_ADDS
 };
 
 bool operation_error_is_fatal(enum error error)
@@ -32,7 +32,7 @@ bool operation_error_is_fatal(enum error error)
     return error == ERROR_IO || error == ERROR_DISK_FULL || error == ERROR_CORRUPT;
 }
 
-// The node at the first `length` bytes of the operation's path.
+// Checks the access list of `node`, whose path is the first `length` bytes of the op's path.
 static enum error may(const struct step *step, const struct node *node, size_t length,
                       uint32_t permissions)
 {
@@ -69,7 +69,7 @@ static bool mzxid_matches(const struct op *op, uint64_t mzxid)
     return op->match_count == 0;
 }
 
-// With the node's stat, if he may read it.
+// Returns `refusal`, and adds the znode's stat to the result if the requester may read it.
 static enum error refuse(struct step *step, const struct node *node, enum error refusal)
 {
     enum error error = may(step, node, step->op->path_length, PERMISSION_READ);
@@ -79,7 +79,7 @@ static enum error refuse(struct step *step, const struct node *node, enum error 
     return operation_error_is_fatal(error) ? error : refusal;
 }
 
-// If-Match and If-None-Match of a node that exists.
+// Checks If-Match and If-None-Match for an existing znode.
 static enum error check_match(struct step *step, const struct node *node)
 {
     if (mzxid_matches(step->op, node->mzxid) && (step->op->flags & OP_MUST_NOT_EXIST) == 0)
@@ -112,7 +112,7 @@ static enum error find(struct step *step, struct spot *spot, size_t *reached)
     return tree_walk(step->tree->transaction, step->op->path, step->op->path_length, spot, reached);
 }
 
-// The error for a node that is not there: a failed precondition only if its parent is there.
+// Returns the error for a missing znode. If-Match fails only if the parent exists.
 static enum error absent(const struct step *step, size_t reached)
 {
     size_t parent_length = path_parent_length(step->op->path, step->op->path_length);
@@ -140,7 +140,7 @@ static struct content content_of(const struct step *step)
 
 // ---- Create ------------------------------------------------------------------------------------
 
-// The name behind the last slash of the final path.
+// Returns the last component of a path.
 static const char *last_name(const char *path, size_t length, size_t *name_length)
 {
     const char *slash = memrchr(path, '/', length);
@@ -150,8 +150,7 @@ static const char *last_name(const char *path, size_t length, size_t *name_lengt
     return name;
 }
 
-// Sets the result's path to the final name, with the number of a sequential create, which is the
-// parent's count of creates, and checks it.
+// Sets and validates the result's path. For a sequential create, it appends `number`.
 static enum error make_final_path(struct step *step, int64_t number)
 {
     const struct op *op = step->op;
@@ -170,7 +169,7 @@ static enum error make_final_path(struct step *step, int64_t number)
     return path_validate(result->path, result->path_length, step->tree->position->format, NULL);
 }
 
-// The node would be new: conditions that only an existing one can meet, then the parent's kind.
+// Checks for a new znode: first conditions that need an existing one, then the parent's kind.
 static enum error check_new(const struct step *step, const struct node *ancestor)
 {
     const struct op *op = step->op;
@@ -184,7 +183,7 @@ static enum error check_new(const struct step *step, const struct node *ancestor
     return ERROR_OK;
 }
 
-// Makes the node whose final path is result->path.
+// Creates the znode at result->path, and its missing ancestors.
 static enum error insert(struct step *step, struct spot *parent, size_t reached,
                          size_t parent_length)
 {
@@ -206,7 +205,7 @@ static enum error insert(struct step *step, struct spot *parent, size_t reached,
     return error;
 }
 
-// The node that a create would make: NO_NODE when it is free.
+// Looks up the znode at result->path. Returns NO_NODE if the name is free.
 static enum error find_final(const struct step *step, const struct spot *parent, struct spot *spot)
 {
     const struct op_result *result = step->result;
@@ -220,7 +219,7 @@ static enum error find_final(const struct step *step, const struct spot *parent,
     return tree_child(step->tree->transaction, parent->node.id, name, name_length, spot);
 }
 
-// Makes the final path with that number and tells whether its node exists.
+// Builds the final path with this number, and sets *taken if that znode exists.
 static enum error try_number(struct step *step, const struct spot *parent, int64_t number,
                              bool *taken)
 {
@@ -233,7 +232,8 @@ static enum error try_number(struct step *step, const struct spot *parent, int64
     return error == ERROR_NO_NODE ? ERROR_OK : error;
 }
 
-// Any parent may be the queue of a lock: see places.h. The search counts as work, which bounds a multi.
+// Any parent may be the queue of a lock: see places.h. The search counts as work, which bounds a
+// multi.
 static enum error pass_highest(struct step *step, const struct spot *parent)
 {
     enum { CHILDREN_PER_WORK = 100 };
@@ -248,9 +248,9 @@ static enum error pass_highest(struct step *step, const struct spot *parent)
     return error != ERROR_OK ? error : make_final_path(step, (int64_t)number);
 }
 
-// Names with the next numbers may exist, because somebody chose them: the parent's count moves to the first
-// that is free. Behind many of them the steps grow, and the free number that was reached is brought back to
-// one behind a taken one: so the work is bounded, however many there are.
+// Clients may have created the next names by hand, so move the parent's counter to a free number.
+// After 64 taken names the step doubles, and a binary search then finds a free number that follows
+// a taken one. This bounds the work, however many names are taken.
 static enum error pass_taken(struct step *step, struct spot *parent)
 {
     enum { SINGLE_STEPS = 64 };
@@ -279,7 +279,7 @@ static enum error pass_taken(struct step *step, struct spot *parent)
     return error != ERROR_OK ? error : make_final_path(step, number);
 }
 
-// A node of the final name is an error, another one when a precondition says so.
+// Fails if the final name exists. A failed precondition takes priority over NODE_EXISTS.
 static enum error check_free(struct step *step, const struct spot *parent)
 {
     struct spot existing;
@@ -292,7 +292,7 @@ static enum error check_free(struct step *step, const struct spot *parent)
     return error != ERROR_OK ? error : ERROR_NODE_EXISTS; // "/" as well
 }
 
-// What ZooKeeper checks first of a create: kinds that do not go together, the session, the time to live.
+// ZooKeeper's first checks of a create: incompatible kinds, the session, the time to live.
 static enum error check_kind(const struct step *step)
 {
     const struct op *op = step->op;
@@ -355,7 +355,7 @@ static enum error create(struct step *step)
 
 // ---- Set and put -------------------------------------------------------------------------------
 
-// Its session owns as much more or less as the value grows or shrinks.
+// Adjusts the work that the ephemeral's session owns to the size of the new value.
 static enum error set_owned(const struct step *step, const struct node *node)
 {
     struct transaction *transaction = step->tree->transaction;
@@ -369,8 +369,7 @@ static enum error set_owned(const struct step *step, const struct node *node)
     return error;
 }
 
-// Makes the sum of the node's value and what is added. NULL: there is no node yet. A number is so short that it stands
-// in the row.
+// Computes the sum for OP_ADDS. `spot` is NULL for a new znode. A number is always stored inline.
 static enum error add_up(struct step *step, const struct spot *spot)
 {
     const struct op *op = step->op;
@@ -414,7 +413,7 @@ static enum error set_existing(struct step *step, struct spot *spot)
     return error;
 }
 
-// The node that a legal path names, or the error that fits its absence.
+// Validates the path and finds its znode.
 static enum error find_existing(struct step *step, struct spot *spot)
 {
     size_t reached;
@@ -471,7 +470,7 @@ static enum error put(struct step *step)
 
 // ---- Delete and check --------------------------------------------------------------------------
 
-// The checks that both kinds of delete share; finds the node and its parent.
+// Finds the znode and its parent, and runs the checks that DELETE and DELETE_TREE share.
 static enum error find_doomed(struct step *step, struct spot *parent, struct spot *spot)
 {
     struct transaction *transaction = step->tree->transaction;
@@ -496,7 +495,7 @@ static enum error find_doomed(struct step *step, struct spot *parent, struct spo
     return error != ERROR_OK ? error : check_node(step, &spot->node);
 }
 
-// Whoever deletes an ephemeral, its session owns it no longer; nobody finds a place that has ended.
+// Also removes an ephemeral from its session, and a TTL lock entry from the index of tokens.
 static enum error remove_node(struct step *step, struct spot *parent, const struct spot *spot,
                               const char *path, size_t length)
 {
@@ -532,7 +531,7 @@ static enum error check(struct step *step)
     return error != ERROR_OK ? error : check_node(step, &spot.node);
 }
 
-// ---- Setting a list ----------------------------------------------------------------------------
+// ---- Setting an access list --------------------------------------------------------------------
 
 static enum error set_acl(struct step *step)
 {
@@ -553,9 +552,10 @@ static enum error set_acl(struct step *step)
     return error;
 }
 
-// ---- Delete of a subtree -----------------------------------------------------------------------
+// ---- Deleting a subtree ------------------------------------------------------------------------
 
-// Whether the children of a node below the top may go. For who has `admin` at the top and everywhere below it, as for his grants.
+// Checks that the requester may delete the children of a znode in the subtree. `admin` overrides
+// the access list only if it covers the whole subtree.
 static enum error may_empty(const struct step *step, const struct node *node)
 {
     const struct op *op = step->op;
@@ -569,7 +569,7 @@ static enum error may_empty(const struct step *step, const struct node *node)
     return error != ERROR_OK || may ? error : principal_refusal(step->stamp->asker);
 }
 
-// Adds up the work of a node and those below it, until it is more than the limit, and looks whether all of them may go. The
+// Sums the work of a subtree until it exceeds `limit`, and checks the permission to delete it. The
 // queue holds the ids whose children are still to be counted, so depth costs no stack.
 static enum error count_work(const struct step *step, const struct node *top, uint64_t limit,
                              uint64_t *work)
@@ -602,8 +602,8 @@ static enum error count_work(const struct step *step, const struct node *top, ui
     return error;
 }
 
-// Keys of the nodes on the way down, each behind its length, so that the way back up needs neither
-// recursion nor searching.
+// The stack holds the keys of the znodes on the way down, each followed by its length, so that the
+// way back up needs neither recursion nor searching.
 static void push_key(struct buffer *stack, const struct spot *spot)
 {
     buffer_u64(stack, spot->parent);
@@ -626,12 +626,12 @@ static enum error pop_spot(struct tree *tree, struct buffer *stack, struct spot 
     return node_decode(key, value, spot);
 }
 
-// Removes up to `limit` of work at and below *spot, leaves first, and tells whether something is left.
-// *parent is the parent of *spot.
+// Removes up to `limit` of work at and below *spot, leaves first, and sets RESULT_MORE if znodes
+// are left. *parent is the parent of *spot.
 static enum error remove_leaves(struct step *step, struct spot *parent, struct spot *spot,
                                 uint64_t limit)
 {
-    struct buffer above = {0}; // ancestors of *parent within the subtree, and above it one more
+    struct buffer above = {0}; // ancestors of *parent, up to the parent of the subtree
     struct buffer *path = &step->tree->path;
     enum error error = ERROR_OK;
     uint64_t end = step->tree->work + limit;
@@ -669,7 +669,7 @@ static enum error remove_leaves(struct step *step, struct spot *parent, struct s
         step->result->flags |= RESULT_MORE;
     bool refused = error == ERROR_NO_AUTH || error == ERROR_UNAUTHENTICATED;
     return refused && step->result->deleted > 0 ? ERROR_OK
-                                                : error; // the next part begins with that
+                                                : error; // the next command reports the refusal
 }
 
 static enum error delete_tree(struct step *step)
@@ -689,7 +689,7 @@ static enum error delete_tree(struct step *step)
 
 // ---- Reaping -----------------------------------------------------------------------------------
 
-// Whether the node is still the one that was due, and due at the time of the log.
+// Whether the znode is unchanged since the leader saw it, and has expired at this log time.
 static bool still_due(const struct step *step, const struct node *node)
 {
     return node->kind == step->op->kind && mzxid_matches(step->op, node->mzxid) &&
@@ -716,9 +716,9 @@ static enum error reap(struct step *step)
     return remove_node(step, &parent, &spot, op->path, op->path_length);
 }
 
-// ---- All ---------------------------------------------------------------------------------------
+// ---- Dispatch ----------------------------------------------------------------------------------
 
-// A command that names no user can do only what nodes do, so a handler that forgets the user opens no door.
+// Without a requester, only a node's operations run. So a handler that forgets it fails safely.
 static enum error check_asker(const struct step *step)
 {
     const struct principal *asker = step->stamp->asker;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Record of a kept history: u64 from, u64 bytes, u32 changes, path. Of a change: u32 length of what follows, u8 change, u8
-// flags, u8 kind of the znode, u8 length of the user, u64 time, u64 time to live, u32 next sequence, stat, user, u32 length
-// and bytes of the path, [access list], data.
+// The record of a history: u64 from, u64 bytes, u32 changes, path.
+//
+// The record of a change: u32 length of what follows, u8 kind of change, u8 flags, u8 kind of
+// znode, u8 length of the user name, u64 time, u64 time to live, u32 next sequence, stat, user
+// name, u32 length and bytes of the path, [access list], data.
 #include "storage/state/past.h"
 
 #include <string.h>
@@ -15,7 +17,7 @@ enum {
     CHANGE_KEY_BYTES = 24,
     PART_BYTES = 1980,
     LENGTH_BYTES = 4,
-    HEAD_BYTES = LENGTH_BYTES + 4 + 8 + 8 + 4 + STAT_BYTES, // before the user
+    HEAD_BYTES = LENGTH_BYTES + 4 + 8 + 8 + 4 + STAT_BYTES, // up to the user name
     FLAG_NULL_DATA = 1,
     FLAG_LISTED = 2, // there is an access list
     FLAG_ERASED = 4, // since format 19: the data is missing, and the stat still has its length
@@ -60,7 +62,7 @@ static enum error read_line(const struct row *row, struct past_line *line)
     line->from = reader_u64(&reader);
     line->bytes = reader_u64(&reader);
     line->changes = reader_u32(&reader);
-    line->zxid = 0; // a command that was taken back may have counted here
+    line->zxid = 0; // a command that was rolled back may have set these
     line->index = 0;
     buffer_clear(&line->path);
     buffer_append(&line->path, reader.at, reader_left(&reader));
@@ -81,7 +83,7 @@ static enum error write_line(struct tree *tree, const struct past_line *line)
                      (struct bytes){row->data, row->length});
 }
 
-// Each stands before the changes that it has.
+// Reads the records of all histories. Each record comes directly before that history's changes.
 static enum error read_lines(struct transaction *transaction, struct past_lines *lines)
 {
     uint8_t key[LINE_KEY_BYTES];
@@ -127,9 +129,9 @@ static struct past_line *find_line(struct past_lines *lines, const char *path, s
     return NULL;
 }
 
-// ---- Keeping -----------------------------------------------------------------------------------
+// ---- Recording ---------------------------------------------------------------------------------
 
-// How many parts the change has whose first one this is. Errors: CORRUPT.
+// Computes the size and the number of parts of a change from its first row. Errors: CORRUPT.
 static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t *parts)
 {
     if (first->key.length != CHANGE_KEY_BYTES || first->value.length < HEAD_BYTES ||
@@ -140,7 +142,7 @@ static enum error count_parts(const struct row *first, uint64_t *bytes, uint32_t
     return ERROR_OK;
 }
 
-// MISSING when the history has no changes.
+// Returns MISSING if the history has no changes.
 static enum error drop_oldest(struct tree *tree, struct past_line *line)
 {
     uint8_t key[CHANGE_KEY_BYTES];
@@ -158,7 +160,7 @@ static enum error drop_oldest(struct tree *tree, struct past_line *line)
         return error;
     uint64_t zxid = bytes_get_u64_be((const uint8_t *)row.key.data + 8);
     uint32_t index = __builtin_bswap32(bytes_get_u32((const uint8_t *)row.key.data + 16));
-    tree->transaction->fresh = zxid == line->zxid; // this command has put it
+    tree->transaction->fresh = zxid == line->zxid; // the current command wrote it
     for (uint32_t part = 0; part < parts && error == ERROR_OK; part++)
         error = table_remove(tree->transaction, TABLE_PAST,
                              change_key(key, line->id, zxid, index, part));
@@ -181,7 +183,8 @@ static enum error trim(struct tree *tree, struct past_line *line)
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
 }
 
-// The value that is there now. Its row is read again: what the caller holds may be older than another change.
+// Appends the znode's current value. Reads the row again, because a write may have invalidated
+// spot->inline_data.
 static enum error append_data(struct tree *tree, const struct spot *spot, struct buffer *row)
 {
     struct bytes key = {.data = spot->key, .length = spot->key_length}, value;
@@ -296,7 +299,7 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
         error = add_change(tree, kept, stamp->zxid);
     if (error == ERROR_OK && all != NULL)
         error = add_change(tree, all, stamp->zxid);
-    // These come last, because they use the buffer that has the change.
+    // Write the records last, because write_line overwrites the buffer that holds the change.
     if (error == ERROR_OK && kept != NULL)
         error = write_line(tree, kept);
     return error != ERROR_OK || all == NULL ? error : write_line(tree, all);
@@ -312,7 +315,8 @@ static bool overlaps(const struct past_line *line, const struct op *op)
            path_is_within(op->path, op->path_length, top, line->path.length);
 }
 
-// None is inside another, so that each change is kept once.
+// Whether the path overlaps a chosen history, or there are too many. Overlapping histories would
+// store a change twice.
 static bool is_in_the_way(const struct past_lines *lines, const struct op *op)
 {
     for (size_t i = 0; i < lines->count; i++) {
@@ -373,7 +377,7 @@ static struct kept_history history_of(const struct past_line *line)
         .id = line->id, .from = line->from, .path_length = line->path.length};
 }
 
-// Without a path, it describes the default history.
+// Describes the chosen history that covers `path`, or the default history if `path` is NULL.
 static enum error describe(struct view *view, const char *path, size_t length,
                            struct kept_history *history)
 {
@@ -413,7 +417,8 @@ enum error view_default_past(struct view *view, struct kept_history *history)
     return describe(view, NULL, 0, history);
 }
 
-// All parts of the change whose first one the cursor stands at, or only that one if it has the path and there is no list.
+// Reads all parts of the change at the cursor. Without `with_data`, the first part is enough if it
+// has the whole path and no access list follows.
 static enum error gather(struct transaction *transaction, struct buffer *whole, struct row row,
                          bool with_data, struct bytes *change)
 {
@@ -442,7 +447,8 @@ static enum error gather(struct transaction *transaction, struct buffer *whole, 
     return whole->length == bytes ? ERROR_OK : ERROR_CORRUPT;
 }
 
-// What was hidden stays so, and what is hidden now was not there either: see history.c.
+// Hides what the reader may not read, either by the access list at the time of the change or by the
+// current one.
 static enum error hide(struct view *view, struct past_change *change)
 {
     const struct acl acl = change->before.acl;
@@ -561,7 +567,8 @@ static bool compare(void *context, const struct past_change *change)
     return !search->found;
 }
 
-// An ephemeral may have come or changed since, which was not kept.
+// Reads a znode without a recorded change after `zxid`. An ephemeral can still be newer, because
+// ephemerals are not recorded.
 static enum error get_unchanged(struct view *view, const char *path, size_t length, uint64_t zxid,
                                 struct znode *node)
 {
@@ -572,7 +579,7 @@ static enum error get_unchanged(struct view *view, const char *path, size_t leng
     return node->stat.czxid > zxid ? ERROR_NO_NODE : ERROR_HISTORY_GONE;
 }
 
-// The first change behind that moment says what was there; without one it is there still.
+// The first change after `zxid` has the old value. Without such a change, the current znode has it.
 enum error view_get_at(struct view *view, const char *path, size_t length, uint64_t zxid,
                        struct znode *node)
 {
@@ -634,7 +641,7 @@ static enum error cut_value(struct tree *tree, struct past_line *line,
     return write_parts(tree, line->id, change->zxid, change->index);
 }
 
-// MISSING at the end of the table.
+// Returns MISSING if it reaches the end of the table.
 static enum error erase_values(struct tree *tree, struct past_line *line, struct erasure *erasure)
 {
     uint8_t key[CHANGE_KEY_BYTES];

@@ -16,7 +16,7 @@ static enum error illegal(const char **reason, const char *text)
     return ERROR_BAD_PATH;
 }
 
-// One component. `digits` will follow it in the final name of a sequential create.
+// Checks one component. A sequential create will append `digits` digits to it.
 static enum error check_component(const char *name, size_t length, size_t digits, uint32_t format,
                                   const char **reason)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Entering a line, and finding a place by its token: the row of what its session owns, or of the place itself where it
-// has none, leads to the znode, whose czxid must be the token.
+// Entering a lock queue, and finding an entry by its token. The first row under the token in
+// TABLE_EPHEMERAL leads to the znode, whose czxid must equal the token. An entry without a session
+// has such a row too.
 #include "storage/state/places.h"
 
 #include <string.h>
@@ -11,7 +12,7 @@
 #include "storage/state/operations.h"
 #include "storage/state/view_internal.h"
 
-enum { TAKEN_MAX = 64 }; // names with the next numbers that somebody may have made by hand
+enum { TAKEN_MAX = 64 }; // names to try, because clients can create the next ones by hand
 
 // ---- Finding -----------------------------------------------------------------------------------
 
@@ -46,7 +47,7 @@ enum error view_place(struct view *view, uint64_t token, struct place_info *info
     return ERROR_OK;
 }
 
-// The next one that owns something, of which only the first row counts.
+// Finds the next owner above `after` in TABLE_EPHEMERAL.
 static enum error next_owner(struct transaction *transaction, uint64_t after, uint64_t *owner)
 {
     uint8_t key[8];
@@ -84,7 +85,7 @@ enum error view_places(struct view *view, uint64_t *after, uint32_t most, place_
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-// Format 18 gives the last number to a reader and to a writer. The older entry is ahead.
+// With format 18, a reader and a writer can both get the last number. The older entry is ahead.
 static enum error look_at_twin(struct transaction *transaction, const struct spot *spot,
                                struct place_name twin, struct place_ahead *ahead)
 {
@@ -127,8 +128,8 @@ struct entrance {
     struct tree *tree;
     const struct op *op;
     const struct stamp *stamp;
-    struct spot line; // or the deepest ancestor that exists,
-    size_t reached;   // whose path has this length
+    struct spot line; // the queue's znode, or its deepest existing ancestor
+    size_t reached;   // the length of that znode's path
     struct place_name place;
     char name[PLACE_NAME_MAX];
     size_t name_length;
@@ -145,7 +146,7 @@ static enum error check_path(const struct op *op, uint32_t format)
     return path_is_reserved(op->path, op->path_length) ? ERROR_NO_AUTH : ERROR_OK;
 }
 
-// The next number of the line whose name is free.
+// Chooses the next number in the queue whose name is free.
 static enum error choose_name(struct entrance *entrance)
 {
     struct spot taken;
@@ -167,7 +168,7 @@ static enum error choose_name(struct entrance *entrance)
     return error == ERROR_OK ? ERROR_NODE_EXISTS : error == ERROR_NO_NODE ? ERROR_OK : error;
 }
 
-// The line exists: whether the place may stand in it, and whether it holds at once.
+// For an existing queue: chooses the name, checks that the entry may join, and applies `at_once`.
 static enum error join_line(struct entrance *entrance)
 {
     struct transaction *transaction = entrance->tree->transaction;
@@ -204,7 +205,8 @@ static enum error make_line(struct entrance *entrance)
     return error;
 }
 
-// Until his client knows the token he is to be gone soon after his node: he would block the line, or hold for nobody.
+// Opens the entry's session with a short timeout. If the node fails before the client knows the
+// token, the entry must not block the queue for long.
 static enum error open_place_session(const struct entrance *entrance)
 {
     struct session_op session = entrance->op->session;

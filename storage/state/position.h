@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The encoding of a state's position, as it stands in the meta table and in a checkpoint's header.
-// Private to storage/.
+// The encoding of a state's position in the meta table and in a checkpoint's header. Private to
+// storage/.
 #pragma once
 
 #include "base/bytes.h"

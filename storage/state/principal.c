@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who asks, and what his grants allow.
+// Looks up a requester, and checks what its grants allow.
 #include <string.h>
 
 #include "storage/state/access_rows.h"
@@ -8,7 +8,7 @@
 
 #define TOP "/", 1
 
-// ---- Who he is ---------------------------------------------------------------------------------
+// ---- Looking up a requester --------------------------------------------------------------------
 
 static enum error read_user(struct transaction *transaction, struct principal *principal)
 {
@@ -64,14 +64,14 @@ void principal_deinit(struct principal *principal)
     buffer_deinit(&principal->subject);
 }
 
-// ---- What he may -------------------------------------------------------------------------------
+// ---- Permissions -------------------------------------------------------------------------------
 
 static struct grants grants_of(const struct principal *principal)
 {
     return (struct grants){principal->grants.data, principal->grants.length};
 }
 
-// Of whom no list says it.
+// Returns the level of a requester that is not a user, and so has no grants.
 static enum level level_of_kind(enum who_kind kind)
 {
     static const uint8_t levels[] = {[WHO_NODE] = LEVEL_NONE,
@@ -130,7 +130,7 @@ enum error principal_permits_path(const struct principal *principal, const char 
                                   size_t reached, size_t length)
 {
     while (reached < length && principal->who.kind == WHO_USER) {
-        size_t start = reached + (reached > 1); // "/" is the slash before the next name
+        size_t start = reached + (reached > 1); // the root's path already includes the slash
         const char *slash = memchr(path + start, '/', length - start);
         reached = slash != NULL ? (size_t)(slash - path) : length;
         if (principal_level(principal, path, reached, NULL) < LEVEL_WRITE)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Record: u64 most znodes, most bytes, znodes, bytes, u8 whether it is still being counted, and then the path up to which that was
-// done.
+// A quota's record: u64 max znodes, max bytes, znodes, bytes, u8 whether it is still being counted,
+// and then the *mark*: the last path that was counted.
 //
-// A large subtree is counted in steps, each a command of its own, in the order of paths: what changes before that mark is counted
-// as it happens, what changes behind it when it gets there.
+// A large subtree is counted in path order, in steps of one command each. A change up to the mark
+// is counted when it happens. A change after the mark is counted when a step reaches it.
 #include "storage/state/quota_rows.h"
 
 #include <string.h>
@@ -23,8 +23,9 @@ struct counted {
 
 // The znodes or the bytes of a subtree during one multi.
 struct measure {
-    uint64_t allowed;     // at the end
-    uint32_t above_since; // the operation that last took the usage above that; UINT32_MAX: it fits
+    uint64_t allowed; // the usage allowed at the end of the multi
+    // The operation that last took the usage above `allowed`; UINT32_MAX: it fits.
+    uint32_t above_since;
 };
 
 struct tally {
@@ -36,7 +37,7 @@ struct tally {
 
 // ---- Rows --------------------------------------------------------------------------------------
 
-// Of the path's first bytes, if it is longer than a key.
+// Builds the key for a path. A path that is too long for a key is truncated.
 static struct bytes quota_key(uint8_t key[TABLE_KEY_MAX], const char *path, size_t length)
 {
     size_t taken = length < TABLE_KEY_MAX - 2 ? length : TABLE_KEY_MAX - 2;
@@ -58,7 +59,7 @@ bool quota_row_plausible(struct bytes key, struct bytes value)
            value.length <= RECORD_BYTES + ZNODE_PATH_MAX;
 }
 
-// `mark`: NULL: it is not wanted.
+// `mark` may be NULL.
 static enum error decode(const struct row *row, struct quota *quota, struct buffer *mark)
 {
     const char *path = (const char *)row->key.data + 1;
@@ -102,7 +103,7 @@ static enum error write_row(struct tree *tree, const struct counted *counted)
     return error;
 }
 
-// The last one that is not behind the path.
+// Finds the quota that covers the path. Only the last quota at or before the path can do so.
 static enum error find(struct transaction *transaction, const char *path, size_t length,
                        struct quota *quota, struct buffer *mark)
 {
@@ -110,7 +111,7 @@ static enum error find(struct transaction *transaction, const char *path, size_t
     struct bytes key = quota_key(bytes, path, length);
     struct row row;
 
-    bytes[key.length++] = 0; // all below the path stands behind that, and the path itself before it
+    bytes[key.length++] = 0; // this key sorts after the path, and before its descendants
     enum error error = table_before(transaction, TABLE_ACCESS, key, &row);
     if (error != ERROR_OK || !quota_row_is(row.key))
         return error != ERROR_OK ? error : ERROR_MISSING;
@@ -215,10 +216,11 @@ enum error quota_note(struct tree *tree, const char *path, size_t length, int no
 
 // ---- Counting ----------------------------------------------------------------------------------
 
-// The place in the subtree: the znodes whose children are being counted, and the path of the last one that was.
+// A position in the subtree: the znodes whose children are being counted, and the last path
+// counted.
 struct walk {
     struct transaction *transaction;
-    struct buffer levels; // of each: u64 id, u32 length of its path
+    struct buffer levels; // for each znode: u64 id, u32 length of its path
     struct buffer *path;
 };
 
@@ -228,7 +230,7 @@ static void push_level(struct walk *walk, uint64_t id, size_t path_length)
     buffer_u32(&walk->levels, (uint32_t)path_length);
 }
 
-// Goes down to the mark, as far as it still exists.
+// Descends along the path of the mark, as far as it still exists.
 static enum error resume(struct walk *walk, uint64_t top, size_t top_length)
 {
     const char *path = (const char *)walk->path->data;
@@ -242,7 +244,7 @@ static enum error resume(struct walk *walk, uint64_t top, size_t top_length)
         size_t end = slash != NULL ? (size_t)(slash - path) : length;
         enum error error = tree_child(walk->transaction, parent, path + start, end - start, &spot);
         if (error == ERROR_NO_NODE) {
-            walk->path->length = end; // what comes behind its name is next
+            walk->path->length = end; // continue after the deleted name
             return ERROR_OK;
         }
         if (error != ERROR_OK)
@@ -254,7 +256,7 @@ static enum error resume(struct walk *walk, uint64_t top, size_t top_length)
     return ERROR_OK;
 }
 
-// The next znode in the order of paths; MISSING at the end.
+// Moves to the next znode in path order. Returns MISSING at the end.
 static enum error step(struct walk *walk, struct spot *spot)
 {
     struct buffer *path = walk->path;
@@ -315,7 +317,7 @@ static enum error count_some(struct tree *tree, struct counted *counted)
 
 // ---- Operations --------------------------------------------------------------------------------
 
-// Whether another one is below the path.
+// Fails with BAD_ARGUMENTS if another quota is below the path.
 static enum error check_below(struct tree *tree, const struct op *op)
 {
     uint8_t bytes[TABLE_KEY_MAX];
@@ -382,9 +384,9 @@ enum error quota_execute(struct tree *tree, const struct op *op, const struct st
     error = find(tree->transaction, op->path, op->path_length, &counted.quota, &counted.mark);
     bool exists = error == ERROR_OK && counted.quota.path_length == op->path_length;
     if (error == ERROR_OK && !exists && op->type == OP_QUOTA_PUT) {
-        error = ERROR_BAD_ARGUMENTS; // inside another
+        error = ERROR_BAD_ARGUMENTS; // inside another quota
     } else if (error != ERROR_OK && error != ERROR_MISSING) {
-        // what is read is corrupt
+        // the lookup failed: return its error
     } else if (op->type == OP_QUOTA_PUT) {
         error = put(tree, op, exists, &counted, result);
     } else if (op->type == OP_QUOTA_DELETE) {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Quotas: how many znodes, and bytes of their values, there may be at and below a path. None is on "/", in /zookeeper, or inside
-// another one.
+// Quotas: limits on the number of znodes in a subtree, and on the bytes of their values. A quota
+// cannot be on "/", in /zookeeper, or inside another quota.
 #pragma once
 
 #include "storage/state/state.h"
 
 enum {
-    QUOTA_PATH_MAX = 500, // bytes: it is part of a key
+    QUOTA_PATH_MAX = 500, // bytes; the path is part of an LMDB key
     QUOTAS_MAX = 1000,
     QUOTA_STEP_NODES = 10000, // znodes that one command counts
 };
@@ -14,16 +14,17 @@ enum {
 struct quota {
     char path[QUOTA_PATH_MAX];
     size_t path_length;
-    uint64_t max_nodes; // UINT64_MAX: any number; here and below
-    uint64_t max_bytes; // of values
-    uint64_t nodes;     // that there are, the znode of the path included
+    uint64_t max_nodes; // UINT64_MAX: no limit
+    uint64_t max_bytes; // of all values; UINT64_MAX: no limit
+    uint64_t nodes;     // current usage, including the znode at `path`
     uint64_t bytes;
-    bool counting; // not all of them are known yet, and nothing is refused
+    bool counting; // the first count is not finished, so the limits are not enforced yet
 };
 
-// The one that covers a path. Errors: MISSING, CORRUPT.
+// Finds the quota that covers a path. Errors: MISSING, CORRUPT.
 enum error view_quota(struct view *view, const char *path, size_t length, struct quota *quota);
-// All of them in the order of their paths, behind `after` (length 0: from the first), until visit returns false.
+// Visits the quotas in path order until `visit` returns false. Starts after the path `after`, or at
+// the first quota if its length is 0.
 typedef bool (*quota_visit)(void *context, const struct quota *quota);
 enum error view_quotas(struct view *view, const char *after, size_t after_length, quota_visit visit,
                        void *context);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One transaction over all that has to go. Rows are removed from the front of their table until there is none.
+// One transaction removes everything. It empties a table by removing its first row repeatedly.
 #include "storage/state/restart.h"
 
 #include <string.h>
@@ -19,7 +19,7 @@ uint64_t restart_zxid(uint64_t zxid, uint64_t wall_ms)
     return by_clock > zxid ? by_clock : zxid + (1ull << ZXIDS_APART_LOG2);
 }
 
-// MISSING when there is none.
+// Returns MISSING if no session is left.
 static enum error end_first_session(struct state *state, const struct stamp *stamp)
 {
     struct op_result result = {0};
@@ -36,7 +36,8 @@ static enum error end_first_session(struct state *state, const struct stamp *sta
     return error == ERROR_MISSING ? ERROR_CORRUPT : error;
 }
 
-// Of those without a session, which are left when all sessions have ended. MISSING when there is none.
+// Deletes the first lock entry without a session; call it after all sessions have ended. Returns
+// MISSING if none is left.
 static enum error end_first_place(struct state *state, const struct stamp *stamp)
 {
     struct buffer path = {0};
@@ -93,7 +94,7 @@ static enum error empty_table(struct transaction *transaction, enum table table)
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-// What a change outside of the log leaves in the position.
+// Updates the position's digest and size after a change that did not come from the log.
 static void note_rows(struct state *state)
 {
     state->position.digest = state->writer.digest;

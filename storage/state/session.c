@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Record: proof, u32 timeout, u32 grace, u16 node, u64
-// boot, u64 counter, u64 generation, u64 created, u32 ephemerals, u32 their work, u64 owner, u64 user, u8 length of the name, u8 of
-// the address, name, address.
+// A session's record: proof, u32 timeout, u32 grace, u16 node, u64 boot, u64 counter, u64
+// generation, u64 created, u32 ephemerals, u32 their work, u64 owner, u64 user, u8 length of the
+// name, u8 length of the address, name, address.
 #include "storage/state/session.h"
 
 #include <string.h>
@@ -144,7 +144,7 @@ enum error session_admit(struct transaction *transaction, uint64_t id, uint32_t 
     return (uint64_t)info.work + work > most ? ERROR_TOO_MANY_NODES : ERROR_OK;
 }
 
-// `user`: who adds to it; 0: it stays as it was.
+// Adds to the session's counters. Also records `user` in the session, unless it is 0.
 static enum error count(struct transaction *transaction, uint64_t id, uint32_t nodes, uint32_t work,
                         uint64_t user)
 {
@@ -165,7 +165,7 @@ enum error session_count(struct transaction *transaction, uint64_t id, uint32_t 
     return count(transaction, id, nodes, work, 0);
 }
 
-// No znode moves, so the ids of its ancestors are good for as long as it lives.
+// Znodes never move, so the ids of the ancestors stay valid as long as the znode exists.
 enum error owned_add(struct transaction *transaction, uint64_t owner, const struct spot *parent,
                      const struct node *node, const char *path, size_t length)
 {
@@ -235,8 +235,8 @@ enum error owned_first(struct transaction *transaction, uint64_t owner, struct o
     return error == ERROR_OK && row->owner != owner ? ERROR_MISSING : error;
 }
 
-// The first node of the session: its path goes to *path, its row is removed. MISSING when there is
-// none.
+// Removes the row of the session's first ephemeral, and copies its path to *path. Returns MISSING
+// if there is none.
 static enum error take_ephemeral(struct transaction *transaction, uint64_t session,
                                  struct owned_row *owned, struct buffer *path)
 {
@@ -268,7 +268,7 @@ static enum error remove_ephemeral(struct tree *tree, const struct owned_row *ow
     return tree_remove(tree, &parent, &spot, path, length, stamp);
 }
 
-// The session and all that it owns, at one zxid.
+// Removes the session and all its ephemerals, at one zxid.
 static enum error close_session(struct tree *tree, uint64_t id, const struct stamp *stamp,
                                 struct op_result *result)
 {
@@ -319,8 +319,8 @@ enum error session_open(struct tree *tree, const struct session_op *op, const st
     return session_write(tree->transaction, &info);
 }
 
-// Clients of ZooKeeper take their sessions over before they say who they are. One whose user is gone could keep his locks by
-// coming back again and again.
+// ZooKeeper clients take over their session before they authenticate. So check that the session's
+// user still exists: a deleted user could otherwise keep its locks by reconnecting.
 static enum error bind_session(struct tree *tree, const struct session_op *op,
                                struct session_info *info)
 {
@@ -341,11 +341,11 @@ static enum error extend_session(struct tree *tree, const struct session_op *op,
     if (op->timeout_ms < SESSION_TIMEOUT_MIN_MS || op->timeout_ms > SESSION_TIMEOUT_MAX_MS)
         return ERROR_BAD_ARGUMENTS;
     info->timeout_ms = op->timeout_ms;
-    info->generation++; // whose time was up by the old timeout lives on
+    info->generation++; // cancels an expiry proposed under the old timeout
     return session_write(tree->transaction, info);
 }
 
-// Whose session it is, or an operator.
+// Only the session itself or an operator may close it.
 static enum error check_closer(const struct session_op *op, const struct stamp *stamp)
 {
     return stamp->actor == op->id || principal_operates(stamp->asker)
@@ -358,7 +358,8 @@ static bool same_binding(const struct session_binding *a, const struct session_b
     return a->node == b->node && a->boot == b->boot && a->counter == b->counter;
 }
 
-// Whether an operation that says for which state of the session it is meant still is.
+// Whether the session still has the generation or binding that a conditional operation names. An
+// expiry must also have been proposed by the leader that it names.
 static bool still_applies(const struct op *op, const struct session_info *info,
                           const struct stamp *stamp)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opening, transactions and loading of the state. Execution stands in execute.c, reading in view.c.
+// Opening, transactions and loading of the state. Execution is in execute.c, and reading in view.c.
 #include "storage/state/state.h"
 
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #include "storage/state/state_internal.h"
 
 enum {
-    LOAD_COMMIT_BYTES = 64 << 20, // what one transaction loads, so that its dirty pages are bounded
+    LOAD_COMMIT_BYTES = 64 << 20, // per transaction of a load, to limit its dirty pages
 };
 
 // ---- Open and close ----------------------------------------------------------------------------
@@ -149,7 +149,7 @@ enum error state_begin(struct state *state)
     state->committed = state->position;
     buffer_clear(&state->sessions);
     state->members_changed = false;
-    state->asker_zxid = UINT64_MAX; // what was read may have been taken back
+    state->asker_zxid = UINT64_MAX; // the cached requester may have been rolled back
     past_forget(&state->tree.past);
     state->writer.digest = state->position.digest;
     state->writer.bytes = state->position.data_bytes;
@@ -348,7 +348,7 @@ static enum error check_row(struct state *state, enum table table, struct bytes 
     case TABLE_PAST:
         plausible = past_row_plausible(key, value);
         break;
-    case TABLE_META: // holds the position, which comes with state_load_end
+    case TABLE_META: // holds the position, which state_load_end writes
     case TABLE_COUNT:
         break;
     }

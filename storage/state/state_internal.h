@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the parts of the state share: opening, execution and views. Private to storage/.
+// Definitions shared by opening, execution and views. Private to storage/.
 #pragma once
 
 #include <pthread.h>
@@ -14,27 +14,28 @@ struct state {
     struct tables *tables;
     struct transaction writer;
     struct state_position position;  // inside the open write transaction, else the visible one
-    struct state_position committed; // what state_abort goes back to
+    struct state_position committed; // the position that state_abort restores
     struct tree tree;
     struct buffer results;  // scratch: the op results of a command
-    struct buffer sessions; // u64 each: those that were changed since state_begin
-    bool members_changed;   // likewise
-    struct principal asker; // of the command under way
-    uint64_t asker_zxid;   // the generation that he was looked up in; UINT64_MAX: look him up again
-    struct buffer row;     // scratch: a row of another table than node
+    struct buffer sessions; // u64 ids of the sessions changed since state_begin
+    bool members_changed;   // since state_begin
+    struct principal asker; // the requester of the current command
+    // The generation in which `asker` was looked up; UINT64_MAX: look it up again.
+    uint64_t asker_zxid;
+    struct buffer row;     // scratch: a row of a table other than TABLE_NODE
     pthread_mutex_t lock;  // guards idle
-    struct view *idle;     // views that are ready to be used again
+    struct view *idle;     // closed views, ready for reuse
     uint64_t loaded_bytes; // since the last commit while loading
     uint64_t loaded_id;    // greatest id among the loaded rows
     bool loaded_stems;     // there are long names, which format 18 does not have
     struct history_load loaded_history;
-    uint64_t loaded_ephemerals; // nodes,
-    uint64_t loaded_counted;    // and what the sessions say: the same
-    uint64_t loaded_listed;     // nodes with an access list of their own,
-    uint64_t loaded_list_users; // and what the lists say: the same
-    uint64_t loaded_places;     // nodes that are places without a session: with the ephemerals they
-    uint64_t loaded_owned;      // are as many as the rows of what is owned
+    uint64_t loaded_ephemerals; // ephemeral znodes
+    uint64_t loaded_counted;    // the sum of the sessions' counts; must equal `loaded_ephemerals`
+    uint64_t loaded_listed;     // znodes with an access list of their own
+    uint64_t loaded_list_users; // the sum of the lists' counts; must equal `loaded_listed`
+    uint64_t loaded_places;     // lock entries without a session
+    uint64_t loaded_owned;      // rows of TABLE_EPHEMERAL; must equal ephemerals plus those entries
 };
 
-// Ends the views that wait to be used again.
+// Frees the idle views.
 void view_free_idle(struct state *state);

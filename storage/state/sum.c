@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Counters.
+// Parses and adds the values of counters.
 #include "storage/state/sum.h"
 
-enum { DIGITS_MAX = 16 }; // of SUM_MOST: no more of them overflow
+enum { DIGITS_MAX = 16 }; // as in SUM_MOST; this many digits cannot overflow
 
 static bool is_within(int64_t number)
 {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The one place that knows LMDB: plain keys only (no DUPSORT), one writer, readers whose slots are
-// tied to the transaction and not to the thread. Nothing is synced: see state.h.
+// The only file that uses LMDB: plain keys (no DUPSORT), one writer, and reader slots that belong
+// to the transaction instead of the thread. Nothing is synced: see state.h.
 //
-// The writer changes pages in place in the map (MDB_WRITEMAP) instead of writing each with a system
-// call: half the cost of executing. What this gives up is made good elsewhere: a page that a stray
-// pointer has damaged does not pass the digest when a checkpoint is written, and a file system
-// without room ends the process with a sentence (fatal_on_lost_memory). Reading ahead is off because the
-// file grows by being written to: each new page would wait for up to 8 MiB of zeros behind it.
+// The writer changes pages directly in the map (MDB_WRITEMAP) instead of writing each with a system
+// call, which halves the cost of execution. The two risks are handled elsewhere. If a stray pointer
+// damages a page, the digest check fails when a checkpoint is written. If the file system is full,
+// the process exits with a message (fatal_on_lost_memory).
+//
+// Readahead is off because writes grow the file: each new page would wait for up to 8 MiB of zeros
+// after it.
 #include "storage/state/tables.h"
 
 #include <errno.h>
@@ -29,7 +31,7 @@
 #include "storage/durable/lock.h"
 #include "storage/state/undo.h"
 
-#ifdef __SANITIZE_THREAD__ // does not see how LMDB orders what it reads and writes in the map
+#ifdef __SANITIZE_THREAD__ // TSan cannot see how LMDB orders its accesses to the map
 #define IN_PLACE 0u
 #else
 #define IN_PLACE MDB_WRITEMAP
@@ -52,7 +54,7 @@ static const char *const table_names[] = {
     "node",      "blob",    "acl",    "origin", "idempotency", "due",  "session",
     "ephemeral", "history", "member", "access", "past",        "meta",
 };
-// LMDB takes a table without a name for its own list of tables.
+// LMDB treats a table without a name as its own list of tables.
 _Static_assert(sizeof table_names / sizeof *table_names == TABLE_COUNT, "each table has a name");
 
 // ---- Environment -------------------------------------------------------------------------------
@@ -97,8 +99,8 @@ static int try_environment(struct tables *tables, uint64_t map_bytes, unsigned i
     return code;
 }
 
-// A file as large as the map, which changing it in place needs, may be more than the file system or a limit
-// allows.
+// MDB_WRITEMAP needs a file as large as the map. If the file system or a limit does not allow that,
+// open without it.
 static int open_environment(struct tables *tables, uint64_t map_bytes)
 {
     int code = try_environment(tables, map_bytes, IN_PLACE);
@@ -111,7 +113,8 @@ static int open_environment(struct tables *tables, uint64_t map_bytes)
     return try_environment(tables, map_bytes, 0);
 }
 
-// LMDB's own order, but faster: keys are short, so a call of memcmp costs more than its work.
+// Compares in LMDB's default order, but faster: keys are short, so the call to memcmp would
+// dominate.
 static int compare_keys(const MDB_val *a, const MDB_val *b)
 {
     const uint8_t *left = a->mv_data, *right = b->mv_data;
@@ -148,8 +151,8 @@ static int open_tables(struct tables *tables)
     return code;
 }
 
-// Two processes in one directory would write into each other's tree. A file system that cannot lock
-// a directory cannot hold a tree either.
+// Two processes in one directory would corrupt each other's database. So a file system that cannot
+// lock a directory is refused.
 static enum error lock_directory(struct tables *tables, const char *directory,
                                  struct failure *failure)
 {
@@ -229,8 +232,8 @@ static uint64_t used_bytes(const struct tables *tables)
     return ((uint64_t)map.me_last_pgno + 1) * stat.ms_psize;
 }
 
-// A file has the saved name only while it is whole and flushed. It is cut to the pages in use,
-// because tools that copy a directory would write out all of the map.
+// The file has the saved name only while it is complete and flushed. It is truncated to the pages
+// in use, because tools that copy a directory would write out the whole map.
 enum error tables_save(struct tables *tables, const char *name)
 {
     int code = mdb_env_sync(tables->environment, 1);
@@ -268,10 +271,10 @@ enum error tables_resume(struct tables *tables, const char *name)
     return code == 0 ? ERROR_OK : failed(code);
 }
 
-// ---- Room --------------------------------------------------------------------------------------
+// ---- Free space --------------------------------------------------------------------------------
 
-// LMDB describes each reader in a line of text: its process, its thread, and the transaction whose state it
-// reads or "-".
+// LMDB describes each reader in a line of text: its process, its thread, and the transaction whose
+// state it reads or "-".
 static int note_reader(const char *line, void *context)
 {
     uint64_t *oldest = context;
@@ -283,12 +286,12 @@ static int note_reader(const char *line, void *context)
 }
 
 struct free_pages {
-    uint64_t ready; // used again before the file grows
+    uint64_t ready; // reused before the file grows
     uint64_t held;  // still needed by a reader
 };
 
-// LMDB keeps the numbers of free pages in its table 0. The key of each record is the transaction that freed them,
-// and its value is a list with the length in front.
+// LMDB keeps the numbers of free pages in its table 0. The key of each record is the transaction
+// that freed them, and its value is a list with the length in front.
 static int count_free_pages(struct tables *tables, struct free_pages *pages)
 {
     uint64_t oldest = UINT64_MAX;
@@ -348,8 +351,8 @@ enum error tables_room(struct tables *tables, uint64_t enough, struct tables_roo
     return code == 0 ? ERROR_OK : failed(code);
 }
 
-// LMDB does not tell where its map begins. But each page begins with its number, and the list of tables is
-// never empty. NULL: unknown.
+// LMDB does not report the address of its map. But each page begins with its number, and the list
+// of tables is never empty. Returns NULL on failure.
 static uint8_t *find_map(struct tables *tables, size_t page_bytes)
 {
     MDB_val name = {strlen(table_names[0]), (void *)(uintptr_t)table_names[0]}, value;
@@ -369,8 +372,8 @@ static uint8_t *find_map(struct tables *tables, size_t page_bytes)
     return map;
 }
 
-// A virtual machine may fault once more at the first write, so each page gets one. It is atomic and changes
-// no bit, so it cannot undo a write of LMDB.
+// A virtual machine may fault again at the first write, so write to each page once. The write is
+// atomic and changes no bit, so it cannot undo a write by LMDB.
 bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
 {
     MDB_envinfo info;
@@ -388,7 +391,8 @@ bool tables_prefault(struct tables *tables, uint64_t offset, size_t length)
     return true;
 }
 
-// If the file system cannot, the pages stay until the tree grows into them.
+// If the file system cannot punch holes, the pages stay allocated until the database grows into
+// them.
 void tables_release_unused(struct tables *tables, uint64_t end)
 {
     uint64_t used = used_bytes(tables);
@@ -417,7 +421,7 @@ enum error table_bytes(struct transaction *transaction, enum table table, uint64
     return code == 0 ? ERROR_OK : failed(code);
 }
 
-// ---- Reading transactions ----------------------------------------------------------------------
+// ---- Read transactions -------------------------------------------------------------------------
 
 enum error transaction_read(struct tables *tables, struct transaction *transaction)
 {
@@ -450,7 +454,7 @@ void transaction_end_read(struct transaction *transaction)
     transaction->handle = NULL;
 }
 
-// ---- Writing transactions ----------------------------------------------------------------------
+// ---- Write transactions ------------------------------------------------------------------------
 
 enum error transaction_begin(struct tables *tables, struct transaction *transaction)
 {
@@ -462,7 +466,7 @@ enum error transaction_begin(struct tables *tables, struct transaction *transact
     return code == 0 ? ERROR_OK : failed(code);
 }
 
-// LMDB closes the cursors of a writing transaction with it.
+// LMDB closes the cursors of a write transaction when it ends.
 static void forget_handles(struct transaction *transaction)
 {
     transaction->handle = NULL;
@@ -581,7 +585,8 @@ enum error table_before(struct transaction *transaction, enum table table, struc
 
 // ---- Changes -----------------------------------------------------------------------------------
 
-// One search serves both cases: LMDB adds a new row, or else returns the old one and leaves the cursor there.
+// One search serves both cases: LMDB adds a new row, or else returns the old one and leaves the
+// cursor there.
 static int put(struct transaction *transaction, enum table table, struct bytes key,
                struct bytes value)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tables of the state: sorted rows of bytes in one LMDB environment, read and written in
-// transactions. Only tables.c knows LMDB. Private to storage/.
+// transactions. Only tables.c uses LMDB. Private to storage/.
 //
-// All changes pass table_put and table_remove, which keep the set digest and the size of what is
-// stored, and remember how to take a command's changes back.
+// table_put and table_remove keep the set digest and the total size up to date, and record how to
+// undo a command's changes.
 #pragma once
 
 #include <stdbool.h>
@@ -26,7 +26,7 @@ enum table {
     TABLE_EPHEMERAL,   // session, node id (8 each, big-endian) -> ancestors, path (sessions.h)
     TABLE_HISTORY,     // zxid (8, big-endian), part (4, big-endian) -> bytes (changes.h)
     TABLE_MEMBER,      // members, their numbers, invitations (member_rows.h)
-    TABLE_ACCESS,      // users and tokens (access_rows.h)
+    TABLE_ACCESS,      // users and tokens (access_rows.h), quotas (quota_rows.h)
     TABLE_PAST,        // kept histories, and what each change replaced (past.h)
     TABLE_META,        // "position" -> position; not in the digest
     TABLE_COUNT
@@ -49,34 +49,33 @@ struct tables;
 struct MDB_txn;
 struct MDB_cursor;
 
-// A transaction. What it returns points into the tables and lives until the transaction ends or,
-// while writing, until the next change.
+// A transaction. The rows that it returns point into the tables. They are valid until the
+// transaction ends or, in a write transaction, until the next change.
 struct transaction {
     struct tables *tables;
     struct MDB_txn *handle;                  // NULL while closed
     struct MDB_cursor *cursors[TABLE_COUNT]; // opened when first needed
-    bool stale[TABLE_COUNT];                 // reading: the cursor is of an earlier snapshot
-    // Of a writing transaction:
+    bool stale[TABLE_COUNT]; // read transactions: the cursor belongs to an earlier snapshot
+    // Write transactions only:
     bool writing;
-    bool undoing;               // changes are remembered in undo
-    bool fresh;                 // rows that are removed were put since transaction_mark
+    bool undoing;               // changes are recorded in `undo`
+    bool fresh;                 // the rows being removed were written after transaction_mark
     struct buffer undo;         // what the changes since transaction_mark replaced
     struct hash128 digest;      // of all rows but meta's
     uint64_t bytes;             // sum of the sizes of the same rows
-    struct hash128 mark_digest; // both at transaction_mark
+    struct hash128 mark_digest; // `digest` and `bytes` at transaction_mark
     uint64_t mark_bytes;
 };
 
-// Opens an empty environment in the files "curlew.mdb" and "curlew.mdb-lock" of the directory; what
-// was in them is removed. Errors: LOCKED (another process has the directory), IO, DISK_FULL, with a
-// sentence.
+// Opens an empty environment in the files "curlew.mdb" and "curlew.mdb-lock" of the directory, and
+// discards their old content. Errors: LOCKED (another process uses the directory), IO, DISK_FULL,
+// with a message in `failure`.
 enum error tables_open(const char *directory, uint64_t map_bytes, struct tables **tables,
                        struct failure *failure);
-// Removes the files. NULL is allowed; no transaction may be open.
+// Closes the tables and removes their files. Requires that no transaction is open. NULL is allowed.
 void tables_close(struct tables *tables);
 
-// See state_save and state_resume. No transaction may be open. A saved file that was cut off gives
-// empty tables.
+// See state_save and state_resume. No transaction may be open. A truncated file gives empty tables.
 enum error tables_save(struct tables *tables, const char *name);
 enum error tables_resume(struct tables *tables, const char *name);
 
@@ -94,55 +93,57 @@ enum error tables_room(struct tables *tables, uint64_t enough, struct tables_roo
 bool tables_prefault(struct tables *tables, uint64_t offset, size_t length);
 void tables_release_unused(struct tables *tables, uint64_t end);
 
-// A reading transaction is begun once and then reset and renewed, which is much cheaper.
+// Begin a read transaction once, and then reset and renew it, which is much cheaper.
 enum error transaction_read(struct tables *tables, struct transaction *transaction);
 void transaction_reset(struct transaction *transaction);
 enum error transaction_renew(struct transaction *transaction);
 void transaction_end_read(struct transaction *transaction);
 
-// digest and bytes are kept; the undo memory is owned by the caller's struct (buffer_deinit).
+// Begins a write transaction, and leaves `digest` and `bytes` as they are. The caller frees `undo`
+// with buffer_deinit.
 enum error transaction_begin(struct tables *tables, struct transaction *transaction);
 enum error transaction_commit(struct transaction *transaction);
 void transaction_abort(struct transaction *transaction);
 
-// From transaction_mark on, changes can be taken back with transaction_rollback, or kept with
+// After transaction_mark, either undo the changes with transaction_rollback, or keep them with
 // transaction_release.
 void transaction_mark(struct transaction *transaction);
 void transaction_release(struct transaction *transaction);
 enum error transaction_rollback(struct transaction *transaction);
 
-// Errors of all that follow: IO and DISK_FULL, logged; both end the transaction's usefulness.
-// MISSING when there is no such row.
+// All functions below can return IO or DISK_FULL. Both are logged, and make the transaction
+// unusable. MISSING means that there is no such row.
 enum error table_get(struct transaction *transaction, enum table table, struct bytes key,
                      struct bytes *value);
-// The first row whose key is >= key (of length >= 1), or the next one. Any table_get, table_put or
-// table_remove of the same table in a writing transaction moves the cursor.
+// table_seek finds the first row whose key is >= `key`, which must not be empty. table_next
+// continues from there. In a write transaction, table_get, table_put and table_remove also move the
+// table's cursor.
 enum error table_seek(struct transaction *transaction, enum table table, struct bytes key,
                       struct row *row);
 enum error table_first(struct transaction *transaction, enum table table, struct row *row);
 enum error table_next(struct transaction *transaction, enum table table, struct row *row);
-// The last row whose key is < key, or the one before.
+// table_before finds the last row whose key is < `key`. table_previous continues backwards.
 enum error table_before(struct transaction *transaction, enum table table, struct bytes key,
                         struct row *row);
 enum error table_previous(struct transaction *transaction, enum table table, struct row *row);
 
-// What a row adds to the set digest.
+// Returns what a row adds to the set digest.
 static inline struct hash128 table_row_hash(enum table table, struct bytes key, struct bytes value)
 {
     return hash128(value.data, value.length, hash64(key.data, key.length, (uint64_t)table));
 }
 
-// How many rows the table has.
+// Counts the rows of the table.
 enum error table_count(struct transaction *transaction, enum table table, uint64_t *count);
-// The size of the pages that hold the table.
+// Computes the size of the pages that hold the table's rows.
 enum error table_bytes(struct transaction *transaction, enum table table, uint64_t *bytes);
 
-// key and value must not point into the tables.
+// Adds or replaces a row. `key` and `value` must not point into the tables.
 enum error table_put(struct transaction *transaction, enum table table, struct bytes key,
                      struct bytes value);
-// MISSING when there is no such row.
+// Removes a row. Errors: MISSING.
 enum error table_remove(struct transaction *transaction, enum table table, struct bytes key);
-// Adds a row behind the last one. Errors: CORRUPT when its key is not greater.
+// Adds a row after the last one. Errors: CORRUPT if its key is not greater.
 enum error table_append(struct transaction *transaction, enum table table, struct bytes key,
                         struct bytes value);
 // Removes all rows of all tables; digest and bytes become zero.

@@ -24,7 +24,7 @@ static size_t record_bytes(uint8_t kind)
     return has_ttl(kind) ? NODE_RECORD_BYTES + 8 : NODE_RECORD_BYTES;
 }
 
-// One field holds what the kind needs: a session or a deadline.
+// One field holds either the session or the deadline, depending on the kind.
 void node_encode(struct buffer *into, const struct node *node)
 {
     uint8_t *at = buffer_reserve(into, record_bytes(node->kind));
@@ -71,7 +71,7 @@ static void read_record(const uint8_t *at, struct node *node)
     node->data_length = bytes_get_u32(at + 86);
     node->owner = node->kind == ZNODE_EPHEMERAL ? owner_or_due : 0;
     node->due_us = node->kind == ZNODE_EPHEMERAL ? 0 : owner_or_due;
-    node->ttl_ms = 0; // stands behind the record
+    node->ttl_ms = 0; // stored after the fixed part of the record
 }
 
 static bool fits_inline(size_t key_length, uint8_t kind, size_t data_length)
@@ -79,7 +79,7 @@ static bool fits_inline(size_t key_length, uint8_t kind, size_t data_length)
     return key_length + record_bytes(kind) + data_length <= NODE_ROW_MAX;
 }
 
-// What a node of its kind cannot be.
+// Whether the znode's fields are valid for its kind.
 static bool kind_plausible(const struct node *node)
 {
     switch (node->kind) {
@@ -128,7 +128,7 @@ struct stat_fields node_stat(const struct node *node)
         .ctime = node->ctime,
         .mtime = node->mtime,
         .version = node->version,
-        // Creates and deletes, in 32 bits that wrap.
+        // Counts creates and deletes of children, and wraps at 32 bits.
         .cversion = (int32_t)(2 * (uint32_t)node->creates - node->num_children),
         .aversion = node->aversion,
         .data_length = node->data_length,
@@ -196,7 +196,7 @@ enum error tree_parent(struct transaction *transaction, uint64_t grandparent, co
     return tree_child(transaction, grandparent, name, end - (size_t)(name - path), parent);
 }
 
-// Reads a node again that was there a moment ago.
+// Reads a znode again that must still exist.
 static enum error reread_child(struct transaction *transaction, uint64_t parent, const char *name,
                                size_t name_length, struct spot *spot)
 {
@@ -209,7 +209,7 @@ enum error tree_walk(struct transaction *transaction, const char *path, size_t l
                      struct spot *spot, size_t *reached)
 {
     uint64_t grandparent = 0, parent = NODE_ROOT_ID;
-    size_t parent_start = 0, start = 1; // of the names in the path
+    size_t parent_start = 0, start = 1; // offsets of names in the path
 
     *reached = 0;
     if (length == 0 || path[0] != '/')
@@ -222,7 +222,7 @@ enum error tree_walk(struct transaction *transaction, const char *path, size_t l
         size_t end = slash != NULL ? (size_t)(slash - path) : length;
         enum error error = tree_child(transaction, parent, path + start, end - start, spot);
         if (error == ERROR_NO_NODE) {
-            // The key of the missing child took the place of the deepest ancestor's.
+            // The lookup of the missing child overwrote *spot, so read the ancestor again.
             error = parent == NODE_ROOT_ID
                         ? find_root(transaction, spot)
                         : reread_child(transaction, grandparent, path + parent_start,
@@ -434,8 +434,8 @@ static enum error note(struct tree *tree, enum change_kind kind, const char *pat
     return error;
 }
 
-// A time to live is counted from the last change of the data, that of a container from the end of
-// its last child; both in log time.
+// Restarts the time to live, in log time. It runs from the last change of the data, or for a
+// container from the deletion of its last child.
 static void begin_life(struct node *node, const struct stamp *stamp)
 {
     if (has_ttl(node->kind))
@@ -491,7 +491,7 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
         return error;
     tree->position->node_count++;
     tree->work += node_work(content->length) + path_stems(path, length);
-    if (parent->node.creates < INT32_MAX) // it sticks there, as ZooKeeper's does
+    if (parent->node.creates < INT32_MAX) // the counter stops there, as in ZooKeeper
         parent->node.creates++;
     parent->node.num_children++;
     parent->node.pzxid = stamp->zxid;
@@ -517,7 +517,7 @@ enum error tree_make_ancestors(struct tree *tree, struct spot *parent, const cha
     return ERROR_OK;
 }
 
-// The version wraps and leaves out -1, which stands for "any".
+// The version wraps and skips -1, which means "any".
 static int32_t next_version(int32_t version)
 {
     uint32_t next = (uint32_t)version + 1;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A record of the undo memory: u8 table, u8 whether there was a row, key, value, u32 length of all before
-// it, so that records can be read backwards.
+// A record of the undo log: u8 table, u8 whether the row existed, key, [value], u32 length of all
+// these fields. The length comes last so that records can be read backwards.
 #include "storage/state/undo.h"
 
 #include "base/assert.h"
@@ -25,7 +25,8 @@ static void row_removed(struct transaction *transaction, enum table table, struc
     transaction->bytes -= key.length + value.length;
 }
 
-// A row that comes back only to go again, since it is fresh, comes back empty: its value takes no memory.
+// A rollback restores a `fresh` row only to remove it again, so its value is not recorded. This
+// saves memory.
 void undo_row_changes(struct transaction *transaction, enum table table, struct bytes key,
                       const struct bytes *before)
 {
@@ -38,7 +39,7 @@ void undo_row_changes(struct transaction *transaction, enum table table, struct 
         row_removed(transaction, table, key, *before);
 }
 
-// ---- Taking back -------------------------------------------------------------------------------
+// ---- Rolling back ------------------------------------------------------------------------------
 
 void undo_remember(struct buffer *undo, enum table table, struct bytes key,
                    const struct bytes *before)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Consistent reads: one LMDB read transaction each. Transactions are kept and renewed, because
+// Consistent reads, each in one LMDB read transaction. Transactions are kept and renewed, because
 // beginning one takes a lock that all readers share.
 #include <stdlib.h>
 #include <string.h>
@@ -123,7 +123,7 @@ const struct state_position *view_position(const struct view *view)
     return &view->position;
 }
 
-// ---- Who reads -----------------------------------------------------------------------------------
+// ---- Access lists -------------------------------------------------------------------------------
 
 static const struct principal stranger;
 static const struct principal node_itself = {.who.kind = WHO_ROOT};
@@ -145,13 +145,13 @@ bool view_permits(const struct view *view, struct acl acl, const char *path, siz
                        permissions);
 }
 
-// As tree_find, but from where the path parts from the last one: what one command has changed lies side by side or below each
-// other, up to 30,000 levels deep.
+// Like tree_find, but starts where the path diverges from the previous one. The znodes that one
+// command changes are close together, and can be 30,000 levels deep.
 static enum error find_near(struct view *view, const char *path, size_t length, struct spot *spot)
 {
     struct buffer *last = &view->near_path, *steps = &view->near_steps;
     uint64_t parent = NODE_ROOT_ID;
-    size_t start = 1; // of the next name
+    size_t start = 1; // offset of the next name
     enum error error;
 
     if (length == 1)
@@ -181,7 +181,7 @@ static enum error find_near(struct view *view, const char *path, size_t length, 
     }
 }
 
-// As long as there are no lists, nobody looks for them.
+// Skips the lookup of the current list if the state has no access lists.
 enum error view_hides(struct view *view, const char *path, size_t length, struct acl then,
                       bool *hidden)
 {
@@ -204,7 +204,7 @@ enum error view_hides(struct view *view, const char *path, size_t length, struct
     return error == ERROR_NO_NODE ? ERROR_OK : error;
 }
 
-// ---- One node ----------------------------------------------------------------------------------
+// ---- One znode ---------------------------------------------------------------------------------
 
 enum error view_describe(struct view *view, const struct spot *spot, const char *path,
                          size_t length, bool with_data, struct znode *node)
@@ -305,7 +305,7 @@ struct page {
     void *context;
 };
 
-// The path matters only where there is a list.
+// Builds the child's path only if the child has an access list, because nothing else needs it.
 static enum error describe_child(struct view *view, const struct page *page,
                                  const struct children *child, struct znode *node)
 {
@@ -389,7 +389,8 @@ enum error view_ephemerals(struct view *view, uint64_t *count)
     return table_count(&view->transaction, TABLE_EPHEMERAL, count);
 }
 
-// The sum of all rows also has old values and results of requests, and pages have free space.
+// Takes the lower of two overestimates. The sum of all rows includes old values and stored results,
+// and pages include free space.
 enum error view_tree_bytes(struct view *view, uint64_t *bytes)
 {
     const struct state_position *position = view_position(view);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Listing of a subtree in path order, without recursion: paths can be 30,000 levels deep.
+// Lists a subtree in path order, without recursion, because paths can be 30,000 levels deep.
 //
-// The listing's place is two things: the stack of nodes whose children are being listed, and the
-// path of the node that was visited last. What follows the topmost node's path in it is the name
-// behind which the listing goes on.
+// The listing's position is a stack of the znodes whose children are being listed, and the path of
+// the last znode visited. In that path, the name after the top znode's path is the child after
+// which the listing continues.
 #include <string.h>
 
 #include "storage/state/view_internal.h"
@@ -24,7 +24,7 @@ struct listing {
     bool stopped;
 };
 
-// ---- The place ---------------------------------------------------------------------------------
+// ---- The position ------------------------------------------------------------------------------
 
 static void push_level(struct view *view, uint64_t id)
 {
@@ -44,7 +44,7 @@ static size_t level_count(const struct view *view)
     return view->levels.length / LEVEL_BYTES;
 }
 
-// Where a child's name starts in the path.
+// Returns the offset of a child's name in the path.
 static size_t name_offset(const struct ancestor *level)
 {
     return level->path_length == 1 ? 1 : (size_t)level->path_length + 1;
@@ -76,7 +76,7 @@ static enum error visit_node(struct listing *listing, const struct spot *spot)
 
 // ---- The walk ----------------------------------------------------------------------------------
 
-// Visits the child and, if there is something to list below it, goes down.
+// Visits the child, and descends if it has children to list.
 static enum error take_child(struct listing *listing, const struct ancestor *level,
                              const struct children *child, bool *down)
 {
@@ -99,7 +99,7 @@ static enum error take_child(struct listing *listing, const struct ancestor *lev
 static enum error walk(struct listing *listing)
 {
     struct view *view = listing->view;
-    bool beside = false; // the cursor stands at the node that was visited last
+    bool beside = false; // the cursor is at the last znode visited
     struct children child;
 
     while (view->levels.length > 0 && !listing->stopped) {
@@ -128,7 +128,7 @@ static enum error walk(struct listing *listing)
 
 // ---- The start ---------------------------------------------------------------------------------
 
-// Goes down from the top to `after`, as far as it still exists and is listed.
+// Descends from the top along `after`, as far as that path still exists and `depth` allows.
 static enum error resume(struct listing *listing, const char *after, size_t length)
 {
     struct view *view = listing->view;
