@@ -20,7 +20,7 @@ struct admission {
     uint32_t total_max;
     uint32_t per_address_max;
     uint64_t seed;
-    struct map counts; // key of an address -> the number of its connections, in place of a pointer
+    struct map counts; // key of an address -> its number of connections, cast to a pointer
 };
 
 struct admission *admission_new(uint32_t total_max, uint32_t per_address_max)
@@ -56,7 +56,7 @@ static uint64_t key_of(const struct admission *admission, const struct sockaddr 
     return hash64(bytes, sizeof bytes, admission->seed) | 1;
 }
 
-// Requires the lock, here and below.
+// count_of and count_in require the lock.
 static uintptr_t count_of(const struct admission *admission, uint64_t key)
 {
     return (uintptr_t)map_get(&admission->counts, key);

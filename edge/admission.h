@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many connections there may be, in total and from one address.
+// Limits the number of connections, in total and per address.
 #pragma once
 
 #include <stdint.h>
@@ -9,13 +9,14 @@
 
 struct admission;
 
-// per_address_max 0: from one address may come as many as there is room left for all others, so nobody takes all of it.
+// If `per_address_max` is 0, an address is refused once it has as many connections as remain free,
+// so that no address can take them all.
 struct admission *admission_new(uint32_t total_max, uint32_t per_address_max);
 void admission_free(struct admission *admission);
-// Counts a connection in. Errors: OVERLOADED, TOO_MANY_REQUESTS; then it is not counted. IPv4
-// addresses in IPv6 form count as IPv4. Thread: any.
+// Counts a new connection, unless it is refused. IPv4-mapped IPv6 addresses count as IPv4. Errors:
+// OVERLOADED, TOO_MANY_REQUESTS. Thread: any.
 enum error admission_enter(struct admission *admission, const struct sockaddr *address);
-// Counts in one that is there already and cannot be refused.
+// Counts an existing connection that cannot be refused.
 void admission_keep(struct admission *admission, const struct sockaddr *address);
-// Counts out one that was counted in.
+// Stops counting a connection.
 void admission_leave(struct admission *admission, const struct sockaddr *address);

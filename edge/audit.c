@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What was done is read from the command that was submitted, the same for every protocol.
+// The details of a change come from decoding the submitted command, so they are the same for every
+// protocol.
 #include "edge/audit.h"
 
 #include <inttypes.h>
@@ -13,13 +14,13 @@
 #include "edge/credential.h"
 
 enum {
-    PATHS_MAX = 16,             // of a line
-    PATHS_BYTES_MAX = 64 << 10, // of the first path, and of those behind it together
-    REFUSED_BYTES_MAX = 1000,   // likewise, of what was refused: anybody can ask
-    ESCAPED_MAX = 6,            // bytes for one
+    PATHS_MAX = 16,             // per line
+    PATHS_BYTES_MAX = 64 << 10, // limit for the first path, and for all others together
+    REFUSED_BYTES_MAX = 1000,   // the same for a refused request, which any client can send
+    ESCAPED_MAX = 6,            // bytes that one byte can take in JSON
     FORWARDED_MAX = 256,
     SHOWN_MAX = 300,      // bytes of a path in the ordinary log
-    REFUSALS_PER_S = 100, // lines; strangers must not fill the disk
+    REFUSALS_PER_S = 100, // lines; unauthenticated clients must not fill the disk
 };
 
 static const uint64_t minute_ns = UINT64_C(60000000000);
@@ -75,7 +76,8 @@ static void put_id(struct buffer *line, const char *name, uint64_t id)
     put_member(line, name, text, strlen(text));
 }
 
-// Who has submitted it. He may have said since that he is somebody else.
+// Writes the user who submitted the request. Name and label are omitted if the connection has since
+// authenticated as another user or with another token.
 static void put_client(struct buffer *line, const struct audit_entry *entry, const struct who *who)
 {
     const struct principal *principal = entry->principal;
@@ -92,9 +94,9 @@ static void put_client(struct buffer *line, const struct audit_entry *entry, con
         put_member(line, "forwarded", entry->forwarded, strnlen(entry->forwarded, FORWARDED_MAX));
 }
 
-// ---- What was to be done -----------------------------------------------------------------------
+// ---- The requested operation -------------------------------------------------------------------
 
-// Who may do what, and how much.
+// Returns whether the operation changes access rules or quotas.
 static bool changes_rules(const struct op *op)
 {
     enum op_subject subject = op_subject(op->type);
@@ -114,7 +116,7 @@ static bool next_rule(struct command *command, struct op *op)
     return false;
 }
 
-// What is no znode.
+// Writes the target of an operation that has no path: a user, token, session or member.
 static void put_target(struct buffer *line, const struct op *op)
 {
     char member[16];
@@ -156,7 +158,8 @@ static void put_paths(struct buffer *line, struct command *command, struct op *o
         buffer_printf(line, ",\"operations\":%" PRIu32, command->op_count);
 }
 
-// The access lists that a multi sets. "paths" does not show them, and may end before them.
+// Writes the paths whose access lists a multi sets. "paths" does not mark these, and may be cut off
+// before them.
 static void put_lists(struct buffer *line, struct command command, size_t most)
 {
     uint32_t count = 0;
@@ -246,7 +249,7 @@ static void log_rule(const struct audit_entry *entry, const struct op *op)
               log_quote(target, text), name[0] != '\0' ? name : "-", address, entry->zxid);
 }
 
-// One line for each change, and one for the rest of a large multi.
+// Logs one line for each of the first PATHS_MAX changes, and one for the rest of a large multi.
 static void log_rules(const struct audit_entry *entry, struct command command)
 {
     uint32_t count = 0;
@@ -276,7 +279,7 @@ void audit_note(struct audit *audit, const struct audit_entry *entry)
     if (rest.op_count > 0)
         command_next_op(&rest, &op);
     if (op.type == OP_SESSION_BIND && entry->error == ERROR_OK)
-        return; // another connection of the same client
+        return; // only a new connection of an existing session
     if (audit->file == NULL && entry->error == ERROR_OK)
         log_rules(entry, command);
     if (audit->file == NULL ||

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The audit log: who changed what, or was refused, from where, and what came of it. A line has no value, token,
-// credential, cookie, Idempotency-Key or body.
+// The audit log records each change and each refusal: user, address, operation and outcome. A line
+// never contains a value, a token's secret, a credential, a cookie, an Idempotency-Key or a body.
 //
-// Without a file (--audit) the ordinary log tells of changes of users and tokens, and how many requests were refused.
+// Without a file (--audit), the ordinary log reports changes of access rules and quotas, and the
+// number of refused requests.
 #pragma once
 
 #include "base/failure.h"
@@ -12,39 +13,39 @@
 #include "edge/client_address.h"
 #include "storage/state/access.h"
 
-// One node's, part of the lobby. Zeroed it has no file.
+// A node's audit log, part of the frontend. A zeroed one has no file.
 struct audit {
     struct line_queue *file; // NULL: none
-    atomic_uint node;        // its number; 0: it has none yet
+    atomic_uint node;        // this node's number; 0: it has none yet
     struct counter refused;
-    struct log_pace pace; // of lines about refusals
-    // Of audit_tick:
-    uint64_t told;    // refusals
-    uint64_t next_ns; // when that is looked at again
+    struct log_pace pace; // limits the lines about refusals
+    // Used by audit_tick:
+    uint64_t told;    // refusals already reported
+    uint64_t next_ns; // when the next report is due
 };
 
-// What a protocol knows of a request that was answered. All is borrowed.
+// What a protocol reports about a request that it has answered. All pointers are borrowed.
 struct audit_entry {
-    const char *operation; // operationId of openapi.yaml, or a name of ZooKeeper's
+    const char *operation; // operationId of openapi.yaml, or ZooKeeper's name for it
     const struct principal *principal;
     const struct client_address *client;
-    const char *forwarded;      // where a proxy says that it comes from; NULL: nowhere
-    const struct blob *command; // that was submitted; NULL: none
-    const char *path;           // without a command
+    const char *forwarded;      // the client's address according to a proxy; NULL: none
+    const struct blob *command; // the submitted command; NULL: none
+    const char *path;           // used only if there is no command
     size_t path_length;         // 0: none
-    int status;                 // of HTTP; 0: it has none
+    int status;                 // HTTP status; 0: none
     enum error error;
     uint64_t zxid;          // 0: not known
-    uint64_t session;       // that asked; 0: none
+    uint64_t session;       // the session that sent the request; 0: none
     const char *request_id; // NULL: none
-    bool refused;           // for who asks, and not for what is
+    bool refused;           // access control refused the request
 };
 
-// Errors: IO.
+// Opens the audit file, or standard output for "-". Errors: IO.
 enum error audit_open(struct audit *audit, const char *path, struct failure *failure);
-// Takes note of a change, or of a refusal. Thread: any; never waits.
+// Records a change or a refusal. Never blocks on the file. Thread: any.
 void audit_note(struct audit *audit, const struct audit_entry *entry);
-// Once a minute it tells the log how many were refused. Thread: always the same.
+// If there is no file, logs the number of refused requests once a minute. Thread: always the same.
 void audit_tick(struct audit *audit);
-// Before the process ends.
+// Waits up to 500 ms until all lines are written. Call it before the process ends.
 void audit_drain(struct audit *audit);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whoever keeps old logs moves the file away: the next lines begin a new one. No signal is needed for that.
+// To rotate the log, move the file away: the next lines start a new one. No signal is needed.
 #include "edge/audit_file.h"
 
 #include <errno.h>
@@ -22,10 +22,10 @@ enum { ROOM_BYTES = 1 << 20, MODE = 0640, LOST_MAX = 96 };
 struct audit_file {
     const char *path; // NULL: standard output. Owned
     int fd;
-    struct log_pace troubles; // that were logged
+    struct log_pace troubles; // limits the warnings in the ordinary log
 };
 
-// Without waiting for the reader of a pipe that has none.
+// O_NONBLOCK keeps open() from waiting for a reader if the path is a pipe.
 static int open_path(const char *path)
 {
     return open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NOCTTY | O_NONBLOCK, MODE);
@@ -41,7 +41,7 @@ static void log_trouble(struct audit_file *file, int code)
                   log_quote(quoted, strerror(code)), others);
 }
 
-// Where the path cannot be opened, what was moved is written on.
+// Reopens the path if the file was moved. If that fails, writing continues in the moved file.
 static void follow(struct audit_file *file)
 {
     struct stat here, there;
@@ -58,7 +58,7 @@ static void follow(struct audit_file *file)
     file->fd = fd;
 }
 
-// Returns how much could be written.
+// Returns the number of bytes written.
 static size_t write_most(struct audit_file *file, const char *text, size_t length)
 {
     struct pollfd output = {.fd = file->fd, .events = POLLOUT};
@@ -77,7 +77,7 @@ static size_t write_most(struct audit_file *file, const char *text, size_t lengt
     return done;
 }
 
-// A file that is full ends with a whole line.
+// Removes a partly written last line, so that the file ends with a whole line even on a full disk.
 static void cut_torn(int fd, const char *text, size_t done)
 {
     const char *newline = memrchr(text, '\n', done);

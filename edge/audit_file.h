@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file of the audit log: lines on their way to it, and what happens when it is moved or full.
+// Writes the audit log to its file, and handles log rotation and a full disk.
 #pragma once
 
 #include "base/failure.h"
 #include "base/line_queue.h"
 
-// Opens FILE to append, or takes standard output for "-", and starts the queue of its lines. Both
-// stay until the process ends. The file reports how many lines were lost. Errors: IO.
+// Opens `path` for appending, or uses standard output for "-", and starts the queue for its lines.
+// Both last until the process ends. Lost lines are reported in the file itself. Errors: IO.
 enum error audit_file_open(const char *path, struct line_queue **lines, struct failure *failure);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Taken first and looked at afterwards: two that come at once may both be refused where one had fitted.
+// Bytes are added first and checked afterwards, so two concurrent requests may both be refused
+// although one would have fitted.
 #include "edge/budget.h"
 
 static uint64_t without_reserve(const struct budget *budget)

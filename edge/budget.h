@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One account of memory for all that comes from clients and all that waits until they read it: bodies of
-// requests, commands under way, large replies, pieces of streams.
+// One memory budget for everything that clients send or have not read yet: request bodies, commands
+// in flight, large replies and pieces of streams.
 #pragma once
 
 #include <stdatomic.h>
@@ -14,13 +14,14 @@ struct budget {
 
 enum { BUDGET_SMALL_BYTES = 64 << 10 };
 
-// Takes `more` bytes for something that has `whole` with them. What is not small leaves a quarter of the
-// account to what is, so that those who read nothing stop no small write. False: nothing was taken.
-// Thread: any, for all.
+// Takes `more` bytes for an item that then has `whole` bytes in total. Items above
+// BUDGET_SMALL_BYTES cannot use the last quarter of the budget, so that clients that read nothing
+// cannot block small writes. Returns false if nothing was taken. Thread: any, for all functions
+// here.
 bool budget_take(struct budget *budget, uint64_t more, uint64_t whole);
-// Whether so many bytes more may wait for their readers. However small, they leave that quarter alone: there may
-// be thousands of readers.
+// Returns whether `bytes` more of unread output fit. Even small amounts may not use the last
+// quarter, because there may be thousands of readers.
 bool budget_has_for_readers(const struct budget *budget, uint64_t bytes);
-// For what is there already and cannot be refused.
+// Counts memory that is already in use and cannot be refused.
 void budget_add(struct budget *budget, uint64_t more);
 void budget_give(struct budget *budget, uint64_t bytes);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A listener for all addresses has IPv6 sockets, over which IPv4 clients come as ::ffff:10.0.0.7.
+// A wildcard listener uses IPv6 sockets, on which IPv4 clients appear as ::ffff:10.0.0.7.
 #include "edge/client_address.h"
 
 #include <arpa/inet.h>
@@ -44,10 +44,10 @@ bool client_address_is_local(const struct client_address *address)
     return ntohl(address->v4.sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
 }
 
-// ---- Near or behind a router ---------------------------------------------------------------------
+// ---- Detecting a router -------------------------------------------------------------------------
 
-// A question to the kernel by which route it would answer this address, as `ip route get` asks it. The cost does not depend on how
-// many interfaces there are.
+// A netlink request for the route to an address, as in `ip route get`. Its cost does not depend on
+// the number of interfaces.
 struct route_question {
     struct nlmsghdr header;
     struct rtmsg route;
@@ -68,7 +68,7 @@ static bool has_router(const struct nlmsghdr *answer)
     return false;
 }
 
-// Returns the length of the answer. The kernel gives it before the question returns, so nothing waits.
+// Returns the length of the answer. The kernel answers during send(), so this never blocks.
 static ssize_t ask_kernel(const struct route_question *question, void *answer, size_t size)
 {
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);

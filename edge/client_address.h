@@ -1,32 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where a client is.
+// The network address of a client.
 #pragma once
 
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <sys/socket.h>
 
-// The socket that a protocol adopts may be one end of a local pair (tunnel.h): then the client's own is named here, for
-// what is asked of his host and how he leaves. It is open until the adopted one is shut down or closed.
+// The socket that a protocol adopts may be one end of a local socket pair (tunnel.h). Then `wire`
+// is the client's real socket, for querying its host and detecting how it disconnects. `wire` stays
+// open until the adopted socket is shut down or closed.
 struct client_address {
     union {
         struct sockaddr any;
         struct sockaddr_in v4;
         struct sockaddr_in6 v6;
     };
-    int wire; // 0: there is no other
-    const char *
-        subject; // of the certificate that he has shown under TLS, as in RFC 4514; NULL: none. Lives as long as `wire`
+    int wire; // 0: the adopted socket is the real one
+    // Subject of the client's TLS certificate, in RFC 4514 form; NULL: none. Lives as long as
+    // `wire`.
+    const char *subject;
 };
 
-// Whether nobody but this machine carries what is said.
+// Returns whether the address is a loopback address, so that the traffic stays on this machine.
 bool client_address_is_local(const struct client_address *address);
-// Whether the client is on this machine or in one of its networks, so that no router stands between them. Asks the kernel, which
-// takes some microseconds. True if it does not know of a router: not every sandbox answers such questions.
+// Returns whether the client is on this machine or on a directly attached network, with no router
+// in between. Asks the kernel, which takes a few microseconds. Also returns true if the kernel does
+// not answer, as in some sandboxes.
 bool client_address_is_near(const struct client_address *address);
-// The bytes of the IP address in network order, and how many there are: 4, 16, or 0 of anything else. Of an IPv4 address that
-// came over an IPv6 socket as of itself.
+// Stores the IP address in network order and returns its length: 4, 16, or 0 for other families. An
+// IPv4-mapped IPv6 address is returned as IPv4.
 uint8_t client_address_bytes(const struct client_address *address, uint8_t into[16]);
-// Writes the IP address, without the port; an IPv4 address that came over an IPv6 socket as itself. Of anything else
-// nothing.
+// Writes the IP address without the port, and an IPv4-mapped address as IPv4. Writes an empty
+// string for other families.
 void client_address_write(const struct client_address *address, char into[INET6_ADDRSTRLEN]);

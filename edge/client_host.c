@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// TCP_USER_TIMEOUT counts from the moment when a window closed, whether the host answers the probes or not. It also tells
-// the kernel to probe at the latest when it is over. So it is kept a third of the patience ahead: then there are probes
-// often enough to tell, and a host that does not answer two of them gets no more time.
+// TCP_USER_TIMEOUT counts from the moment the window closes, even if the host answers the probes.
+// The kernel also probes no later than when that timeout expires. So it is kept a third of the
+// client's timeout ahead of the pause. Probes are then frequent enough, and a host that misses two
+// gets no more time.
 #include "edge/client_host.h"
 
 #include <linux/sockios.h>
@@ -11,8 +12,8 @@
 #include <sys/socket.h>
 
 enum {
-    WINDOW_LEAST_BYTES = 1024, // that a client's host takes, below which no heartbeat is sent
-    PROBED_MS = 2000, // since the answer to a probe of the kernel, of which there is one a second
+    WINDOW_LEAST_BYTES = 1024, // no heartbeat is sent into a receive window this small
+    PROBED_MS = 2000, // allowed time since the answer to a probe; the kernel probes every second
 };
 
 static const uint64_t ns_per_ms = 1000000;
@@ -24,7 +25,7 @@ void client_host_set_patience(int fd, uint32_t milliseconds)
     setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &value, sizeof value);
 }
 
-// An old kernel does not know the window.
+// The defaults cover old kernels, which do not report the window.
 static struct tcp_info ask_kernel(int fd)
 {
     struct tcp_info info = {.tcpi_snd_wnd = UINT32_MAX, .tcpi_last_ack_recv = UINT32_MAX};
@@ -34,7 +35,8 @@ static struct tcp_info ask_kernel(int fd)
     return info;
 }
 
-// The last unit of a window opens again and again, also when the client's host has no memory left for it.
+// A window of one scale unit counts as closed: it keeps reopening even when the client's host has
+// no memory left for the data.
 static bool is_open(const struct tcp_info *info)
 {
     uint32_t unit = 1u << info->tcpi_snd_wscale;
@@ -49,7 +51,8 @@ bool client_host_has_room(int fd)
     return is_open(&info);
 }
 
-// What is asked without sending anything is asked every second, whatever the limit.
+// Sets keepalive probes to every second, whatever `milliseconds` is. Returns whether the host has
+// answered recently.
 static bool is_probed(int fd, const struct tcp_info *info, uint32_t milliseconds)
 {
     int every_s = 1;
@@ -89,7 +92,7 @@ void pausing_reader_look(struct pausing_reader *reader, int fd, uint64_t now_ns,
         reader->taken = info.tcpi_bytes_acked;
         reader->since_ns = now_ns;
     }
-    // The window may have closed right behind the look before.
+    // The window may have closed just after the previous check.
     uint64_t paused_ms =
         (now_ns - reader->since_ns) / ns_per_ms + patience_ms / PAUSING_READER_LOOKS;
     uint64_t ahead_ms = paused_ms + patience_ms / 3;

@@ -1,29 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the kernel knows of the host at the other end of a connection. It answers while a program there reads nothing, and
-// falls silent when the machine or the network is gone. `fd` is the client's own socket.
+// Asks the kernel about the client's host. The host keeps acknowledging even if the client program
+// reads nothing, and stops when the machine or the network fails. `fd` is the client's real socket.
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// How long what was sent may stay unacknowledged, or may wait for a program that does not read, before the kernel ends
-// the connection.
+// Sets how long sent data may stay unacknowledged, or wait for a client that does not read, before
+// the kernel closes the connection (TCP_USER_TIMEOUT).
 void client_host_set_patience(int fd, uint32_t milliseconds);
-// Whether it takes more. Else its program reads nothing.
+// Returns whether the host's receive window is open. If not, the client program is not reading.
 bool client_host_has_room(int fd);
-// Whether it has acknowledged all that was sent, or something within the last milliseconds. If it has no room: within the
-// last 2 s at least, since only the kernel asks it.
+// Returns whether the host has acknowledged all sent data, or anything within `milliseconds`. While
+// its window is closed, that period is at least 2 s, because only the kernel's probes get answers.
 bool client_host_answers(int fd, uint32_t milliseconds);
 
-// A program that pauses while it reads. Zeroed, it is ready.
+// Tracks a client that may pause reading. Initialize it with zeros.
 struct pausing_reader {
-    uint64_t taken;    // bytes, when it was looked at last
-    uint64_t since_ns; // that it has taken no more, though more waits; 0: nothing waits
+    uint64_t taken;    // bytes acknowledged at the last check
+    uint64_t since_ns; // since when it has accepted nothing although data waits; 0: no data waits
 };
 
-enum { PAUSING_READER_LOOKS = 15 }; // that are due within a client's patience
+enum { PAUSING_READER_LOOKS = 15 }; // checks to make per timeout
 
-// Puts back the kernel's clock for a reader that pauses, as long as its host answers. A host that is gone ends the
-// connection after `patience_ms`, as ever; so does the pause itself if it is not `spared`.
+// Extends the kernel's timeout for a paused reader, as long as its host answers. If the host is
+// gone, the connection still ends after `patience_ms`. If `spared` is false, a pause of that length
+// ends it too.
 void pausing_reader_look(struct pausing_reader *reader, int fd, uint64_t now_ns,
                          uint32_t patience_ms, bool spared);

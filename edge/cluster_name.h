@@ -10,7 +10,7 @@
 
 enum { CLUSTER_NAME_MAX = 40, CLUSTER_COLOUR_MAX = 15 };
 
-// An empty text is not set. Neither text needs escaping in JSON or in a label of a metric.
+// An empty string means "not set". Neither string needs escaping in JSON or in a metric label.
 struct cluster_name {
     char name[CLUSTER_NAME_MAX + 1];
     char colour[CLUSTER_COLOUR_MAX + 1];

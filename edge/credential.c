@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// There is one way to write a credential, so that two that differ are two.
+// Each credential has exactly one spelling, so different texts are different credentials.
 #include "edge/credential.h"
 
 #include <inttypes.h>

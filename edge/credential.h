@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Credentials of sessions as clients hold them: "0x<id>.<secret>", both hexadecimal. What goes further into the
-// node is only the SHA-256 of the secret (the proof); the secret itself is in no log, command or state.
+// Session credentials as clients hold them: "0x<id>.<secret>", both hexadecimal. Only the SHA-256
+// of the secret, called the proof, is passed on to the node. The secret itself is in no log,
+// command or state.
 #pragma once
 
 #include <stdbool.h>
@@ -23,12 +24,14 @@ struct credential {
 
 // Makes a new secret and its proof.
 void credential_make(char secret[SECRET_TEXT_MAX], uint8_t proof[SESSION_PROOF_BYTES]);
-// The proof of a secret whose digits spell these bytes: so a protocol that has no room for text can hold the same one.
+// Computes the proof of the secret whose hexadecimal form encodes `bytes`. This lets a binary
+// protocol use the same secret.
 void credential_prove(const uint8_t bytes[SECRET_BYTES], uint8_t proof[SESSION_PROOF_BYTES]);
 void credential_write(char into[CREDENTIAL_MAX], uint64_t id, const char *secret);
-// Reads a credential. Returns false for anything else; then the id is 0.
+// Parses a credential. If the text is not one, returns false and sets the id to 0.
 bool credential_parse(const char *text, struct credential *credential);
 
 void session_id_write(char into[SESSION_ID_MAX], uint64_t id);
-// Reads "0x" and up to 16 lower-case digits, the first of which is not 0. Returns false for anything else.
+// Parses "0x" and up to 16 lower-case hexadecimal digits without a leading zero. Returns false for
+// anything else.
 bool session_id_parse(const char *text, size_t length, uint64_t *id);

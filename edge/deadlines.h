@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A binary heap of deadlines: the earliest one is known at once, and any one can be taken out. The
-// items are the owner's, and each knows its place.
+// A binary min-heap of deadlines. The caller owns the items. Each item stores its position, so any
+// item can be removed.
 #pragma once
 
 #include <stdbool.h>
@@ -9,7 +9,7 @@
 
 struct deadline {
     uint64_t at_ns;
-    size_t place; // in the heap, counted from 1; 0: in none
+    size_t place; // position in the heap, counted from 1; 0: in no heap
 };
 
 // A zeroed struct deadlines is empty.
@@ -19,11 +19,11 @@ struct deadlines {
     size_t capacity;
 };
 
-// Requires that it is in no heap and at_ns is set.
+// Requires that `item` is in no heap and its `at_ns` is set.
 void deadlines_add(struct deadlines *heap, struct deadline *item);
-// Takes it out; nothing happens when it is in no heap.
+// Removes `item`. Does nothing if it is in no heap.
 void deadlines_remove(struct deadlines *heap, struct deadline *item);
-// The earliest; NULL when there is none.
+// Returns the earliest deadline, or NULL if the heap is empty.
 struct deadline *deadlines_first(const struct deadlines *heap);
-// Requires that it is empty.
+// Requires that the heap is empty.
 void deadlines_deinit(struct deadlines *heap);

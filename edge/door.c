@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each turn of the thread does a bounded amount of each kind of work. Hangups come first, because
-// they free locks, then accepts, then the connections (visitors.h).
+// Each iteration of the loop does a bounded amount of each kind of work. Hangups come first,
+// because they free locks, then accepts, then the door's connections (visitors.h).
 #include "edge/door.h"
 
 #include <errno.h>
@@ -26,12 +26,12 @@
 enum {
     ACCEPT_BURST = 64,
     EXHAUSTED_PAUSE_MS = 100,  // when the process has no file descriptors left
-    EXHAUSTED_QUIET_MS = 1000, // without, before it is said again
+    EXHAUSTED_QUIET_MS = 1000, // time without that error before it is logged again
     KEEPALIVE_IDLE_S = 60,
     TICK_MOST_MS = 1000,
     CLOSE_GRACE_MS = 1000, // for clients that have not reached their protocol
     STOP_GRACE_MS = 2000,  // for clients that have not read everything
-    LOOK_MS = 10,          // between two checks whether a pause or a grace is over
+    LOOK_MS = 10,          // between checks whether a pause or a grace period is over
 };
 
 enum { POLL_WAKE, POLL_HANGUPS, POLL_VISITORS, POLL_LISTENER };
@@ -49,8 +49,8 @@ struct door {
     struct turn *turn;
     pthread_t thread;
     atomic_int state; // enum door_state
-    int wake;         // eventfd, written after a change of the state
-    sem_t closed;     // the thread has made its last call of a protocol
+    int wake;         // eventfd, written after `state` changes
+    sem_t closed;     // posted after the thread's last call of a protocol
     uint64_t paused_until_ns;
 };
 
@@ -71,7 +71,8 @@ static void tune(int fd)
     set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, BUDGET_SMALL_BYTES);
 }
 
-// Out of descriptors or memory: others must close first. Says so once per series.
+// The process is out of descriptors or memory, so wait for other connections to close. Logs once
+// per series of failures.
 static void pause_accepting(struct door *door)
 {
     uint64_t now_ns = clock_monotonic_ns();
@@ -106,7 +107,7 @@ static void accept_some(struct door *door, int listen_fd, int most)
 
 // ---- The thread --------------------------------------------------------------------------------
 
-// Waits for work, at most `most_ms`, and does a part of it.
+// Runs one iteration: waits up to `most_ms` for work, then does a bounded part of it.
 static void take_turn(struct door *door, int most_ms)
 {
     const struct listener *listener = &door->listener;
@@ -143,7 +144,7 @@ static void refresh_certificate(struct door *door)
     atomic_store(&door->lobby->certificate_end_s, tls_context_end_s(door->tls));
 }
 
-// Returns after how many milliseconds the next tick is due.
+// Returns the milliseconds until the next tick is due.
 static int tick(struct door *door)
 {
     int next_ms = TICK_MOST_MS;
@@ -170,8 +171,8 @@ static void serve(struct door *door)
     }
 }
 
-// Every client that has connected is served. Closing a socket with an unread request would reset
-// the connection, and a proxy does not retry a POST after that.
+// Accepts and serves every client that has already connected. Closing a socket with an unread
+// request would reset the connection, and a proxy does not retry a POST after that.
 static void take_the_last(struct door *door)
 {
     uint64_t until_ns = clock_monotonic_ns() + CLOSE_GRACE_MS * ns_per_ms;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An open node can still need a token of some clients.
+// An open node may still require a token from some clients.
 #include "edge/entry.h"
 
 bool entry_is_closed(const struct entry_policy *entry, const struct client_address *client)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who comes in without a credential, at one node: decided at its start, the same for every protocol.
+// The access mode: which clients this node serves without a token. It is set at startup and applies
+// to every protocol.
 #pragma once
 
 #include <stdbool.h>
@@ -8,16 +9,18 @@
 #include "edge/root_token.h"
 
 struct entry_policy {
-    bool
-        closed; // who sends no credential is the user `anonymous`, who is nobody until somebody makes him
-    // Nobody has said which it is to be (--access). An open one then refuses what a proxy has forwarded, since a proxy on this
-    // machine makes all the world local.
+    // A client without a token is the user `anonymous`, which has no rights until it is created.
+    bool closed;
+    // --access was not given. An open node then refuses requests that a proxy has forwarded,
+    // because a proxy on this machine makes every client look local.
     bool by_default;
-    // The node is open because its port is published for its own machine alone. Docker before 28.0 lets other machines of the same
-    // network in all the same. They come with their own addresses; clients of this machine come with that of the gateway.
+    // The node is open because its port is published only for its own machine. Docker before 28.0
+    // still lets in other machines on the same network. They arrive with their own addresses,
+    // whereas clients on this machine arrive with the gateway's.
     bool only_near;
     struct root_token *root;
 };
 
-// Whether this client needs a token. What is near may change while the node runs, so ask once for each connection.
+// Returns whether this client needs a token. Routes may change while the node runs, so call it once
+// for each connection.
 bool entry_is_closed(const struct entry_policy *entry, const struct client_address *client);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Events are taken from the kernel under the lock under which sockets are forgotten, so none can be
-// for a connection that is no more.
+// One lock covers both fetching events and removing sockets, so no event can refer to a connection
+// that has been freed.
 #include "edge/hangup.h"
 
 #include <errno.h>
@@ -20,7 +20,7 @@ enum { BURST = 64 };
 
 struct hangups {
     int epoll;
-    pthread_mutex_t lock; // of all struct hangup
+    pthread_mutex_t lock; // protects every struct hangup
 };
 
 static void fire(struct hangup *hangup)
@@ -32,8 +32,8 @@ static void fire(struct hangup *hangup)
         notify(hangup->context, hangup->left);
 }
 
-// A write that failed has taken the error of a closed connection away. If it was the network's, the client's host
-// had been silent for the whole time that it is given.
+// Returns whether a network timeout closed the connection. A failed write clears the socket's
+// error, so check whether the client's host was silent for the whole TCP_USER_TIMEOUT.
 static bool was_silent(int fd)
 {
     unsigned given_ms = 0;
@@ -46,7 +46,8 @@ static bool was_silent(int fd)
            info.tcpi_state == TCP_CLOSE && given_ms > 0 && info.tcpi_last_ack_recv >= given_ms;
 }
 
-// A FIN leaves no error, a reset one of these two; all others are the network's.
+// Returns whether the client ended the connection. A FIN leaves no error, and a reset leaves
+// ECONNRESET or EPIPE. All other errors come from the network.
 static bool was_left(int fd)
 {
     socklen_t length = sizeof(int);
@@ -57,7 +58,7 @@ static bool was_left(int fd)
     return error == 0 ? !was_silent(fd) : error == ECONNRESET || error == EPIPE;
 }
 
-// Requires the lock. Returns whether there may be more.
+// Handles up to BURST events, and returns whether there may be more. Requires the lock.
 static bool take_burst(struct hangups *hangups)
 {
     struct epoll_event events[BURST];
@@ -101,7 +102,7 @@ void hangups_free(struct hangups *hangups)
     free(hangups);
 }
 
-// Edge-triggered: a client goes once. The event comes also for what happened before.
+// Edge-triggered, because a client disconnects only once. epoll also reports an earlier hangup.
 static void make_known(struct hangups *hangups, struct hangup *hangup)
 {
     struct epoll_event event = {.events = EPOLLRDHUP | EPOLLET, .data.ptr = hangup};

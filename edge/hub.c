@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One thread reads each new row of the history once; who waits for such a change stands in hub_keys.h.
+// One thread reads each new row of the history once, and finds the matching waits through
+// hub_keys.h.
 #include "edge/hub.h"
 
 #include <errno.h>
@@ -21,7 +22,8 @@
 
 enum { RETRY_MS = 100 }; // after the state could not be read
 
-// Lasting waits are woken in groups, this far apart: each group costs one look at all streams.
+// Deadlines of lasting waits are grouped at this interval, because each group costs one pass over
+// all streams.
 static const uint64_t group_ns = 250000000;
 
 struct hub {
@@ -30,12 +32,12 @@ struct hub {
     pthread_t thread;
     int wake; // eventfd
     atomic_uint_fast64_t newest;
-    atomic_bool signalled;    // the thread has been told of newest
-    atomic_size_t wait_count; // waits for changes that are added
+    atomic_bool signalled;    // the thread has a wake-up pending
+    atomic_size_t wait_count; // waits in the hub, except those for sessions
     struct session_changes sessions;
-    pthread_mutex_t lock; // of all that follows, and of every wait that is added
-    uint64_t scanned;     // every row up to here was matched
-    uint64_t matched;     // and some up to here
+    pthread_mutex_t lock; // protects the following members, and every wait in the hub
+    uint64_t scanned;     // all rows up to this zxid have been matched
+    uint64_t matched;     // zxid of the last row matched; the rest of its rows may still follow
     struct hub_keys keys;
     size_t lasting_count;
     struct deadlines deadlines;
@@ -57,8 +59,8 @@ static bool is_for_session(const struct hub_wait *wait)
     return wait->key_count > 0 && wait->keys[0].kind == HUB_SESSION;
 }
 
-// Lasting waits are due in groups, the next one or that before the time. A period that is not much
-// longer than a group keeps its own time.
+// Rounds the deadline of a lasting wait down to a multiple of `group_ns`, but to no earlier than
+// the next one. A wait whose period is below four groups keeps its exact deadline.
 static uint64_t due_ns(const struct hub_wait *wait, uint64_t at_ns, uint64_t now_ns)
 {
     uint64_t group = at_ns / group_ns;
@@ -72,7 +74,7 @@ static uint64_t due_ns(const struct hub_wait *wait, uint64_t at_ns, uint64_t now
 static void enter(struct hub *hub, struct hub_wait *wait)
 {
     ASSERT(!wait->added);
-    ASSERT(!wait->lasting || wait->period_ns > 0); // else `expire` would find it due for ever
+    ASSERT(!wait->lasting || wait->period_ns > 0); // otherwise `expire` would loop for ever
     ASSERT(!is_for_session(wait) || (wait->lasting && wait->key_count == 1));
     for (size_t i = 0; i < wait->key_count; i++)
         hub_keys_add(&hub->keys, wait, &wait->keys[i]);
@@ -111,9 +113,11 @@ static void add_range(struct hub_wait *wait, uint64_t first, uint64_t last)
         newest->last = last;
 }
 
-// hub_changed stores the position and then looks at the count, here it is the other way round: so one of the two
-// sees the other, and no change falls between. While nobody waited nothing was read, and nobody needs it: who
-// comes now has looked at the state himself, and is refused if that was before the newest change.
+// hub_changed stores `newest` and then reads `wait_count`; this function does the reverse. So at
+// least one of them sees the other's write, and no change is missed.
+//
+// Rows are not read while there are no waits, and can be skipped. A new wait's owner has read the
+// state itself, and hub_add refuses it if that was before the newest change.
 static void count_in(struct hub *hub)
 {
     if (atomic_fetch_add(&hub->wait_count, 1) == 0) {
@@ -122,8 +126,8 @@ static void count_in(struct hub *hub)
     }
 }
 
-// `matched` counts as well as `scanned`: a row that the thread has just passed will not be matched again, and who
-// has not seen it would sleep until his time is up.
+// Checks `matched` as well as `scanned`. A row that the thread has just passed is not matched
+// again, so a wait whose owner has not seen it would sleep until its deadline.
 enum hub_added hub_add(struct hub *hub, struct hub_wait *wait, uint64_t looked)
 {
     enum hub_added added = HUB_ADDED;
@@ -175,8 +179,8 @@ bool hub_remove(struct hub *hub, struct hub_wait *wait)
     return added;
 }
 
-// A wait that is not lasting must be out of the hub before its owner hears of it: another thread may add it again,
-// or free it, as soon as he does.
+// Removes a single wait before calling its owner, because another thread may then immediately add
+// it again or free it.
 static void wake(struct hub *hub, struct hub_wait *wait, enum hub_reason reason)
 {
     if (!wait->lasting) {
@@ -244,7 +248,7 @@ static void expire(struct hub *hub, uint64_t now_ns)
     }
 }
 
-// Who was told of something and has not taken all needs no other wake.
+// Records a match. A wait that still has ranges was already woken, and needs no second wake.
 static void note(struct hub *hub, struct hub_wait *wait, uint64_t first, uint64_t last)
 {
     bool told = wait->range_count > 0;
@@ -254,7 +258,7 @@ static void note(struct hub *hub, struct hub_wait *wait, uint64_t first, uint64_
         wake(hub, wait, HUB_CHANGED);
 }
 
-// A session's change has no zxid.
+// A session's change has no zxid, so 1 is used instead.
 static void note_found(void *context, struct hub_wait *wait)
 {
     struct hub *hub = context;
@@ -263,20 +267,20 @@ static void note_found(void *context, struct hub_wait *wait)
     note(hub, wait, zxid, zxid);
 }
 
-// There can be many rows, and deadlines do not wait for the last. By these the clients of streams are heard, so each
-// row ends a turn.
+// Deadlines are checked after each row, because there may be many rows. Deadlines are how the node
+// hears from the clients of streams, so each row also restarts the busy timer.
 static bool visit(void *context, const struct change *change)
 {
     struct hub *hub = context;
 
     pthread_mutex_lock(&hub->lock);
-    ASSERT(change->zxid >= hub->matched); // else ranges of a wait would not be in order
+    ASSERT(change->zxid >= hub->matched); // otherwise a wait's ranges would be out of order
     hub->matched = change->zxid;
     hub_keys_match(&hub->keys, change, note_found, hub);
     expire(hub, clock_monotonic_ns());
     pthread_mutex_unlock(&hub->lock);
     turn_begin(hub->turn);
-    return true; // to the end, also when nobody is left: who comes meanwhile relies on it
+    return true; // continue even if no wait is left: a wait added during the scan relies on it
 }
 
 static void match_session(void *context, uint64_t id)
@@ -309,8 +313,9 @@ void hub_session_changed(struct hub *hub, uint64_t session)
         tell_thread(hub);
 }
 
-// An installed checkpoint can begin behind what was read: then nobody knows what has changed from `first`
-// on. An owner may have looked further than the hub.
+// Marks everything from `first` on as a match for all waits. This is needed when the changes are
+// unknown, for example because the history of an installed checkpoint starts after the last row
+// read. The range has no end, because an owner may have read further than the hub.
 static void note_all(struct hub *hub, uint64_t first)
 {
     pthread_mutex_lock(&hub->lock);
@@ -330,10 +335,10 @@ static uint64_t scanned(struct hub *hub)
     return zxid;
 }
 
-// Reads what is new. Returns false when the state could not be read.
+// Matches the new rows. Returns false if the state could not be read.
 //
-// `scanned` rises when all of it was matched, not before: hub_take tells a stream that nothing up to there
-// concerns it, and the stream never looks at that again.
+// `scanned` advances only after all rows are matched. hub_take assures a stream that nothing else
+// up to `scanned` concerns it, and the stream never reads those rows later.
 static bool scan(struct hub *hub)
 {
     struct live *state = atomic_load(&hub->live);
@@ -377,7 +382,8 @@ static int wait_ms(const struct hub *hub, uint64_t now_ns)
     return left_ms < INT32_MAX ? (int)left_ms : INT32_MAX;
 }
 
-// What is due besides changes. Returns how long to wait at most; *running: the thread goes on.
+// Wakes the waits whose deadline has passed. Returns the timeout for poll, and sets *running to
+// whether the thread should continue.
 static int keep_time(struct hub *hub, bool *running)
 {
     uint64_t now_ns = clock_monotonic_ns();

@@ -41,7 +41,8 @@ void hub_keys_add(struct hub_keys *keys, struct hub_wait *wait, struct hub_key *
         keys->tree_length = key->length;
 }
 
-// The key lies in the owner's memory: one that he wrote to meanwhile is not where its hash says.
+// The key is in the owner's memory. If the owner has modified it since it was added, its hash does
+// not lead to its chain.
 void hub_keys_remove(struct hub_keys *keys, struct hub_key *key)
 {
     ASSERT(keys->kind_count[key->kind] > 0);
@@ -68,7 +69,7 @@ static void find_hash(const struct hub_keys *keys, enum hub_kind kind, const cha
         next = next->next;
         if (key->kind != kind || key->length != length || memcmp(key->path, path, length) != 0)
             continue;
-        // A wait that is removed takes its other keys with it.
+        // `found` may remove the wait with all its keys, so skip its other keys in this chain.
         while (!key->wait->lasting && next != NULL && key_of(next)->wait == key->wait)
             next = next->next;
         found(context, key->wait);

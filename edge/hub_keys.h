@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What all who wait in the hub wait for: a hash table from (kind, path) to the keys of waits. A change is looked
-// up by its path, by its parent, and by every ancestor while anybody watches a tree: what it costs does not
-// depend on how many wait for other paths. Private to the hub, under its lock.
+// The hub's index: a hash table from (kind, path) to the keys of waits. A change is looked up by
+// its path, by its parent and, if any tree is watched, by its ancestors. So its cost does not
+// depend on the number of waits for other paths. Private to the hub, and protected by its lock.
 #pragma once
 
 #include "edge/hub.h"
@@ -16,14 +16,15 @@ struct hub_keys {
 
 void hub_keys_init(struct hub_keys *keys);
 void hub_keys_deinit(struct hub_keys *keys);
-// Borrows the key, and its path, until it is removed.
+// Borrows the key and its path until the key is removed.
 void hub_keys_add(struct hub_keys *keys, struct hub_wait *wait, struct hub_key *key);
 void hub_keys_remove(struct hub_keys *keys, struct hub_key *key);
 
-// Called for a wait with a key that was looked for. It may remove the keys of that wait, if it is not a lasting one.
+// Called for the wait of each matching key. It may remove the keys of that wait, unless the wait is
+// lasting.
 typedef void (*hub_found)(void *context, struct hub_wait *wait);
 void hub_keys_find(const struct hub_keys *keys, enum hub_kind kind, const char *path, size_t length,
                    hub_found found, void *context);
-// All whom the change concerns.
+// Calls `found` for every wait that the change matches.
 void hub_keys_match(const struct hub_keys *keys, const struct change *change, hub_found found,
                     void *context);

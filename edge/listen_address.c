@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The last colon is the port's.
+// The port follows the last colon.
 #include "edge/listen_address.h"
 
 #include <stdint.h>

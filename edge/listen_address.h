@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The forms in which people write where to listen: HOST:PORT, [V6]:PORT, and *:PORT or :PORT for all addresses.
+// Parses listen addresses: HOST:PORT, [V6]:PORT, and *:PORT or :PORT for all addresses.
 #pragma once
 
 #include <stdbool.h>
@@ -11,5 +11,5 @@ struct listen_address {
     const char *port;               // digits, up to 65535; points into the text
 };
 
-// Returns false for anything else.
+// Returns false if the text has none of these forms.
 bool listen_address_parse(const char *text, struct listen_address *address);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// From an address as people write it to listening sockets.
+// Resolves a listen address and binds its sockets.
 #include "edge/listener.h"
 
 #include <errno.h>
@@ -18,7 +18,7 @@ enum { FREE_PORT_ATTEMPTS = 16 }; // a port that is free on one address may be t
 struct binding {
     struct listener *listener;
     char digits[LISTENER_SOCKETS_MAX][INET6_ADDRSTRLEN]; // the address of each socket
-    char tried[INET6_ADDRSTRLEN];                        // the last address; empty: none
+    char tried[INET6_ADDRSTRLEN];                        // the last address tried; empty: none
 };
 
 void listener_release(struct listener *listener)
@@ -74,11 +74,13 @@ static bool is_absent(int number)
     return number == EADDRNOTAVAIL || number == EAFNOSUPPORT || number == EINVAL;
 }
 
-// Returns an errno, and leaves no socket open, unless it has bound at least one address.
+// Returns 0 if at least one address was bound. Otherwise returns an errno and leaves no socket
+// open.
 static int bind_all(struct binding *binding, const struct addrinfo *info, uint16_t port)
 {
     struct listener *listener = binding->listener;
-    // A node on "localhost" needs no tokens, so no resolver may put it on the network.
+    // A node on "localhost" needs no tokens, so it must never bind a network address, whatever the
+    // resolver returns.
     bool only_loopback = host_is_loopback(listener->host);
     int number = EADDRNOTAVAIL;
 
@@ -100,7 +102,7 @@ static int bind_all(struct binding *binding, const struct addrinfo *info, uint16
     return listener->count > 0 ? 0 : number;
 }
 
-// On a line of its own, because scripts read the end of the line "listening".
+// This is a separate log line, because scripts parse the end of the "listening" line.
 static void log_addresses(const struct binding *binding)
 {
     const struct listener *listener = binding->listener;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Puts the shared parts together.
+// Creates and frees the shared parts.
 #include "edge/lobby.h"
 
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names and their order are those of ZooKeeper 3.9. docs/from-zookeeper.md says what each means here.
+// The names and their order are those of ZooKeeper 3.9. docs/from-zookeeper.md says what each means
+// here.
 #include "config.h"
 
 #include "edge/monitor.h"
@@ -11,7 +12,8 @@
 
 enum { US_PER_MS = 1000 };
 
-// The date is that of the program's file: a date from the compiler would make every build different.
+// Uses the executable's modification time, because a date from the compiler would make every build
+// different.
 static void write_version(char version[MONITOR_TEXT_MAX])
 {
     struct stat program;
@@ -76,7 +78,7 @@ const char *monitor_average_ms(const struct summary_reading *durations_us,
     return text;
 }
 
-// ---- The list ------------------------------------------------------------------------------------
+// ---- The values of `mntr` -----------------------------------------------------------------------
 
 struct list {
     const struct monitor *monitor;
@@ -117,7 +119,7 @@ static void put_durations(const struct list *list, const char *of, const struct 
     }
 }
 
-// The other members.
+// Counts of the other members.
 struct learners {
     uint64_t connected;
     uint64_t ready_voters;

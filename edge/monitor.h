@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node's health in ZooKeeper's terms, for the four-letter commands and for /commands. Anybody may ask, so
-// nothing here is a name, an address or a value.
+// A node's health in ZooKeeper's terms, for the four-letter commands and for /commands. These need
+// no authentication, so the output contains no names, addresses or znode values.
 #pragma once
 
 #include "edge/backend.h"
@@ -13,23 +13,26 @@ enum { MONITOR_TEXT_MAX = 96 };
 struct monitor {
     char version[MONITOR_TEXT_MAX];
     const char *mode; // standalone, leader, follower or observer; NULL: the node does not serve
-    bool leads;       // as `leader`, not `standalone`
+    bool leads;       // the mode is `leader`; false for `standalone`
     struct node_status status;
-    struct figures figures; // only with a mode
+    struct figures figures; // valid only if `mode` is set
 };
 
-// Whether ZooKeeper's clients can get a session here. Requires that the node's start is over.
+// Returns whether ZooKeeper's clients can get a session here. Requires that startup is complete.
 bool monitor_takes_clients(const struct backend *backend, const struct lobby *lobby);
-// Whether the node has no leader, and for longer than an election takes. Requires the same.
+// Returns whether the node has had no leader for longer than an election takes. Requires that
+// startup is complete.
 bool monitor_is_cut_off(const struct backend *backend);
-// A node has a mode only while it is ready and takes clients. Thread: any, at any time.
+// Fills in `monitor`. `mode` is set only while the node is ready and accepts clients. Thread: any,
+// at any time.
 void monitor_read(const struct backend *backend, const struct lobby *lobby,
                   struct monitor *monitor);
 
-// The average in milliseconds, always with decimals: Telegraf takes the type of a field from its text.
+// Formats the average in milliseconds, always with decimals, because Telegraf infers the type of a
+// field from its text.
 const char *monitor_average_ms(const struct summary_reading *durations_us,
                                char text[MONITOR_TEXT_MAX]);
 
 typedef void (*monitor_visit)(void *context, const char *name, const char *value, bool is_number);
-// Visits the values of `mntr`, in ZooKeeper's order. Requires a mode.
+// Calls `visit` for each value of `mntr`, in ZooKeeper's order. Requires that `mode` is set.
 void monitor_list(const struct monitor *monitor, monitor_visit visit, void *context);

@@ -7,13 +7,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// A path from its start up to the end of a name. Begin with length 0 and the seed as the hash.
+// A prefix of a path that ends after a name. Start with length 0 and the seed as the hash.
 struct path_prefix {
     size_t length;
     uint64_t hash;
 };
 
-// Moves to the root, then to each other ancestor, and last to the whole path. False after that.
+// Advances to the next prefix: the root, each further ancestor, and finally the whole path. Returns
+// false after that.
 bool path_prefix_next(struct path_prefix *prefix, const char *path, size_t length);
-// The hash of the whole path.
+// Returns the hash of the whole path.
 uint64_t path_hash(const char *path, size_t length, uint64_t seed);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the front door asks of the protocol that is spoken behind it. The door knows sockets, limits and patience; what
-// bytes mean and in which words a client is refused, the protocol says.
+// The interface that a client protocol implements for the door. The door handles sockets, limits
+// and timeouts. The protocol interprets the bytes and formats refusals.
 #pragma once
 
 #include <stddef.h>
@@ -9,29 +9,31 @@
 #include "edge/client_address.h"
 
 enum {
-    FIRST_BYTES_MAX = 2048, // of a connection; as many are enough to judge it
-    FIRST_UNKNOWN = 0,      // what they tell while they are too few
-    FIRST_TLS = -1,         // the connection speaks TLS: to refuse it in clear is no use
-    FIRST_FOREIGN = -2,     // it speaks another protocol; the last of a door never says so
-    FIRST_PARTIAL = -3,     // it speaks this one, but what it asks for is not complete yet
-    // How long what was sent may stay unacknowledged before the connection ends, unless the protocol changes that.
+    FIRST_BYTES_MAX = 2048, // bytes of a connection that are enough to classify it
+    FIRST_UNKNOWN = 0,      // too few bytes to decide
+    FIRST_TLS = -1,         // the connection uses TLS, so an unencrypted refusal is useless
+    FIRST_FOREIGN = -2,     // another protocol; the door's last protocol never returns this
+    FIRST_PARTIAL = -3,     // this protocol, but the start of the request is incomplete
+    // How long sent data may stay unacknowledged before the connection ends, unless the protocol
+    // changes it.
     CONNECTION_PATIENCE_MS = 30000,
 };
 
-// Thread: the door's. Nothing here may wait.
+// Thread: the door. No callback may block.
 struct protocol {
     void *context;
-    // What the first bytes of a connection tell: one of those above, or a number of the protocol's own, which it gets
-    // back below. They stay in the socket.
+    // Classifies a connection by its first bytes, which stay in the socket. Returns a FIRST_*
+    // result or a number of the protocol's own, which is passed back as `first` below.
     int (*judge)(const char *bytes, size_t length);
-    // Takes over a non-blocking socket that was counted in (admission.h); whoever closes it counts it out. FIRST_PARTIAL:
-    // the rest did not come soon. FIRST_UNKNOWN: nothing more comes, since the client has ended the connection, or its
-    // half of it.
+    // Takes over a non-blocking socket that admission.h has counted; call admission_leave when
+    // closing it. `first` is FIRST_PARTIAL if the rest did not arrive soon, and FIRST_UNKNOWN if
+    // the client has closed the connection or its sending half.
     void (*adopt)(void *context, int fd, const struct client_address *address, int first);
-    // Tells a client why there is no room for it (OVERLOADED, TOO_MANY_REQUESTS), or nothing at all. Once for each;
-    // the socket stays the door's, which gives the client time to read.
+    // Sends the client the reason for a refusal (OVERLOADED, TOO_MANY_REQUESTS), or sends nothing.
+    // Called once per refused connection. The door keeps the socket, and gives the client time to
+    // read.
     void (*refuse)(void *context, int fd, int first, enum error error);
-    // Does periodic work, such as ending slow senders. Returns after how many milliseconds it is due
-    // again; the door may call it sooner. NULL: there is none.
+    // Does periodic work, such as disconnecting slow senders. Returns the milliseconds until the
+    // next call is due; the door may call it sooner. May be NULL.
     int (*tick)(void *context);
 };

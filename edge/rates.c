@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The generic cell rate algorithm: one time for each user, at which all that he has taken is paid off.
+// The generic cell rate algorithm: for each user it stores the time at which all requests so far
+// are paid off.
 #include "edge/rates.h"
 
 #include <stdlib.h>
@@ -7,7 +8,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-enum { KEPT_MAX = 20000 }; // users, also such as are gone
+enum { KEPT_MAX = 20000 }; // users, including deleted ones
 
 static const uint64_t second_ns = UINT64_C(1000000000);
 
@@ -36,7 +37,7 @@ void rates_deinit(struct rates *rates)
     pthread_mutex_destroy(&rates->lock);
 }
 
-// Requires the lock. When there are too many all begin anew, which costs nobody anything.
+// Requires the lock. If there are too many users, all are reset, which only gives each a new burst.
 static struct rate *find(struct rates *rates, uint64_t user)
 {
     struct rate *rate = map_get(&rates->users, user);

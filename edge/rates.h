@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How many requests a user makes in a second, at this node, whatever protocol he speaks.
+// Limits each user's requests per second on this node, across all protocols.
 #pragma once
 
 #include <pthread.h>
@@ -8,9 +8,9 @@
 
 #include "base/map.h"
 
-enum { RATE_MAX = 1000000 }; // requests in a second
+enum { RATE_MAX = 1000000 }; // requests per second
 
-// Of those who have a limit. Part of the lobby.
+// The state of the users that have a limit. Part of the frontend.
 struct rates {
     pthread_mutex_t lock;
     struct map users; // id -> struct rate
@@ -18,6 +18,6 @@ struct rates {
 
 void rates_init(struct rates *rates);
 void rates_deinit(struct rates *rates);
-// Whether the user may make one more, of `per_second`: as many as that at once, and then one whenever its part of a second
-// is over. Thread: any.
+// Returns whether the user may make another request, and counts it if so. Allows a burst of
+// `per_second` requests, and then one every 1/`per_second` seconds. Thread: any.
 bool rates_take(struct rates *rates, uint64_t user, uint32_t per_second);

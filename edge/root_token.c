@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file is written in place and stays locked, so whoever reads it can tell whether its node still runs.
+// The file is written in place and stays locked, so a reader can detect whether its node still
+// runs.
 #include "edge/root_token.h"
 
 #include <errno.h>
@@ -25,18 +26,18 @@ enum { RANDOM_BYTES = 16 };
 
 static const char prefix[] = "clw_node";
 
-// Zeros behind it, so that all of it can be compared.
+// Padded with zeros, so that the whole array can be compared.
 struct text {
     char bytes[TOKEN_TEXT_MAX + 1];
     size_t length;
 };
 
 struct root_token {
-    pthread_mutex_t lock; // of `given`
+    pthread_mutex_t lock; // protects `given`
     struct text own;
     struct text given;  // length 0: there is none
-    const char *path;   // of the operator's file; NULL: there is none
-    struct stat status; // of it, when it was read
+    const char *path;   // the operator's file; NULL: there is none
+    struct stat status; // of that file, when it was last read
     bool complained;
     atomic_uint_fast64_t generation;
     int file; // descriptor, locked
@@ -127,7 +128,7 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
            a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
 }
 
-// A change while the file is read shows at the next look, since its status was taken before.
+// `status` was taken before the read, so the next refresh detects a change during the read.
 static enum error take_given(struct root_token *token, const struct stat *status,
                              struct failure *failure)
 {
@@ -174,7 +175,7 @@ void root_token_refresh(struct root_token *token)
     }
 }
 
-// ---- The file of this start --------------------------------------------------------------------
+// ---- The generated token's file ----------------------------------------------------------------
 
 static enum error write_text(struct root_token *token, const char *path, struct failure *failure)
 {
@@ -240,7 +241,7 @@ void root_token_close(struct root_token *token)
     free(token);
 }
 
-// ---- Whoever reads it --------------------------------------------------------------------------
+// ---- Reading the file from another process -----------------------------------------------------
 
 static bool is_held(int file)
 {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys to everything at this node. One is made at each start and lies in a file beside the live tree: who can read that
-// owns the data already, so nothing has to be set up, and nothing can be lost. Another may come from a file of the
-// operator's, the same at every node.
+// Root tokens, which allow everything on this node. Each start generates one and writes it to a
+// file beside the database. Anyone who can read that file has the data already, so this needs no
+// setup and the token cannot be lost. The operator may supply a second one in a file, the same on
+// every node.
 #pragma once
 
 #include <stdbool.h>
@@ -10,30 +11,35 @@
 
 #include "base/failure.h"
 
-#define ROOT_TOKEN_FILE "root-token" // one line, for its owner alone
+#define ROOT_TOKEN_FILE "root-token" // one line, readable only by its owner
 
-// What a token may look like that somebody has thought up himself: letters, digits and -._~+/=, several different ones.
+// The form of a token that a user chooses: letters, digits and -._~+/=, with at least
+// TOKEN_TEXT_VARIETY different characters.
 enum { TOKEN_TEXT_MIN = 32, TOKEN_TEXT_MAX = 200, TOKEN_TEXT_VARIETY = 10 };
 bool token_text_valid(const char *text, size_t length);
 
 struct root_token;
 
-// Writes the file in `directory`, which is made if absent, and locks it for the life of the token. `given`: a file of the
-// operator's, borrowed; NULL: none. Errors: LOCKED, IO, USAGE with a sentence.
+// Writes the token file in `directory`, which is created if absent, and keeps the file locked for
+// the life of the token. `given` is the path of the operator's file, borrowed; NULL: none. Errors:
+// LOCKED, IO, DISK_FULL, with a message.
 enum error root_token_open(uint16_t node, const char *directory, const char *given,
                            struct root_token **token, struct failure *failure);
 void root_token_close(struct root_token *token);
-// Looks whether the operator's file has changed. One that cannot be used is logged, and what was read before stays.
-// Thread: one.
+// Rereads the operator's file if it has changed. If it is unusable, logs that and keeps the
+// previous token. Thread: always the same.
 void root_token_refresh(struct root_token *token);
 
-// Whether the text is one of them; without a token none is. Takes the same time whatever it is. Thread: any.
+// Returns whether the text is one of the root tokens; false if `token` is NULL. Compares in
+// constant time. Thread: any.
 bool root_token_is(struct root_token *token, const char *text, size_t length);
-// Changes with the operator's: who has shown a token before that has to show it again. Thread: any.
+// Returns a number that changes with the operator's token. A client that authenticated before the
+// change must do so again. Thread: any.
 uint64_t root_token_generation(const struct root_token *token);
-// The node whose start has made a text of this form; 0: it is none.
+// Returns the node number in a text that has the form of a generated root token, otherwise 0.
 uint16_t root_token_node(const char *text, size_t length);
 
-// What `curlewd token` prints. Errors: MISSING, if no node runs there; IO; with a sentence.
+// Reads the generated token, for `curlewd token`. Errors: MISSING if no node runs there, IO; with a
+// message.
 enum error root_token_read(const char *directory, char into[TOKEN_TEXT_MAX + 1],
                            struct failure *failure);

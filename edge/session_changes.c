@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A lock that nobody holds for longer than a copy: the thread that executes commands never waits for the
-// one that wakes.
+// The lock is held only to append an id or to take the list, so the apply thread never waits while
+// the hub wakes streams.
 #include "edge/session_changes.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which sessions have changed, from the thread that changes them to the one that wakes who waits for it.
-// Bounded: beyond that nobody knows which, so it may be any.
+// Passes the ids of changed sessions from the apply thread to the hub's thread. The list is
+// bounded: if it overflows, any session may have changed.
 #pragma once
 
 #include <pthread.h>
@@ -10,23 +10,24 @@
 #include <stdint.h>
 
 struct session_changes {
-    atomic_size_t wanted; // by so many
-    pthread_mutex_t lock; // of the rest
+    atomic_size_t wanted; // number of waits for sessions
+    pthread_mutex_t lock; // protects the following members
     uint64_t *ids;        // owned
     size_t count;
-    bool any; // and any other may have
+    bool any; // sessions that are not in `ids` may have changed too
 };
 
 enum { SESSION_CHANGES_MAX = 16384 };
 
 void session_changes_init(struct session_changes *changes);
 void session_changes_deinit(struct session_changes *changes);
-// One more waits, or one less. What changes before somebody waits is not kept.
+// Count a wait in or out. Changes are not recorded while there are no waits.
 void session_changes_want(struct session_changes *changes);
 void session_changes_unwant(struct session_changes *changes);
 size_t session_changes_wanted(struct session_changes *changes);
-// Takes note of one; 0: any may have changed. Returns whether anybody waits. Thread: any.
+// Records a changed session; 0: any may have changed. Returns whether there are waits. Thread: any.
 bool session_changes_add(struct session_changes *changes, uint64_t id);
-// Visits and forgets them. Returns false instead when any may have changed.
+// Calls `visit` for each recorded session, and empties the list. If any session may have changed,
+// visits none and returns false.
 bool session_changes_take(struct session_changes *changes,
                           void (*visit)(void *context, uint64_t id), void *context);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a node knows of itself and of the other members, for whoever asks over any protocol.
+// What a node knows about itself and the other members, for status requests over any protocol.
 #pragma once
 
 #include <stdbool.h>
@@ -14,15 +14,15 @@
 
 enum { NODE_REASON_MAX = 320, NODE_URL_MAX = 280, NODE_VERSION_MAX = 32 };
 
-// Whether clients need a token there (entry.h).
+// Whether the member requires tokens from its clients (entry.h).
 enum member_access { MEMBER_ACCESS_UNKNOWN, MEMBER_OPEN, MEMBER_CLOSED };
 
-// What a member's program can do about formats (storage/state/format.h).
+// Which formats a member's program supports (storage/state/format.h).
 struct release {
-    uint32_t newest; // format that it knows; 0: the member has not reported yet
+    uint32_t newest; // newest format it knows; 0: the member has not reported yet
     uint32_t frozen; // its format_frozen()
-    uint64_t
-        way_back_ms; // until it agrees to a switch that no operator has asked for; UINT64_MAX: never
+    // Time until it agrees to a switch that no operator has requested; UINT64_MAX: never.
+    uint64_t way_back_ms;
 };
 
 // An operator's request to switch the format.
@@ -35,37 +35,38 @@ struct format_wish {
 // A member's state, compared with this node's at the same slot.
 enum likeness { LIKENESS_UNKNOWN, LIKENESS_SAME, LIKENESS_DIFFERENT };
 
-// What is known of a member. All but the first three and rtt_us is what it last told, also if it is silent since.
+// What is known about a member. Most fields come from its last report, even if it has been silent
+// since.
 struct member_status {
     uint16_t id;
     bool spare;                     // does not vote
     char peer[MEMBER_ADDRESS_MAX];  // "host:port", empty for a cluster of one
     char client[NODE_URL_MAX];      // where clients reach it; empty: not known
-    char version[NODE_VERSION_MAX]; // likewise
-    char reason[NODE_REASON_MAX];   // why it does not serve, for a person; empty: it does
+    char version[NODE_VERSION_MAX]; // empty: not known
+    char reason[NODE_REASON_MAX];   // why it does not serve, for people; empty: it serves
     uint64_t zxid;
-    uint64_t lag_zxids;       // behind the highest of all
-    uint64_t lag_slots;       // behind what this node has executed; UINT64_MAX: not known
-    uint64_t heard_ns;        // when this node heard of it last, by its monotonic clock; 0: never
-    uint64_t rtt_us;          // there and back; 0: not known, silent, or this node
+    uint64_t lag_zxids; // distance to the highest zxid of all members
+    uint64_t lag_slots; // distance to the slot that this node has executed; UINT64_MAX: not known
+    uint64_t heard_ns;  // when this node last heard from it, by the local monotonic clock; 0: never
+    uint64_t rtt_us;    // round-trip time; 0: not known, silent, or this node
     uint64_t disk_free_bytes; // UINT64_MAX: not known
-    bool disk_full;           // takes only reads and deletes
-    uint64_t
-        replaced_in_ms; // a spare votes in its place then, if it stays silent; UINT64_MAX: none does
+    bool disk_full;           // it accepts only reads and deletes
+    // Time until a spare replaces it as a voter, if it stays silent; UINT64_MAX: no spare will.
+    uint64_t replaced_in_ms;
     enum member_access access;
-    uint64_t silent_ms; // 0: it is connected and reports, or is this node; UINT64_MAX: it never did
+    uint64_t silent_ms; // 0: it is connected and reports, or is this node; UINT64_MAX: never heard
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];
-    bool reports_name; // false: it is not heard, or its release has no --cluster-name
+    bool reports_name; // false: it is silent, or its release has no --cluster-name
     struct cluster_name name;
-    struct format_wish wish; // of one of its clients; empty for this node
+    struct format_wish wish; // requested by one of its clients; empty for this node
     enum likeness likeness;
-    paxos_slot different_slot; // DIFFERENT: the first slot at which that was seen
+    paxos_slot different_slot; // if DIFFERENT: the first slot at which a difference was seen
 };
 
 struct node_status {
     uint8_t cluster[16];
-    struct cluster_name name; // of the cluster, by this node's option
+    struct cluster_name name; // this node's --cluster-name
     uint16_t node;
     uint16_t leader; // 0 while there is none
     struct ballot ballot;
@@ -75,14 +76,14 @@ struct node_status {
     paxos_slot decided;
     paxos_slot applied;
     bool serving;      // in quorum and caught up
-    bool lacks_quorum; // it leads, but hears no majority
-    bool starting;     // nothing but this is known yet
+    bool lacks_quorum; // it leads, but does not hear from a majority
+    bool starting;     // the node is starting, and little else is known yet
     bool draining;
-    bool alone;     // nobody can join: this node is the cluster, for as long as it runs
+    bool alone;     // no node can join: this one is the whole cluster for as long as it runs
     bool disk_full; // writes other than deletes are refused
-    bool damaged;   // a file of this node's disk was
-    char reason[NODE_REASON_MAX]; // why not serving, for a person; empty when serving
-    size_t tolerates;             // voters that may fail now, and the others go on
+    bool damaged;   // a file on this node's disk was found damaged
+    char reason[NODE_REASON_MAX]; // why it does not serve, for people; empty when serving
+    size_t tolerates;             // how many more voters may fail without stopping the cluster
     size_t voters;
     size_t member_count; // spares included
     struct member_status members[PAXOS_NODES_MAX];
@@ -97,7 +98,7 @@ static inline void node_status_cluster_id(const struct node_status *status,
         snprintf(text + 2 * i, 3, "%02x", status->cluster[i]);
 }
 
-// NULL if there is no member with this number.
+// Returns the member with this number, or NULL if there is none.
 static inline const struct member_status *node_status_member(const struct node_status *status,
                                                              uint16_t node)
 {

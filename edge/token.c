@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// 128 random bits: more than anybody can guess, so one plain hash is enough.
+// A token has 128 random bits and cannot be guessed, so a plain, unsalted hash is enough.
 #include "edge/token.h"
 
 #include <gnutls/crypto.h>

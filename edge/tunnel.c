@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A half-closed connection stays one: the end of what a client sends is passed on, and the answer still comes back. Who
-// does not take his answer is not heard meanwhile (tls.h). Once the client is lost, what the protocol still says is read and
-// dropped until it closes: it must find an open socket.
-// Reading during a blocked write could start a key update, after which GnuTLS 3.7 sends the data of
-// that write twice.
+// A half-close is preserved: the client's EOF is passed on, and the reply still goes back. After
+// the client is lost, the protocol's output is read and dropped until it closes, because it must
+// find an open socket.
+//
+// The client is not read while a write to it is blocked (tls.h). Reading could start a key update,
+// after which GnuTLS 3.7 sends the data of that write twice.
 #include "edge/tunnel.h"
 
 #include <errno.h>
@@ -28,7 +29,7 @@ static void let_go(struct held *held)
     *held = (struct held){0};
 }
 
-// The protocol has closed its end, or reads no more.
+// Stops relaying to the protocol, which then reads EOF.
 static void end_up(struct tunnel *tunnel)
 {
     let_go(&tunnel->up);
@@ -36,7 +37,7 @@ static void end_up(struct tunnel *tunnel)
     shutdown(tunnel->fd[TUNNEL_INNER], SHUT_WR);
 }
 
-// Whoever watches the client's socket learns of it, too (hangup.h).
+// The shutdown also notifies the code that watches the client's socket (hangup.h).
 static void lose_client(struct tunnel *tunnel)
 {
     tunnel->broken = true;
@@ -50,7 +51,7 @@ static bool is_later(int error)
     return error == EAGAIN || error == EINTR;
 }
 
-// Returns how much was sent; -1: the other end is gone.
+// Returns the number of bytes sent, or -1 if the other end is gone.
 static ssize_t send_up(struct tunnel *tunnel, const uint8_t *data, size_t length)
 {
     ssize_t sent = send(tunnel->fd[TUNNEL_INNER], data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -80,10 +81,10 @@ static void carry_up(struct tunnel *tunnel, uint8_t *scratch)
 {
     ssize_t got = tls_read(tunnel->tls, scratch, TLS_RECORD_MAX);
 
-    // Who ends without saying so in TLS may still read. If not, a write will tell.
+    // A client that closes without close_notify may still be reading. If not, a write will fail.
     if (got == 0 || (got < 0 && errno == ECONNRESET)) {
         end_up(tunnel);
-        shutdown(tunnel->fd[TUNNEL_WIRE], SHUT_RD); // for whoever watches the socket (hangup.h)
+        shutdown(tunnel->fd[TUNNEL_WIRE], SHUT_RD); // lets hangup.h notice it
     } else if (got < 0) {
         if (!is_later(errno))
             lose_client(tunnel);
@@ -149,7 +150,8 @@ uint32_t tunnel_waits_for(const struct tunnel *tunnel, enum tunnel_end end)
     return (reads ? EPOLLIN : 0u) | (tunnel->up.data != NULL ? EPOLLOUT : 0u);
 }
 
-// An end that was closed or reset counts as readable and writable: the attempt tells what it is.
+// After a hangup or an error, an end counts as readable and writable: the attempt reveals its
+// state.
 void tunnel_carry(struct tunnel *tunnel, enum tunnel_end end, uint32_t events, uint8_t *scratch)
 {
     uint32_t waits_for = tunnel_waits_for(tunnel, end);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// One connection under TLS, seen from the middle: what a client sends goes on in clear through a local socket, whose other
-// end the protocol reads and writes as if it were the client's, and what comes back goes to the client. One record at most
-// is held each way, so who is not read is not read from. Nothing here waits or knows the time.
+// Relays one TLS connection. The client's data is decrypted and sent through a local socket pair,
+// whose other end the protocol uses as if it were the client's socket. Replies take the reverse
+// path. At most one record is buffered in each direction, so a slow receiver stops the reading from
+// its sender. Nothing here blocks or uses a clock.
 #pragma once
 
 #include <stdbool.h>
@@ -12,28 +13,29 @@
 
 enum tunnel_end { TUNNEL_WIRE, TUNNEL_INNER, TUNNEL_ENDS };
 
-// What one end has sent and the other has no room for yet.
+// Data from one end that the other end cannot accept yet.
 struct held {
     uint8_t *data; // NULL: nothing
     size_t length;
     size_t done;
 };
 
-// Zeroed, with its descriptors and after the handshake, it is ready. All of it belongs to one thread.
+// Zero it, then set the descriptors and `tls`, whose handshake must be complete. A tunnel belongs
+// to one thread.
 struct tunnel {
     struct tls *tls;
     int fd[TUNNEL_ENDS];
     struct held up;   // for the protocol
     struct held down; // for the client
     bool up_ended;    // nothing more goes to the protocol
-    bool down_ended;  // nothing more comes from it
-    bool broken;      // the client cannot be heard nor told any more
-    bool over;        // all is said: both descriptors may be closed
+    bool down_ended;  // nothing more comes from the protocol
+    bool broken;      // the client's connection has failed in both directions
+    bool over;        // the tunnel is finished: both descriptors may be closed
 };
 
-// For what a descriptor is to be polled: EPOLLIN, EPOLLOUT, both or none.
+// Returns the events to poll for on one end: EPOLLIN, EPOLLOUT, both or none.
 uint32_t tunnel_waits_for(const struct tunnel *tunnel, enum tunnel_end end);
-// Carries on after one end was polled with that outcome. `scratch` has room for TLS_RECORD_MAX bytes.
+// Relays data after polling one end returned `events`. `scratch` must hold TLS_RECORD_MAX bytes.
 void tunnel_carry(struct tunnel *tunnel, enum tunnel_end end, uint32_t events, uint8_t *scratch);
-// Frees what is held and the TLS session. The descriptors stay the caller's.
+// Frees the buffered data and the TLS session. The caller still owns the descriptors.
 void tunnel_deinit(struct tunnel *tunnel);

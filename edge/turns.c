@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A list that only grows, so that it is read without a lock.
+// The list only grows, so it can be read without a lock.
 #include "edge/turns.h"
 
 #include <stdlib.h>

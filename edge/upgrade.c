@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A silent member blocks the switch even if it knew the format when it last reported: it may have gone back since.
+// A silent member blocks the switch even if it knew the format at its last report, because it may
+// have been downgraded since.
 #include "edge/upgrade.h"
 
 #include <inttypes.h>
@@ -8,7 +9,7 @@
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS };
 
-// Returns false, for the callers that refuse something.
+// Formats `text`. Always returns false, so that a caller that refuses can return its result.
 static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -22,7 +23,7 @@ static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
     return false;
 }
 
-// ---- Whether a switch is possible ----------------------------------------------------------------
+// ---- Whether a switch is possible ---------------------------------------------------------------
 
 static bool is_left_out(const struct format_wish *wish, uint16_t node)
 {
@@ -58,7 +59,8 @@ static bool is_able(const struct node_status *status, const struct member_status
                    format);
     if (member->likeness == LIKENESS_DIFFERENT)
         return say(why, "node %u has a different state than node %u", node, (unsigned)status->node);
-    // An empty cluster does not wait for the comparison, because the first write would come first.
+    // An empty cluster does not wait for the comparison, because the first write would arrive
+    // sooner.
     if (member->likeness == LIKENESS_UNKNOWN && status->zxid != 0)
         return say(why, "the states of nodes %u and %u are not compared yet: one is catching up",
                    node, (unsigned)status->node);
@@ -77,7 +79,7 @@ bool upgrade_is_possible(const struct node_status *status, const struct format_w
     return true;
 }
 
-// ---- Where an upgrade stands ---------------------------------------------------------------------
+// ---- The state of an upgrade --------------------------------------------------------------------
 
 static bool has_older_member(const struct node_status *status, uint32_t format)
 {
@@ -89,7 +91,8 @@ static bool has_older_member(const struct node_status *status, uint32_t format)
     return false;
 }
 
-// The member that agrees last to a switch that no operator has asked for. UINT64_MAX in *wait_ms: it never does.
+// Returns the member that is last to agree to an automatic switch. *wait_ms is the time until it
+// does; UINT64_MAX: never.
 static uint16_t find_slowest(const struct node_status *status, uint32_t format, uint64_t *wait_ms)
 {
     uint16_t slowest = 0;
@@ -152,7 +155,7 @@ void upgrade_describe(const struct node_status *status, uint32_t frozen, struct 
     }
     upgrade->next = wish.format;
     uint16_t slowest = find_slowest(status, wish.format, &wait_ms);
-    // A node that is down is not news about an upgrade that nobody has planned.
+    // If no upgrade is planned, do not report a node that is down as blocking one.
     bool planned = !preview || has_older_member(status, wish.format);
     if (planned && !upgrade_is_possible(status, &wish, why)) {
         upgrade->state = UPGRADE_WAITING;
@@ -165,7 +168,7 @@ void upgrade_describe(const struct node_status *status, uint32_t frozen, struct 
     }
 }
 
-// ---- States that differ --------------------------------------------------------------------------
+// ---- States that differ -------------------------------------------------------------------------
 
 bool upgrade_find_difference(const struct node_status *status, char text[UPGRADE_DETAIL_MAX])
 {

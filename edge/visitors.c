@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A visitor is in the list of its phase. All visitors of a phase have the same timeout, so each list
-// is sorted by deadline. A silent visitor costs its descriptor and a few bytes, and no time.
+// Each connection is in the list of its phase. All connections in a phase have the same timeout, so
+// each list is sorted by deadline. A silent connection costs a descriptor and a few bytes, but no
+// processor time.
 //
-// One epoll reports all sockets. First bytes are cheap, and are handled immediately. Records and
-// handshakes wait in two queues. So every connection moves one record before any moves a second,
-// and a turn has one handshake at most, however many are waiting.
+// One epoll reports all sockets. First bytes are cheap and are handled immediately. TLS records and
+// handshakes wait in two queues. So every connection relays one record before any relays a second,
+// and an iteration does at most one handshake, however many are waiting.
 #include "edge/visitors.h"
 
 #include <errno.h>
@@ -27,7 +28,7 @@ enum {
     TURN_EVENTS = 1024,    // far more than TURN_RECORDS, so that first bytes overtake records
     TURN_RECORDS = 64,
     TURN_HANDSHAKES = 1, // each takes half a millisecond or more
-    SHAKING_MAX = 4000,  // above, the oldest handshake is given up
+    SHAKING_MAX = 4000,  // beyond this, the oldest handshake is aborted
     PARTIAL_MS = 250,    // without the whole first line, a protocol may choose a worse thread
     REFUSED_MS = 250,
     LINGERING_MS = 1000,
@@ -37,24 +38,24 @@ enum {
 
 static const uint64_t ns_per_ms = 1000000;
 
-// The first three wait for first bytes.
+// In the first three phases, a connection waits for its first bytes.
 enum phase {
-    SILENT,    // too few bytes to tell the protocol
-    PARTIAL,   // the protocol is known, and wants the rest of the first line
-    REFUSED,   // there is no room for it; its first bytes decide how it is answered
-    LINGERING, // refused and answered. An immediate close would reset it, and lose the answer
+    SILENT,    // too few bytes to identify the protocol
+    PARTIAL,   // the protocol is known, and needs the rest of the first line
+    REFUSED,   // over a limit; its first bytes decide which protocol sends the refusal
+    LINGERING, // the refusal was sent; closing immediately would reset it and lose the refusal
     SHAKING,
-    CARRIED, // the other end of its tunnel is a visitor of its own, or belongs to a protocol
+    CARRIED, // relayed; the tunnel's other end is another door connection, or belongs to a protocol
     LEAVING, // that end is closed, and the client has not read everything
     PHASES,
 };
 
-// One socket of a visitor.
+// One socket of a connection.
 struct end {
     struct visitor *visitor;
-    bool enrolled;         // in the epoll
+    bool enrolled;         // in the epoll set
     uint32_t armed;        // events that it waits for
-    uint32_t ready;        // events that have come; not 0: it is in a queue
+    uint32_t ready;        // events that have occurred; if not 0, it is in a queue
     TAILQ_ENTRY(end) link; // in that queue
 };
 
@@ -63,11 +64,11 @@ struct visitor {
     enum phase phase;
     uint64_t since_ns;    // when the phase began
     enum error refusal;   // OK: it was admitted
-    bool counted;         // in the admission, and closing it must count it out
-    struct tunnel tunnel; // without TLS, only the descriptor of the wire is used
+    bool counted;         // counted by the admission, so closing it must call admission_leave
+    struct tunnel tunnel; // without TLS, only fd[TUNNEL_WIRE] is used
     struct end ends[TUNNEL_ENDS];
     struct client_address address;
-    char *subject; // of its certificate; owned; NULL: none
+    char *subject; // of the client's certificate; owned; NULL: none
 };
 
 TAILQ_HEAD(queue, end);
@@ -129,8 +130,9 @@ static struct queue *queue_of(struct visitors *visitors, const struct visitor *v
     return visitor->phase == SHAKING ? &visitors->handshakes : &visitors->records;
 }
 
-// The first call for a socket returns false, with errno, if the kernel is out of memory or at
-// fs.epoll.max_user_watches. The node continues. No test: it needs a kernel at that limit.
+// Adds the socket to the epoll set, or changes its events. Adding returns false, with errno, if the
+// kernel is out of memory or at fs.epoll.max_user_watches; the node continues. Untested, because it
+// needs a kernel at that limit.
 static bool enrol(struct visitors *visitors, struct visitor *visitor, enum tunnel_end which,
                   uint32_t events)
 {
@@ -143,7 +145,7 @@ static bool enrol(struct visitors *visitors, struct visitor *visitor, enum tunne
     return end->enrolled;
 }
 
-// Arms the socket for one event. Returns as enrol.
+// Arms the socket for one event. Returns the same as `enrol`.
 static bool watch(struct visitors *visitors, struct visitor *visitor, enum tunnel_end which,
                   uint32_t events)
 {
@@ -153,7 +155,7 @@ static bool watch(struct visitors *visitors, struct visitor *visitor, enum tunne
     return enrol(visitors, visitor, which, events | EPOLLONESHOT);
 }
 
-// Frees the visitor, and leaves its sockets open.
+// Frees the connection's state, but leaves its sockets open.
 static void forget(struct visitors *visitors, struct visitor *visitor)
 {
     for (int which = 0; which < TUNNEL_ENDS; which++) {
@@ -188,7 +190,7 @@ struct verdict {
     int first; // protocol.h
 };
 
-// The bytes stay in the socket.
+// Classifies the connection by its first bytes, which stay in the socket.
 static struct verdict judge(const struct visitors *visitors, const struct visitor *visitor)
 {
     const struct protocol *protocol = visitors->settings->protocols;
@@ -231,8 +233,8 @@ static void decide(struct visitors *visitors, struct visitor *visitor, struct ve
     }
 }
 
-// Decides if the bytes are enough, or if no more can come. The event is edge-triggered, because
-// the bytes stay unread.
+// Calls `decide` if there are enough bytes, or if no more can arrive. The event is edge-triggered,
+// because the bytes stay unread.
 static void look_at(struct visitors *visitors, struct visitor *visitor, bool ended)
 {
     struct verdict verdict = judge(visitors, visitor);
@@ -301,8 +303,8 @@ static void fail_handshake(struct visitors *visitors, struct visitor *visitor, c
     dismiss(visitors, visitor);
 }
 
-// Returns the protocol's end of a local pair, or -1 with errno. The pair buffers as few unread
-// bytes as the client's own socket (door.c).
+// Returns the protocol's end of a new local socket pair, or -1 with errno. Like the client's own
+// socket (door.c), the pair buffers only a few unread bytes.
 static int open_tunnel(struct visitors *visitors, struct visitor *visitor)
 {
     int pair[2], bytes = BUDGET_SMALL_BYTES;
@@ -318,7 +320,8 @@ static int open_tunnel(struct visitors *visitors, struct visitor *visitor)
     return -1;
 }
 
-// The other end of the tunnel becomes a visitor of its own, and takes over the admission.
+// After the handshake, the tunnel's other end becomes a door connection of its own, and takes over
+// the count in the admission.
 static void let_in(struct visitors *visitors, struct visitor *visitor)
 {
     struct client_address address = visitor->address;
@@ -365,16 +368,16 @@ static void carry(struct visitors *visitors, struct visitor *visitor, enum tunne
         if (!visitor->counted)
             admission_keep(visitors->lobby->admission, &visitor->address.any);
         visitor->counted = true;
-        change_phase(visitors, visitor, LEAVING); // each step starts the timeout again
+        change_phase(visitors, visitor, LEAVING); // any progress restarts the timeout
     }
     for (enum tunnel_end each = 0; each < TUNNEL_ENDS; each++)
         watch(visitors, visitor, each, tunnel_waits_for(tunnel, each));
 }
 
-// ---- A turn ------------------------------------------------------------------------------------
+// ---- One iteration -----------------------------------------------------------------------------
 
-// An event frees no visitor but its own, which then has only one socket. So no later event of the
-// array names a visitor that was freed.
+// An event can free only its own connection, which then has only one socket. So no later event in
+// the array refers to a freed connection.
 static void take_events(struct visitors *visitors)
 {
     struct epoll_event events[TURN_EVENTS];
@@ -412,8 +415,8 @@ static void serve_queue(struct visitors *visitors, struct queue *queue, int most
     }
 }
 
-// Time alone gives a connection to no protocol. One more look at the bytes decides, because they
-// may have come while this thread was stopped.
+// A timeout alone never passes a connection to a protocol. Check its bytes once more, because they
+// may have arrived while this thread was stopped.
 static void stop_waiting(struct visitors *visitors, struct visitor *visitor)
 {
     struct verdict verdict = judge(visitors, visitor);
@@ -426,7 +429,7 @@ static void stop_waiting(struct visitors *visitors, struct visitor *visitor)
     dismiss(visitors, visitor);
 }
 
-// The visitor leaves its phase.
+// Always removes the connection from its current phase.
 static void time_out(struct visitors *visitors, struct visitor *visitor)
 {
     if (visitor->phase <= REFUSED)
@@ -437,7 +440,7 @@ static void time_out(struct visitors *visitors, struct visitor *visitor)
         dismiss(visitors, visitor);
 }
 
-// When the oldest visitor of the phase times out; UINT64_MAX: never.
+// Returns when the oldest connection of the phase times out; UINT64_MAX: never.
 static uint64_t deadline_ns(const struct visitors *visitors, enum phase phase)
 {
     const struct visitor *visitor = oldest(visitors, phase);
