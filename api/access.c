@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// On the way of most requests this is a comparison of the credential and a walk over some grants: the state is opened only
-// for who is new, or refused.
+// For most requests, the check only compares the credential with the previous one and scans a few
+// grants. It opens a view only for a new credential, or before a refusal.
 #include "api/access.h"
 
 #include <arpa/inet.h>
@@ -15,7 +15,7 @@
 
 enum { SHOWN_BYTES = 200 };
 
-// What he shows: Authorization, else the cookie of a browser.
+// Returns the client's credential: the Authorization header, or else a browser's cookie.
 static const char *shown_by(const struct request *request)
 {
     const char *authorization = request->headers.value[HEADER_AUTHORIZATION];
@@ -30,7 +30,7 @@ static const struct principal *principal_of(const struct request *request)
     return &request->asker.principal;
 }
 
-// What the connection holds may be of an earlier request.
+// The user cached on the connection may belong to an earlier request.
 const struct principal *access_principal(const struct request *request)
 {
     return asker_is(&request->asker, request->service->entry, shown_by(request))
@@ -49,9 +49,9 @@ bool access_is_admin(const struct request *request)
     return access_level(request, "/", 1) == LEVEL_ADMIN;
 }
 
-// ---- Refusals ------------------------------------------------------------------------------------
+// ---- Refusals -----------------------------------------------------------------------------------
 
-// The port is published for the node's own machine, and the client comes from another one.
+// Refuses a client on another machine when the port is published only for the node's own machine.
 static enum error refuse_neighbour(const struct request *request, struct problem *problem)
 {
     char address[INET6_ADDRSTRLEN];
@@ -119,7 +119,7 @@ enum error access_refuse(const struct request *request, const char *path, size_t
                        verb_of(has), shown, path, verb_of(needed), granted, because.path);
 }
 
-// ---- What a route needs --------------------------------------------------------------------------
+// ---- What a route needs -------------------------------------------------------------------------
 
 static enum error check_read(const struct request *request, struct problem *problem)
 {
@@ -138,7 +138,7 @@ static enum error check_read(const struct request *request, struct problem *prob
     return ERROR_OK;
 }
 
-// He may delete the top, but not all below it.
+// Refuses a recursive delete when the user may write the top znode, but not all its descendants.
 static enum error refuse_tree(const struct request *request, struct problem *problem)
 {
     const struct principal *principal = principal_of(request);
@@ -158,7 +158,7 @@ static enum error refuse_tree(const struct request *request, struct problem *pro
                        principal->name, shown, path, level_name(has), granted, because.path);
 }
 
-// The same question as when the operation is executed.
+// Makes the same check as the execution of the operation.
 static enum error check_write(const struct request *request, struct problem *problem)
 {
     const struct query *query = &request->query;
@@ -196,7 +196,7 @@ static bool is_forwarded(const struct headers *headers)
            headers->count[HEADER_VIA] > 0;
 }
 
-// A proxy on this machine makes all the world local.
+// A proxy on this machine makes every remote client look local.
 static enum error refuse_forwarded(const struct request *request, struct problem *problem)
 {
     const struct entry_policy *entry = request->service->entry;
@@ -211,7 +211,8 @@ static enum error refuse_forwarded(const struct request *request, struct problem
         "with --access open if everybody whom the proxy lets through may write");
 }
 
-// A browser shows a certificate by itself, as it does a cookie, but to whatever page asks.
+// A browser sends its client certificate automatically, like a cookie, but does so for the pages of
+// any site.
 static enum error refuse_another_site(const struct request *request, struct problem *problem)
 {
     const struct asker *asker = &request->asker;
@@ -266,7 +267,7 @@ static enum error check_needs(struct request *request, struct problem *problem)
     return error;
 }
 
-// ---- On the way ----------------------------------------------------------------------------------
+// ---- Checking a request -------------------------------------------------------------------------
 
 static bool is_address_of_network(const char *host)
 {
@@ -276,8 +277,9 @@ static bool is_address_of_network(const char *host)
            (inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1);
 }
 
-// Not every proxy says that it is one. But a client that comes over the loopback interface and asks for an address of the
-// network has been passed on. It is let in, because it may be a container of this machine.
+// Not every proxy identifies itself. But a request that arrives over loopback and has a network
+// address in Host has been forwarded. It is admitted with a warning, because it may come from a
+// container on this machine.
 static void warn_of_proxy(struct request *request)
 {
     const struct entry_policy *entry = request->service->entry;
@@ -324,7 +326,7 @@ static enum error look(struct request *request, struct problem *problem)
     if (!atomic_load(&request->service->open))
         return identify(request, NULL, problem);
     if (shown_by(request) == NULL && cookie_read(request, problem) != ERROR_OK)
-        return problem->error; // its name was not known before the node served
+        return problem->error; // the cookie's name is unknown until api_open
     enum error error = live_acquire(live, &view);
     if (error != ERROR_OK)
         return problem->error = error;
@@ -333,7 +335,7 @@ static enum error look(struct request *request, struct problem *problem)
     return error;
 }
 
-// He may have been looked up before the change that execution knew of.
+// The cached user may be older than the change of rights that made the command fail.
 void access_explain(struct request *request, struct problem *problem)
 {
     const char *path = problem->path;
@@ -373,7 +375,7 @@ static enum error postpone(struct request *request, struct problem *problem)
     return ERROR_OK;
 }
 
-// A limit must not cost a session or a lock, nor keep them longer than they are wanted.
+// The rate limit must not make a client lose a session or lock, or keep it from releasing one.
 static bool is_paced(const struct route *route)
 {
     bool place = strncmp(route->pattern, "/v1/locks/", 10) == 0 ||
@@ -392,8 +394,8 @@ static bool is_in_time(const struct request *request)
                       principal->requests_per_s);
 }
 
-// Counts a request that he may make, once. Who is refused is looked up again: his limit may be another one by now. Errors:
-// RATE_LIMITED, and as access_check.
+// Counts a permitted request against the user's rate limit, once. Before refusing, looks the user
+// up again, because the limit may have changed. Errors: as for access_admit.
 static enum error keep_pace(struct request *request, struct problem *problem)
 {
     const struct principal *principal = principal_of(request);
@@ -426,7 +428,7 @@ enum error access_check(struct request *request, struct problem *problem)
     return undecided ? postpone(request, problem) : error;
 }
 
-// Reads are decided once more in the view that they look at, writes when they are executed.
+// Reads are checked again in the view that they use, and writes when they are executed.
 bool access_is_settled(const struct request *request)
 {
     enum need needs = request->route->needs;
@@ -458,7 +460,7 @@ enum error access_renew(struct request *request, struct view *view, struct probl
     return error == ERROR_OK && other ? check_needs(request, problem) : error;
 }
 
-// Whether the client is a user in this view, even on a route that needs none.
+// Returns whether the client is a known user in `view`, even if the route needs no user.
 static bool is_known(struct request *request, struct view *view)
 {
     struct problem problem = {0};
@@ -469,7 +471,8 @@ static bool is_known(struct request *request, struct view *view)
     return find(request, view, &problem) == ERROR_OK && request->asker.found;
 }
 
-// A session that this node does not know is not kept alive here anyway.
+// Returns true for a session that this node does not know, because the backend will not keep it
+// alive anyway.
 bool access_may_keep_alive(struct request *request)
 {
     struct live *live = request->service->live;

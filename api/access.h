@@ -1,40 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether who asks may: the column `needs` of the table of routes, on the way of a request from its head to the state.
+// Access control for HTTP requests: enforces the `needs` column of the route table.
 //
-// A refusal comes before the body is read and before the tree is looked at, so it does not tell what exists. What this node
-// knows of users may be older than what others know: who shows a credential is refused only behind a read barrier, and then a small
-// body has been read. Writes are decided once more when they are executed.
+// A request is refused before its body is read and before any znode is looked up, so a refusal does
+// not reveal what exists. This node's copy of the users may be older than that of other nodes. A
+// client that sends a credential is therefore refused only after a read barrier, by which time a
+// small body has been read. Writes are checked again when they are executed.
 #pragma once
 
 #include "api/request.h"
 
 enum {
     ACCESS_BODY_MAX = 64 << 10
-}; // read for whom this node does not know yet, or knows to have too little
+}; // The largest body that is read while the decision about its user is postponed.
 
-// From the head alone. Errors: UNAUTHENTICATED, NO_AUTH, CORRUPT, STARTING.
+// Checks access from the request head alone. If this node cannot decide yet, sets `postponed` and
+// returns OK. Errors: UNAUTHENTICATED, NO_AUTH, CROSS_ORIGIN, RATE_LIMITED, CORRUPT.
 enum error access_check(struct request *request, struct problem *problem);
-// Whether the handler may run on what the head has decided. If not, access_admit comes first.
+// Returns whether the result of access_check is enough to run the handler. If not, call
+// access_admit first.
 bool access_is_settled(const struct request *request);
-// Looks the user up again and decides. Errors: as above, and RATE_LIMITED.
+// Looks the user up again and checks access. Errors: as for access_check, and STARTING.
 enum error access_admit(struct request *request, struct problem *problem);
-// Whether this error is a refusal that newer rights could overturn, which other nodes may know of.
+// Returns whether `error` is a refusal that might be wrong, because other nodes may know of newer
+// rights.
 bool access_is_in_doubt(const struct request *request, enum error error);
-// Whether it still holds in this view, which then reads for who asks. Errors: as above.
+// Checks that the request is still allowed in `view`, and makes the view apply the user's rights.
+// Errors: UNAUTHENTICATED, NO_AUTH, CROSS_ORIGIN, CORRUPT.
 enum error access_renew(struct request *request, struct view *view, struct problem *problem);
-// Who asks; NULL if nobody has found that out, or he has shown a wrong credential.
+// Returns the request's user, or NULL if it has not been identified or the credential is wrong.
 const struct principal *access_principal(const struct request *request);
-// Whether the request may keep its session alive. A credential is of no use to another user, or to
-// one whose token has ended.
+// Returns whether the request may keep its session alive. A session credential is useless to
+// another user, and to a user whose token is no longer valid.
 bool access_may_keep_alive(struct request *request);
 
-// For handlers.
+// Returns the user's level of access to `path`. For handlers.
 enum level access_level(const struct request *request, const char *path, size_t length);
-// Fills in a problem that says what he may there and what he would need, and returns its error: NO_AUTH, or UNAUTHENTICATED
-// if he has shown no credential. The path is borrowed.
+// Fills in a problem that names the level that the user has on `path` and the level needed. Returns
+// its error: NO_AUTH, or UNAUTHENTICATED if the client sent no credential. `path` is borrowed.
 enum error access_refuse(const struct request *request, const char *path, size_t length,
                          enum level needed, struct problem *problem);
-// Makes a refusal that execution has found as telling as those of this file; leaves all else.
+// Adds the details of access_refuse to a refusal that came from executing a command. Leaves other
+// problems unchanged.
 void access_explain(struct request *request, struct problem *problem);
-// Whether he has admin on /.
+// Returns whether the user has admin on /.
 bool access_is_admin(const struct request *request);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each refusal names the entry that is wrong.
+// Reads and writes access lists as JSON. Error details quote the invalid entry.
 #include "api/acl_json.h"
 
 #include <string.h>
 
 enum {
-    ENTRIES_MAX = 256, // more do not fit into a list
+    ENTRIES_MAX = 256, // more entries do not fit into a list
     SHOWN_BYTES = 100,
 };
 

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// An access list as JSON: an array of texts, "scheme:id:permissions" each (storage/state/acl.h).
+// An access list as JSON: an array of strings of the form "scheme:id:permissions"
+// (storage/state/acl.h).
 #pragma once
 
 #include "api/json_reader.h"
 #include "api/json_writer.h"
 #include "storage/state/acl.h"
 
-// Reads the optional member "acl". `asker` is who "auth" stands for. *acl points into `list`, or is empty. Errors: BAD_JSON, INVALID_ACL.
+// Reads the optional member "acl". The scheme "auth" stands for the user `asker`. *acl points into
+// `list`, or is empty. Errors: BAD_JSON, INVALID_ACL.
 enum error acl_json_read(struct json_object *object, const char *where,
                          const struct principal *asker, struct buffer *list, struct acl *acl,
                          enum json_presence *presence, struct problem *problem);
-// Writes that member. Without `plain` the digests in it are not shown.
+// Writes the member "acl". Password digests are hidden unless `plain` is set.
 void acl_json_write(struct json_writer *json, struct acl acl, bool plain);

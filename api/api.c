@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Puts the parts together and takes them apart in the opposite order.
+// Starts the parts of the API, and stops them in reverse order.
 #include "api/api.h"
 
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The REST interface of a node. It knows HTTP, JSON and the contract in openapi/;
-// it reads the live state itself and hands every mutation, encoded, to the backend port that the
-// server plugs in. Nothing here waits: a request whose answer is not there yet is parked.
+// The REST interface of a node: HTTP, JSON and the contract in openapi/. It reads the database
+// directly. It encodes every mutation as a command and passes it to the backend port, which the
+// server provides. Nothing here blocks: a request that has to wait is parked.
 #pragma once
 
 #include <stdint.h>
@@ -13,60 +13,63 @@
 #include "edge/protocol.h"
 #include "storage/state/live.h"
 
-// What all protocols share has limits of its own (edge/lobby.h). Every limit is an option of the daemon (server/options.c has names, defaults and bounds).
+// Limits of the HTTP API. Those that all protocols share are in edge/lobby.h. Each limit is an
+// option of the daemon; server/options.c has the names, defaults and bounds.
 struct api_limits {
     uint32_t workers;                // HTTP threads, >= 2
     uint32_t stream_workers;         // HTTP threads for streams and long polls, >= 1
-    uint32_t url_bytes;              // above: 414
-    uint32_t header_bytes;           // of the whole head; above: 431
-    uint32_t body_bytes;             // above: 413
-    uint32_t json_depth;             // above: 400
-    uint32_t multi_ops;              // above: 400
-    uint32_t transaction_nodes;      // that one transaction changes (node_work); above: 422
-    uint64_t container_retention_ms; // of a container without children
+    uint32_t url_bytes;              // a longer URL gets 414
+    uint32_t header_bytes;           // a larger request head gets 431
+    uint32_t body_bytes;             // a larger body gets 413
+    uint32_t json_depth;             // deeper nesting gets 400
+    uint32_t multi_ops;              // more operations in a transaction get 400
+    uint32_t transaction_nodes;      // znodes changed per transaction (node_work); more get 422
+    uint64_t container_retention_ms; // how long a container without children is kept
     uint32_t list_items;             // largest page; a greater ?limit= is 400
-    uint32_t page_bytes;             // a page is cut behind the item that passes this
+    uint32_t page_bytes;             // a page ends after the item that exceeds this size
     uint64_t request_timeout_ms; // from the first byte of a request to its last; then 408 or close
-    uint64_t idle_timeout_ms;    // a connection without a request is closed
-    uint64_t wait_default_ms;    // without Prefer: wait
-    uint64_t wait_max_ms;        // bound of Prefer: wait
-    uint64_t key_retention_ms;   // Idempotency-Key outcomes
-    uint32_t key_capacity;       // ... and how many
-    uint64_t slow_request_ms;    // one that takes longer is logged; 0: never
+    uint64_t idle_timeout_ms;    // closes a connection that sends no request for this long
+    uint64_t wait_default_ms;    // timeout of a request without Prefer: wait
+    uint64_t wait_max_ms;        // upper limit for Prefer: wait
+    uint64_t key_retention_ms;   // how long Idempotency-Key outcomes are stored
+    uint32_t key_capacity;       // how many such outcomes are stored
+    uint64_t slow_request_ms;    // slower requests are logged; 0: none are
 };
 
-// What people who come with a browser get at /console/.
+// What /console/ serves to browsers.
 enum console_mode {
     CONSOLE_ON,
     CONSOLE_OFF,
-    CONSOLE_READ_ONLY, // shows everything and offers no change; what the API allows stays the same
+    CONSOLE_READ_ONLY, // shows everything but offers no changes; does not restrict the API
 };
 
 struct api_options {
     const struct entry_policy *entry; // borrowed
-    // NULL-terminated: names that an open node accepts in Host, beside IP literals and localhost. A
-    // closed node accepts any.
+    // NULL-terminated: the names that an open node accepts in Host, besides IP literals and
+    // localhost. A closed node accepts any name.
     const char *const *allowed_hosts;
-    const char *const *allowed_origins; // NULL-terminated: origins whose pages may write; none in
-                                        // the default configuration
-    bool needs_tls;                     // for requests from other machines
+    // NULL-terminated: the origins whose pages may write. Empty by default.
+    const char *const *allowed_origins;
+    bool needs_tls; // requests from other machines must use TLS
     enum console_mode console;
     struct api_limits limits;
 };
 
 struct api;
 
-// Starts the workers. They answer requests about the node itself (/livez, /readyz, /v1/cluster, ...).
-// Requests that need the state get 503 `starting` until api_open. Backend and lobby must outlive the
-// api. Errors: IO.
+// Starts the workers, which immediately answer requests about the node itself (/livez, /readyz,
+// /v1/cluster, ...). Requests that need the state wait for api_open, and get 503 `starting` at
+// their deadline. `backend` and `lobby` must outlive the api. Errors: IO.
 enum error api_start(const struct api_options *options, const struct backend *backend,
                      struct lobby *lobby, struct api **api, struct failure *failure);
-// Serves everything from now on; what came before is woken by the hub, which is to be opened next. `live` is what reads
-// look at and must outlive the api; the status must tell the cluster. Once.
+// Starts to serve all requests. Open the hub next: that wakes the requests that arrived earlier.
+// Reads use `live`, which must outlive the api. The backend's status must already contain the
+// cluster's ID. Call this once.
 void api_open(struct api *api, struct live *live);
-// HTTP, for the door. It takes any connection, so it must be the door's last protocol.
+// Returns the HTTP protocol for the door. It accepts any connection, so it must be the door's last
+// protocol.
 struct protocol api_protocol(struct api *api);
 // Answers the requests in flight, closes the connections and frees everything. The backend must
-// complete parked requests meanwhile. Requires that the lobby is draining and the door is closed.
-// NULL is allowed.
+// keep completing parked requests until this returns. The frontend must be draining and the door
+// closed. NULL is allowed.
 void api_stop(struct api *api);

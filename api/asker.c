@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A token is looked up by its hash, which nobody can steer, and whatever is wrong with a credential is answered alike: so
-// neither time nor words tell how near a guess was.
+// A token is looked up by its hash, which an attacker cannot control, and an unknown token gets the
+// same reply as a wrong user name. So neither the timing nor the message reveals how close a guess
+// was.
 #include "api/asker.h"
 
 #include <gnutls/gnutls.h>
@@ -12,9 +13,9 @@
 
 enum { CREDENTIAL_BYTES_MAX = USER_NAME_MAX + 1 + TOKEN_TEXT_MAX };
 
-// What Authorization says.
+// The parsed Authorization header.
 struct shown {
-    const char *name; // of Basic; NULL: any
+    const char *name; // the user name of Basic; NULL matches any user
     size_t name_length;
     const char *token;
     size_t token_length;
@@ -34,7 +35,7 @@ bool asker_is(const struct asker *asker, const struct entry_policy *entry,
 {
     size_t length = authorization != NULL ? strlen(authorization) : 0;
 
-    // Nobody looks again when a write of root is executed.
+    // A root token is not checked again when a write is executed, so check here that it is current.
     if (asker->principal.who.kind == WHO_ROOT &&
         asker->root_generation != root_token_generation(entry->root))
         return false;
@@ -43,7 +44,7 @@ bool asker_is(const struct asker *asker, const struct entry_policy *entry,
            (length == 0 || gnutls_memcmp(authorization, asker->shown.data, length) == 0);
 }
 
-// ---- The header ----------------------------------------------------------------------------------
+// ---- Parsing Authorization ----------------------------------------------------------------------
 
 static const char *behind_scheme(const char *authorization, const char *scheme)
 {
@@ -101,7 +102,7 @@ void asker_token(const struct asker *asker, struct buffer *into)
     explicit_bzero(shown.decoded, sizeof shown.decoded);
 }
 
-// ---- Who it is -----------------------------------------------------------------------------------
+// ---- Identifying the user -----------------------------------------------------------------------
 
 static void become(struct asker *asker, enum who_kind kind, const char *name)
 {
@@ -193,7 +194,8 @@ static enum error find_holder(struct asker *asker, const struct entry_policy *en
     return error;
 }
 
-// NOT_FOUND: no user has this certificate. The whole subject counts, never a part of it.
+// Finds the user whose subject equals the whole subject of the certificate. Returns NOT_FOUND if
+// there is none.
 static enum error find_certified(struct asker *asker, struct view *view)
 {
     struct user user;
@@ -207,7 +209,8 @@ static enum error find_certified(struct asker *asker, struct view *view)
     return look_up(asker, &(struct who){.kind = WHO_USER, .user = user.id}, view);
 }
 
-// Who shows nothing is let in where nobody else can come, and else he is the user `anonymous`, if there is one.
+// Identifies a client without a credential. If the node is open to it, the client is admitted.
+// Otherwise it is the user `anonymous`, if that exists.
 static enum error find_stranger(struct asker *asker, struct view *view, struct problem *problem)
 {
     struct user user;
@@ -268,7 +271,7 @@ enum error asker_find(struct asker *asker, const struct entry_policy *entry,
     return error;
 }
 
-// ---- Whether he still is -------------------------------------------------------------------------
+// ---- Revalidating the user ----------------------------------------------------------------------
 
 static enum error ended(struct asker *asker, struct problem *problem)
 {
@@ -308,7 +311,7 @@ enum error asker_renew(struct asker *asker, const struct entry_policy *entry, st
     if (!depends)
         return ERROR_OK;
     if (!asker->made)
-        return ended(asker, problem); // as was found before
+        return ended(asker, problem); // an earlier check has already failed
     if (who.kind == WHO_ROOT)
         return renew_root(asker, entry, problem);
     if (asker->as_of == view_position(view)->access_zxid)

@@ -1,41 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who asks over a connection. What the last credential was found to be is kept for the next request, as long as that shows
-// the same one: then nothing is hashed and nothing is looked up.
+// The authentication of a connection. It caches the user of the last credential, so a further
+// request with the same credential needs no hashing and no lookup.
 #pragma once
 
 #include "api/problem.h"
 #include "edge/entry.h"
 #include "storage/state/access.h"
 
-// A zeroed one is ready.
+// A zeroed struct is ready for use.
 struct asker {
     struct principal principal;
-    bool
-        found; // false: nobody, as who shows no credential to a closed node that has no user `anonymous`
-    bool silent;   // there was no Authorization
-    bool stranger; // nor is the subject of his certificate some user's
-    bool closed;   // the node needs a token of this client
-    const char *
-        subject; // of that certificate; borrowed for the life of the connection; NULL: he has shown none
-    bool made;                // all of this is true for `shown`
+    // False if the client is no user: for example, it sent no credential to a closed node that has
+    // no user `anonymous`.
+    bool found;
+    bool silent;   // the client sent neither Authorization nor a cookie
+    bool stranger; // `silent`, and no certificate identifies a user either
+    bool closed;   // `silent`, although the node requires a token from this client
+    // The subject of the client's certificate, or NULL if there is none. Borrowed for the life of
+    // the connection.
+    const char *subject;
+    bool made;                // the fields are valid for the credential in `shown`
     struct buffer shown;      // the value of Authorization; owned
-    uint64_t as_of;           // the generation of users and tokens that he was looked up in
-    uint64_t root_generation; // likewise of root tokens
-    uint32_t changes;         // of what he may, since the connection was opened
+    uint64_t as_of;           // the `access_zxid` at which the user was looked up
+    uint64_t root_generation; // the generation of the root token at that time
+    uint32_t changes;         // counts possible changes of the rights on this connection
 };
 
 void asker_deinit(struct asker *asker);
-// Appends the text of the token that he has shown; nothing if there is none.
+// Appends the text of the client's token, if it sent one.
 void asker_token(const struct asker *asker, struct buffer *into);
-// Whether he was found out for this value of Authorization (NULL: there was none). He may have changed since, but for root: what he has
-// shown is still a root token.
+// Returns whether the cached user belongs to this Authorization value (NULL if there is none). The
+// user's rights may have changed since the lookup. For root, true also means that the token is
+// still valid.
 bool asker_is(const struct asker *asker, const struct entry_policy *entry,
               const char *authorization);
-// Finds out who shows this, or only a certificate. `view` is NULL before there is a state. Errors:
-// UNAUTHENTICATED; STARTING (only the state could tell); CORRUPT.
+// Identifies the user by `authorization` or, if that is NULL, by the client's certificate. `view`
+// is NULL while the node is starting. Errors: UNAUTHENTICATED, STARTING (the lookup needs the
+// state), CORRUPT.
 enum error asker_find(struct asker *asker, const struct entry_policy *entry,
                       const char *authorization, const struct client_address *client,
                       struct view *view, struct problem *problem);
-// Looks him up again if users and tokens have changed. Errors: as above.
+// Looks the user up again if users or tokens have changed. Errors: UNAUTHENTICATED, CORRUPT.
 enum error asker_renew(struct asker *asker, const struct entry_policy *entry, struct view *view,
                        struct problem *problem);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A change is what was submitted to the log, whatever came of it, and what operators do beside that.
+// A change is any request that submitted a command, whatever its outcome, or an operator's action
+// that needs no command.
 #include "api/auditing.h"
 
 #include <string.h>
@@ -27,7 +28,7 @@ static bool is_refusal(int status, enum error error)
     return status == 401 || (status == 403 && error != ERROR_QUOTA_EXCEEDED);
 }
 
-// `status`: 0: nobody was told.
+// `status` is 0 if the client got no reply.
 static void note(const struct request *request, int status, enum error error, uint64_t zxid)
 {
     static const struct principal nobody;
@@ -68,8 +69,9 @@ void auditing_replied(const struct request *request)
              reply->has_zxid ? reply->zxid : 0);
 }
 
-// What was submitted has been decided: a request that waits ends behind that. Of what goes without a command, a handover of
-// leadership, nobody knows here what came of it.
+// Audits a change whose client got no reply. A submitted command has its outcome by now, because a
+// parked request ends only after it is completed. The outcome of an action without a command, such
+// as a leadership handover, is unknown here.
 static void note_untold(const struct request *request)
 {
     const struct blob *blob = request->result;

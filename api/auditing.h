@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the audit log is told of requests: changes, and refusals for who asks.
+// Reports requests to the audit log: changes, and refusals by access control.
 #pragma once
 
 #include "api/request.h"
 
-// A reply was made. Thread: any.
+// Audits a request that has its reply. Thread: any.
 void auditing_replied(const struct request *request);
-// The request ends; perhaps its client has left before there was a reply. Thread: any.
+// Audits a request that ends without auditing_replied, for example because its client disconnected.
+// Does nothing for other requests. Thread: any.
 void auditing_ended(const struct request *request);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The console of this build: the files of console/, put into the program by the build.
+// The files of console/, which the build compiles into the program.
 #pragma once
 
 #include <stddef.h>
@@ -7,7 +7,7 @@
 struct console_text {
     const unsigned char *bytes;
     size_t length;
-    const char *etag; // of all files together, with its quotes
+    const char *etag; // covers all files together; includes the quotes
 };
 
 struct console_file {
@@ -16,5 +16,5 @@ struct console_file {
     struct console_text plain, gzip;
 };
 
-extern const struct console_file console_files[]; // the page itself first
+extern const struct console_file console_files[]; // the HTML page comes first
 extern const size_t console_file_count;

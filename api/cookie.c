@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The name has a part of the cluster's: cookies do not tell ports apart, and there may be two on one host.
+// The cookie's name contains the cluster's tag, because browsers share cookies between the ports of
+// a host, and one host may run two clusters.
 #include "api/cookie.h"
 
 #include <inttypes.h>
@@ -19,7 +20,7 @@ static void write_name(const struct request *request, char name[NAME_MAX_BYTES])
              request->service->cluster_tag);
 }
 
-// The value of the cookie in a list such as "a=b; c=d"; NULL: it is not there.
+// Returns the value of the cookie `name` in a list such as "a=b; c=d", or NULL if it is absent.
 static const char *find(const char *cookies, const char *name, size_t *length)
 {
     size_t name_length = strlen(name);
@@ -52,7 +53,7 @@ enum error cookie_read(struct request *request, struct problem *problem)
     const char *token = find(cookies, name, &length);
     if (token == NULL || length == 0 || headers_of_another_site(headers))
         return ERROR_OK;
-    // That an Origin is ours, or was named, guard_request has seen.
+    // If there is an Origin, guard_request has checked that it is this node's or an allowed one.
     if (changes && headers->value[HEADER_ORIGIN] == NULL)
         return problem_set(problem, ERROR_CROSS_ORIGIN,
                            "a change that a cookie permits must say its Origin, as browsers do");

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A token that a browser keeps, since EventSource sends no Authorization. Scripts cannot read the cookie, and pages of other
-// origins cannot use it: whatever a browser sends by itself counts only if it says that it is not for them.
+// A token in a browser's cookie, needed because EventSource cannot send Authorization. Scripts
+// cannot read the cookie. Pages of other origins cannot use it: it is ignored if the request's
+// headers show that it comes from another site.
 #pragma once
 
 #include "api/request.h"
 
-// Makes request->cookie what Authorization would be ("Bearer TOKEN"), or empty. Errors: CROSS_ORIGIN (a change with a cookie
-// and without Origin).
+// Sets request->cookie to the equivalent Authorization value ("Bearer TOKEN"), or clears it if
+// there is no usable cookie. Errors: CROSS_ORIGIN (a mutation with a cookie but without Origin).
 enum error cookie_read(struct request *request, struct problem *problem);
-// Lets the reply set the cookie to this token, or with length 0 delete it.
+// Makes the reply set the cookie to `token`, or delete it if `length` is 0.
 void cookie_write(struct request *request, const char *token, size_t length);

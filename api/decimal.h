@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Integers as text, on the paths where formatting would show in a profile.
+// Formats integers on hot paths, where printf would be too slow.
 #pragma once
 
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 enum { DECIMAL_MAX = 20 }; // digits of UINT64_MAX
 
-// Writes the digits without a NUL and returns the place behind them. Needs DECIMAL_MAX bytes.
+// Writes the digits without a NUL and returns a pointer past them. Needs DECIMAL_MAX bytes.
 static inline char *decimal_put(char *at, uint64_t number)
 {
     char digits[DECIMAL_MAX];
@@ -22,7 +22,7 @@ static inline char *decimal_put(char *at, uint64_t number)
     return at + (sizeof digits - first);
 }
 
-// The same for a signed number; needs one byte more.
+// Like decimal_put, for a signed number. Needs one more byte.
 static inline char *decimal_put_signed(char *at, int64_t number)
 {
     if (number >= 0)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks go from what makes the connection unusable to what only this request got wrong.
+// Errors that make the connection unusable are checked first, then those that affect only this
+// request.
 #include "api/dispatch.h"
 
 #include <inttypes.h>
@@ -116,7 +117,7 @@ static enum error check_body(const struct request *request, const char *method,
     return ERROR_OK;
 }
 
-// What is wrong with the head although the connection can go on.
+// Checks the head for errors that leave the connection usable.
 static enum error check_head(struct request *request, const char *method, struct problem *problem)
 {
     const struct service *service = request->service;
@@ -170,9 +171,9 @@ bool dispatch_head(struct request *request, const char *method, const char *http
     return true;
 }
 
-// A session is heard at most once, because a request that waits proves nothing about its client
-// later. An unknown one is tried again before the handler. A client that is not admitted yet is
-// not heard.
+// A request refreshes its session at most once, because a request that has waited does not prove
+// that its client is still alive. If the session is unknown, this is tried again before the handler
+// runs. A client that is not admitted yet does not refresh its session.
 void dispatch_hear(struct request *request)
 {
     const struct backend *backend = &request->service->backend;

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-// From a complete request to its handler. The HTTP side calls these in this order, each at most
-// once per request; unit tests can do the same without HTTP.
+// Checks a request and routes it to its handler. The HTTP server calls dispatch_head, dispatch_hear
+// and dispatch_run in this order, each at most once per request. Unit tests can do the same without
+// HTTP.
 #pragma once
 
 #include "api/request.h"
 
-// Looks at the head: method, target, headers. Returns false when the connection cannot go on behind
-// this request (ambiguous framing): the reply is made and the body must not be read. Otherwise the
-// body follows; a reply can have been made already, then the body is thrown away.
+// Checks the method, target and headers. Returns false if the connection cannot be used after this
+// request (ambiguous framing, for example): the reply is then set, and the body must not be read.
+// Otherwise the caller reads the body, and discards it if a reply is already set.
 bool dispatch_head(struct request *request, const char *method, const char *http_version);
-// The body is complete: the session of the request, if it has one, lives. Before dispatch_run, which may come later.
+// Keeps the request's session alive, if it has one. Call it as soon as the body is complete,
+// because dispatch_run may be delayed.
 void dispatch_hear(struct request *request);
-// Whether somebody depends on when the request is answered: sessions, probes.
+// Returns whether a late reply could do harm: true for sessions, renewals of lock and group
+// entries, and routes outside /v1/, such as probes.
 bool dispatch_is_urgent(const struct request *request);
-// Calls the handler, unless a reply was made. Afterwards either the reply is
-// made or the request is parked.
+// Calls the handler, unless a reply is already set. Afterwards the request either has a reply or is
+// parked.
 void dispatch_run(struct request *request);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tags are on every read, so they are put together by hand.
+// Every read needs a tag, so tags are formatted without printf.
 #include "api/etag.h"
 
 #include <string.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// A scan of the text refuses what json-c would accept, then json-c builds the tree. Duplicate names
-// show by counting: the text has more members than the tree.
+// A first scan refuses the invalid texts that json-c would accept. Then json-c builds the tree.
+// Duplicate names are found by counting: the text then has more members than the tree.
 //
-// JSON_TOKENER_STRICT is not used, because it differs between versions: with it, json-c 0.18 refuses
-// all text that is not ASCII.
+// JSON_TOKENER_STRICT is not used, because it differs between versions: with it, json-c 0.18
+// refuses all text that is not ASCII.
 #include "api/json_reader.h"
 
 #include <inttypes.h>
@@ -55,7 +55,7 @@ static bool skip_char(struct scan *scan, const char *set)
     return true;
 }
 
-// Others json-c makes the nearest one that does, without a word.
+// json-c silently clamps an integer that does not fit.
 static bool fits_in_64_bits(const char *digits, size_t count, bool negative)
 {
     uint64_t most = negative ? (uint64_t)1 << 63 : UINT64_MAX, sum = 0;
@@ -90,7 +90,7 @@ static void scan_number(struct scan *scan)
     }
 }
 
-// Reads the four digits behind \u.
+// Reads the four digits after \u.
 static bool scan_hex(struct scan *scan, uint32_t *unit)
 {
     *unit = 0;
@@ -228,7 +228,7 @@ static enum error build(const struct scan *scan, struct json_object **root, stru
     size_t length = (size_t)(scan->end - scan->start);
     char *text = memory_alloc(length + 1);
 
-    // The NUL is part of the text for json-c: without it a number at the end has no end.
+    // Pass the NUL to json-c too, or it cannot tell that a number at the end is complete.
     memcpy(text, scan->start, length);
     text[length] = '\0';
     *root = json_tokener_parse_ex(tokener, text, (int)length + 1);
@@ -250,7 +250,8 @@ enum error json_parse(const void *text, size_t length, const struct json_limits 
     struct json_object *root = NULL;
 
     *document = NULL;
-    if (length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) { // byte order (RFC 8259 section 8.1)
+    if (length >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) {
+        // Byte order mark (RFC 8259 section 8.1).
         text = (const char *)text + 3;
         length -= 3;
     }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Runs of bytes that need no escape are copied as they are; only the others are looked at.
+// Runs of bytes that need no escaping are copied whole. Only the other bytes are handled one by
+// one.
 #include "api/json_writer.h"
 
 #include <string.h>
@@ -53,8 +54,9 @@ static bool is_plain(uint8_t byte)
     return byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
 }
 
-// Whether eight bytes are plain: in each, no bit of `special` is set exactly when it is none of
-// what needs an escape. The subtractions borrow only from a byte that is special itself.
+// Returns whether none of the eight bytes needs an escape or is outside ASCII. Such a byte sets its
+// high bit in `special`. A subtraction borrows only from a byte that is itself special, so there
+// are no false positives.
 static bool are_plain(const uint8_t *at)
 {
     const uint64_t ones = 0x0101010101010101u;
@@ -94,8 +96,8 @@ static uint8_t *escape(uint8_t *into, uint8_t byte)
     return into + 6;
 }
 
-// Where one byte needs an escape others behind it often do, as in integers and UTF-16: a group of ASCII is
-// written byte by byte. Returns where the text goes on.
+// Writes up to GROUP_BYTES of ASCII byte by byte, because a byte that needs an escape is often
+// followed by more, as in binary integers and UTF-16. Returns a pointer to the remaining text.
 static const uint8_t *put_escaped(struct json_writer *json, const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *stop = end - at > GROUP_BYTES ? at + GROUP_BYTES : end;
@@ -111,7 +113,8 @@ static const uint8_t *put_escaped(struct json_writer *json, const uint8_t *at, c
     return at;
 }
 
-// Writes the sequence at `at`, which is not ASCII, and returns where the text goes on.
+// Writes the non-ASCII sequence at `at`, or U+FFFD if it is invalid. Returns a pointer to the
+// remaining text.
 static const uint8_t *put_sequence(struct json_writer *json, const uint8_t *at, const uint8_t *end)
 {
     const uint8_t *next = at;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes JSON straight into a buffer. Replies are written with it because building a tree first
-// costs several times as much.
+// Writes JSON directly into a buffer. Replies use it because building a tree first costs several
+// times as much.
 #pragma once
 
 #include <stdbool.h>
@@ -9,11 +9,11 @@
 
 #include "base/bytes.h"
 
-// A zeroed writer with `into` set is ready. Commas are the writer's business; that opens and closes
-// pair up and that members have keys is the caller's.
+// A zeroed writer with `into` set is ready for use. The writer inserts the commas. The caller must
+// balance the brackets and write a key before each member.
 struct json_writer {
     struct buffer *into; // borrowed
-    bool comma;          // a value stands before
+    bool comma;          // the next item needs a comma before it
 };
 
 void json_open(struct json_writer *json, char bracket);  // '{' or '['
@@ -36,13 +36,13 @@ void json_null(struct json_writer *json);
 // Ends the document with a newline, so that a terminal stays readable.
 void json_end(struct json_writer *json);
 
-// Write a whole member: json_key, then the value.
+// These write a whole member: json_key, then the value.
 void json_member_text(struct json_writer *json, const char *key, const void *text, size_t length);
 void json_member_string(struct json_writer *json, const char *key, const char *text);
 void json_member_number(struct json_writer *json, const char *key, uint64_t number);
 void json_member_integer(struct json_writer *json, const char *key, int64_t number);
 void json_member_boolean(struct json_writer *json, const char *key, bool value);
-// A member whose value is the text, or null if that is empty.
+// Writes a string member, or null if `text` is empty.
 void json_known_string(struct json_writer *json, const char *key, const char *text);
-// A member whose value is the number, or null if that is not known.
+// Writes a number member, or null if `known` is false.
 void json_known_number(struct json_writer *json, const char *key, uint64_t value, bool known);

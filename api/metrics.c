@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A request is counted under the kind of its route (routes.h).
+// Counts each request under the kind of its route (routes.h), and writes GET /metrics.
 #include "api/metrics.h"
 
 #include <stdio.h>

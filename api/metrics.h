@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the api counts of its requests, and GET /metrics, where the backend's numbers stand beside them.
+// The API's request metrics, and GET /metrics, which serves them together with the backend's.
 // Labels come from small fixed sets: never a path, a session or an address.
 #pragma once
 
@@ -11,21 +11,21 @@ struct request;
 
 enum request_result {
     RESULT_DONE,    // status below 400
-    RESULT_REFUSED, // 4xx: the request's fault
-    RESULT_FAILED,  // 5xx: the service's
+    RESULT_REFUSED, // 4xx: client error
+    RESULT_FAILED,  // 5xx: server error
     RESULT_COUNT
 };
 
 struct api_metrics {
     struct histogram requests[KIND_COUNT][RESULT_COUNT];
-    struct counter submissions_failed[ERROR_COUNT]; // by why there was no result
-    struct counter replays;                         // of outcomes kept with an Idempotency-Key
-    struct counter events;                          // written to streams
-    struct counter resets;                          // of streams
-    struct counter opened, closed;                  // connections of clients
-    struct counter refused;                         // likewise: there were too many
-    atomic_uint_fast64_t backup_s;                  // when a backup was last read to its end
+    struct counter submissions_failed[ERROR_COUNT]; // submissions without a result, by error
+    struct counter replays;        // stored Idempotency-Key outcomes that were replayed
+    struct counter events;         // written to streams
+    struct counter resets;         // streams that restarted with a snapshot
+    struct counter opened, closed; // client connections
+    struct counter refused;        // connections refused by a limit
+    atomic_uint_fast64_t backup_s; // Unix time when a backup was last read to its end
 };
 
-// Takes note of a reply that was made. Thread: any.
+// Counts a request that has its reply. Thread: any.
 void metrics_replied(const struct request *request);

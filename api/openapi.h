@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The contract of this build, made from openapi/openapi.yaml by the build.
+// The API contract, openapi/openapi.yaml, which the build compiles into the program.
 #pragma once
 
 #include <stddef.h>

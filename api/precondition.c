@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A tag that no znode can have is kept as an impossible zxid: the condition then fails, as it must.
+// An entity tag that no znode can have becomes an impossible zxid, so that the condition fails.
 #include "api/precondition.h"
 
 #include <stdlib.h>
@@ -113,7 +113,8 @@ enum error idempotency_key_parse(const struct headers *headers, const uint8_t **
     return ERROR_OK;
 }
 
-// Takes one number and what stands around it. Returns false for anything else.
+// Consumes one number, the spaces around it and a following comma. Returns false if the text is
+// malformed.
 static bool take_token(const char **at, uint64_t *token)
 {
     const char *digits = *at + strspn(*at, " \t");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The request headers that decide whether a mutation happens and how: If-Match, If-None-Match,
-// Idempotency-Key, Prefer (RFC 9110 section 13, RFC 7240).
+// Parses the request headers that control whether and how a mutation happens: If-Match,
+// If-None-Match, Idempotency-Key, Curlew-Lock, Prefer (RFC 9110 section 13, RFC 7240).
 #pragma once
 
 #include "api/http/headers.h"
@@ -10,20 +10,22 @@
 // Sets the op's flags and match list from If-Match and If-None-Match. Errors: BAD_HEADER.
 enum error precondition_parse(const struct headers *headers, struct op *op,
                               struct problem *problem);
-// For requests to which neither can apply: fails when one is there. Errors: BAD_HEADER.
+// Fails if If-Match or If-None-Match is present. For requests to which neither applies. Errors:
+// BAD_HEADER.
 enum error precondition_refuse(const struct headers *headers, struct problem *problem);
-// Whether the znode satisfies If-Match on a read; without the header it does. Errors: BAD_HEADER,
-// PRECONDITION_FAILED.
+// Checks that the znode satisfies the If-Match header of a read, if there is one. Errors:
+// BAD_HEADER, PRECONDITION_FAILED.
 enum error precondition_read(const struct headers *headers, const struct stat_fields *stat,
                              struct problem *problem);
-// Takes the key out of Idempotency-Key, quoted or bare; key is NULL when there is none. It points
-// into the header. Errors: BAD_HEADER.
+// Extracts the key, quoted or bare, from Idempotency-Key. *key points into the header, or is NULL
+// if the header is absent. Errors: BAD_HEADER.
 enum error idempotency_key_parse(const struct headers *headers, const uint8_t **key, size_t *length,
                                  struct problem *problem);
-// Takes the tokens out of Curlew-Lock, up to 8 with commas; *count is 0 without the header. Errors: BAD_HEADER.
+// Extracts up to 8 comma-separated tokens from Curlew-Lock. *count is 0 if the header is absent.
+// Errors: BAD_HEADER.
 enum error lock_tokens_parse(const struct headers *headers, uint64_t tokens[COMMAND_FENCE_MAX],
                              uint8_t *count, struct problem *problem);
-// Reads wait=SECONDS of Prefer into *wait_ms, which keeps its value otherwise, and bounds it by
-// max_ms. Other preferences are ignored, as RFC 7240 demands. Errors: BAD_HEADER.
+// Sets *wait_ms from "Prefer: wait=SECONDS", limited to `max_ms`. Leaves it unchanged if there is
+// no such preference. Ignores other preferences, as RFC 7240 requires. Errors: BAD_HEADER.
 enum error prefer_wait_parse(const struct headers *headers, uint64_t max_ms, uint64_t *wait_ms,
                              struct problem *problem);

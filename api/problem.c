@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The members stand in the order in which a person wants to read them.
+// Writes the members of a problem in the order that is easiest for a person to read.
 #include "api/problem.h"
 
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What went wrong with a request, until it becomes a reply: the row of the error table and what is
-// particular to this case. RFC 9457.
+// The error of a request, before it becomes a reply (RFC 9457): a row of the error table and the
+// details of this case.
 #pragma once
 
 #include <stdbool.h>
@@ -14,25 +14,27 @@ enum { PROBLEM_DETAIL_MAX = 512 };
 
 struct problem {
     enum error error;
-    char detail[PROBLEM_DETAIL_MAX]; // a sentence without a full stop; empty: the title says it all
+    char detail[PROBLEM_DETAIL_MAX]; // a sentence without a full stop; if empty, the title is used
     const char *path;                // znode concerned, borrowed; NULL when there is none
     size_t path_length;
-    bool has_current; // a precondition failed, or an ephemeral is in the way; what the znode has:
+    // The `current_` fields describe the znode. Set if a precondition failed, or an ephemeral znode
+    // blocks a create.
+    bool has_current;
     int32_t current_version;
     uint64_t current_mzxid;
-    uint64_t current_owner; // 0: not told
-    const char *user;       // whose grants are too low, borrowed; NULL when that is not the reason
-    const char *has;        // level_name of what they give him at the path, and
-    const char *needs;      // of what is needed
+    uint64_t current_owner; // 0: not reported
+    const char *user;       // the user who lacks permission, borrowed; NULL for other errors
+    const char *has;        // level_name of the level that the user has at `path`
+    const char *needs;      // level_name of the level needed
 };
 
-// Fills in error and detail and returns error, so that a check can say `return problem_set(...)`.
-// What does not fit in the detail is cut.
+// Sets the error and the detail, and returns `error`, so that a check can `return
+// problem_set(...)`. A detail that is too long is truncated.
 enum error problem_set(struct problem *problem, enum error error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-// Writes the members that every problem has, into an object that the caller has opened; members of
-// particular resources may follow.
+// Writes the members that all problems share into an object that the caller has opened. The caller
+// may add members of its own.
 void problem_write(struct json_writer *json, const struct problem *problem, uint64_t zxid,
                    const char *request_id);
 // Writes type, title, status, code, outcome and retryable of a row of the error table, into an

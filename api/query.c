@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The table gives each parameter its syntax and bounds; bounds that are options of the daemon are
-// checked where they are used.
+// The table gives the syntax and bounds of each parameter. Bounds that are options of the daemon
+// are checked where the parameter is used.
 #include "api/query.h"
 
 #include <inttypes.h>
@@ -21,9 +21,9 @@ enum kind { FLAG, NUMBER, DURATION, CHOICE, POSITION, TEXT, PATTERN, SEARCH, PAT
 struct parameter {
     const char *name;
     enum kind kind;
-    int64_t least; // NUMBER; DURATION, in milliseconds
+    int64_t least; // bounds of a NUMBER; in ms for DURATION and POSITION
     int64_t most;
-    const char *choices[5]; // CHOICE: the value is the index; a NULL in front has no name
+    const char *choices[5]; // CHOICE: the names, NULL-terminated
     int64_t first_choice;   // value of choices[0]
 };
 
@@ -126,7 +126,8 @@ static void list_allowed(char into[LIST_MAX_BYTES], uint64_t allowed)
     }
 }
 
-// What says how a znode is created is easily put into a PUT, which would then make a persistent one.
+// Returns whether `name` is a parameter that only POST takes when it creates a znode. Users often
+// try these with PUT, which creates only persistent znodes.
 static bool is_for_creates(const char *name)
 {
     static const unsigned creating[] = {QUERY_SEQUENTIAL, QUERY_EPHEMERAL, QUERY_CONTAINER,
@@ -178,7 +179,7 @@ static enum error parse_flag(const struct parameter *parameter, const char *text
                        parameter->name, text);
 }
 
-// Decimal digits with at most a minus sign before them.
+// Parses up to 18 decimal digits with an optional minus sign.
 static bool parse_integer(const char *text, int64_t *value)
 {
     bool negative = text[0] == '-';
@@ -208,7 +209,8 @@ static enum error parse_number(const struct parameter *parameter, const char *te
                        parameter->name, text, parameter->least, parameter->most);
 }
 
-// A number of at most nine digits and a unit, so the result fits.
+// Parses a number and a unit (ms, s, m or h). At most nine digits are allowed, so the result cannot
+// overflow.
 static bool parse_duration_ms(const char *text, int64_t *value)
 {
     return strspn(text, "0123456789") <= 9 &&
@@ -250,7 +252,7 @@ static enum error parse_position(const struct parameter *parameter, const char *
         parameter->name, text);
 }
 
-// A slash would match no name.
+// Refuses a pattern with a slash, because it could match no name.
 static enum error check_pattern(const struct parameter *parameter, const char *text,
                                 struct problem *problem)
 {
@@ -362,7 +364,7 @@ static enum error find_parameter(struct query *query, struct buffer *text, uint6
     return ERROR_OK;
 }
 
-// Where its decoded value goes.
+// Returns the buffer for the decoded value of a parameter of this kind.
 static struct buffer *room_for(struct query *query, enum kind kind)
 {
     if (kind == TEXT)

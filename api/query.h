@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Query parameters, typed by one table. What is unknown, repeated or malformed is refused: a typo
-// never passes silently.
+// Parses query parameters, whose types are defined in one table. Unknown, repeated and malformed
+// parameters are refused, so that a typo is never ignored.
 #pragma once
 
 #include <stdbool.h>
@@ -11,8 +11,8 @@
 #include "api/problem.h"
 #include "base/bytes.h"
 
-// These numbers are part of how a node recognises a repeated request (submit.c): a new parameter comes
-// last, before QUERY_COUNT.
+// These numbers are part of the hash that identifies a repeated request (submit.c). Add a new
+// parameter at the end, before QUERY_COUNT.
 enum query_name {
     QUERY_RAW,
     QUERY_VIEW,
@@ -68,19 +68,19 @@ enum consistency_kind { CONSISTENCY_LINEARIZABLE, CONSISTENCY_LOCAL };
 
 struct query {
     uint64_t given; // QUERY_BITs
-    int64_t
-        value[QUERY_COUNT]; // flag 0/1, number, or choice; 0 when not given. Of `since`: ms ago; 0:
-                            // a position
-    struct event_id since;  // value of `since`
+    // A flag (0 or 1), number, duration in ms or choice; 0 if not given. For `since`: the duration,
+    // or 0 if it is a position.
+    int64_t value[QUERY_COUNT];
+    struct event_id since;  // value of `since`, if it is a position
     struct buffer text;     // decoded value of `cursor` or `user`, owned
     struct buffer match;    // decoded value of `match`, owned
     struct buffer contains; // decoded value of `contains`, owned
-    struct buffer paths;    // decoded values of `path`, a NUL behind each; owned
+    struct buffer paths;    // decoded values of `path`, each NUL-terminated; owned
     struct buffer scratch;  // while parsing; owned
 };
 
-// Parses what stands behind the '?'. `allowed` are the QUERY_BITs of the resource. query is empty
-// but for the memory in its buffers. Errors: BAD_QUERY with a detail that names the parameter.
+// Parses the text after the '?'. `allowed` has the QUERY_BITs of the route. Overwrites `query`, and
+// reuses the memory of its buffers. Errors: BAD_QUERY, with a detail that names the parameter.
 enum error query_parse(struct query *query, const char *text, size_t length, uint64_t allowed,
                        struct problem *problem);
 // Frees the memory in the buffers.

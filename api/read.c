@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The position that is reported is the view's own: a later one would make a client skip changes.
+// A reply reports the zxid of its own view, because a later one would make the client skip changes.
 #include "api/read.h"
 
 #include <inttypes.h>
@@ -32,8 +32,8 @@ static bool is_alone(const struct request *request)
     return status.alone;
 }
 
-// A position that not even a barrier has reached exists nowhere; a node that is read locally may just be
-// behind.
+// Refuses a zxid that the view has not reached. After a barrier, that zxid does not exist on any
+// node. In a local read, this node may just be lagging.
 static enum error refuse_position(struct request *request, uint64_t zxid, struct problem *problem)
 {
     bool behind = is_local(request) && !is_alone(request);
@@ -84,8 +84,8 @@ bool read_needs_barrier(const struct request *request)
     return !is_local(request) && !backend->read_at_once(backend->context);
 }
 
-// Whether the wait has ended in a way that the next step handles; else the reply is a problem.
-// BEHIND is left to that step, which can tell where this node is.
+// Returns whether the next step should run after the wait. If not, sets the reply to a problem.
+// BEHIND is left to the next step, which can report this node's position.
 static bool has_waited(struct request *request)
 {
     if (request->outcome == ERROR_OK || request->outcome == ERROR_BEHIND)
@@ -96,7 +96,8 @@ static bool has_waited(struct request *request)
 
 // ---- Steps that get a view ---------------------------------------------------------------------
 
-// Only a view after a barrier tells of a session: a node that is behind may not know it yet.
+// Checks the request's session. A local read skips this, because a lagging node may not know the
+// session yet.
 static enum error session_error(const struct request *request, struct view *view)
 {
     const struct credential *session = &request->session;
@@ -140,7 +141,8 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
         reply_problem(request, &problem);
 }
 
-// The age is asked for first, so that the view is not older.
+// Opens a view and answers from it. The staleness is read first, so that the view is at least as
+// fresh as reported.
 static void look(struct request *request, bool may_wait)
 {
     const struct backend *backend = &request->service->backend;
@@ -234,7 +236,7 @@ void read_await(struct request *request, struct read_wait wait, request_step nex
     read_park(request, wait, go_on_after_wait);
 }
 
-// No node ever reaches this zxid.
+// Waits for a zxid that no node ever reaches, so only the deadline ends the wait.
 void read_sleep(struct request *request, uint64_t ms, request_step next)
 {
     uint64_t deadline_ns = clock_monotonic_ns() + ms * NS_PER_MS;
@@ -243,7 +245,8 @@ void read_sleep(struct request *request, uint64_t ms, request_step next)
                next);
 }
 
-// A session that this node knows needs no barrier. An unknown one may be newer than this node.
+// A session that this node knows needs no barrier. An unknown one may have been opened in a slot
+// that this node has not executed yet.
 void read_check_session(struct request *request, request_step next)
 {
     request->next = next;

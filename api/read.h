@@ -1,49 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a read gets at the state: linearizable or local, not before a position.
+// Gives a read its view of the state: linearizable or local, and not older than a given zxid.
 //
-// A handler runs once. It refuses bad input, and then names its next step to one of the functions
-// below; only cleanup may follow. That step runs at most once: immediately, or on the same thread
-// after the request was parked. If it does not run, the reply is a problem. A step makes the reply,
-// submits a command, or waits again. Its local variables are gone by then, so what it needs of the
-// earlier steps is in the request (request_keep).
+// A handler runs once. It refuses bad input, and then passes its next step to one of the functions
+// below; only cleanup may follow that call. The step runs at most once: immediately, or on the same
+// thread after the request was parked. If it does not run, the reply is a problem. A step sets the
+// reply, submits a command, or waits again. The local variables of earlier steps are gone by then,
+// so store what it needs in the request (request_keep).
 #pragma once
 
 #include "api/request.h"
 
 // ---- Steps that get a view ----------------------------------------------------------------------
 
-// Waits as ?consistency and ?min_zxid demand, and calls `answer` with a view that is closed when it
-// returns. The reply has the zxid of that view. The user's rights are those of the view, and cover
-// what the route needs. Unless the read is local, the session of the request lives in the view.
+// Waits as ?consistency and ?min_zxid require, then calls `answer` with a view, and closes the view
+// when `answer` returns. The reply gets the view's zxid. Before the call, it checks in that view
+// that the user has the rights that the route needs and, unless the read is local, that the
+// request's session is alive.
 void read_then(struct request *request, read_answer answer);
-// As read_then, for a handler that has a rule of its own about rights. `may` makes the reply if it
-// refuses. It is asked before the wait, and again if the user has other rights in the view.
+// Like read_then, for a handler with its own access rule. `may` sets the reply if it refuses. It is
+// called before the wait, and again if the user's rights have changed in the view.
 void read_if(struct request *request, bool (*may)(struct request *request), read_answer answer);
-// As read_then without any wait, for a request that has had a view or passed a barrier.
+// Like read_then, but never waits. For a request that has already had a view or passed a barrier.
 void read_again(struct request *request, read_answer answer);
-// As read_then, but always after a barrier, before which the leader has heard of the session (0: of
-// none). request->read.renew tells `answer` which session that was.
+// Like read_then, but first makes the leader renew `session` (0 for none), and then always waits at
+// a barrier. `answer` finds the session in request->read.renew.
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer);
-// For an `answer` that needs its view for longer. The caller closes it, with live_release.
+// Takes over the view, for an `answer` that needs it after returning. The caller must close it with
+// live_release.
 struct live_view read_take_view(struct request *request);
 
 // ---- Steps without a view -----------------------------------------------------------------------
 
-// Calls `next` if the request has no session, or one that lives.
+// Calls `next` if the request has no session, or its session is alive. Otherwise the reply is a
+// problem.
 void read_check_session(struct request *request, request_step next);
-// Waits until a node leads (.leader) or a format is active (.wish), at most until the deadline of
-// the request. In both cases it checks the session and calls `next`, which looks at the status.
+// Waits until the node `wait.leader` leads or the format in `wait.wish` is active, at most until
+// the request's deadline. Then checks the session and calls `next`, even after a timeout: `next`
+// must check the node's status.
 void read_await(struct request *request, struct read_wait wait, request_step next);
-// As read_await, for a time.
+// Like read_await, but waits for `ms` milliseconds.
 void read_sleep(struct request *request, uint64_t ms, request_step next);
-// For a step that is about to refuse for lack of rights: whether other nodes may know of newer
-// ones. Then the request is parked, and `next` runs after a barrier, with the user looked up again.
-// From then on the result is false.
+// Call this before refusing a request for lack of rights. Returns true if other nodes may know of
+// newer rights: the request is then parked, and `next` runs after a barrier and a new access check.
+// Returns true at most once per request.
 bool read_ask_rights(struct request *request, request_step next);
 
-// ---- For waits of another kind ------------------------------------------------------------------
+// ---- Other kinds of wait ------------------------------------------------------------------------
 
-// Whether read_then would wait at a barrier.
+// Returns whether read_then would wait at a barrier.
 bool read_needs_barrier(const struct request *request);
-// Parks the request. `finish` is called whatever came of the wait, which request->outcome tells.
+// Parks the request for `wait`. `finish` is called however the wait ends, with the result in
+// request->outcome. If the request cannot be parked, the reply is a problem instead.
 void read_park(struct request *request, struct read_wait wait, request_step finish);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of members is part of what makes replies readable; JSON itself has none.
+// JSON members have no order, but these are written in the order that is easiest to read.
 #include "api/reply.h"
 
 #include <gnutls/gnutls.h>
@@ -77,7 +77,8 @@ void reply_write_data(struct json_writer *json, const struct znode *node,
     json_member_string(json, "encoding", text ? "utf8" : "base64");
 }
 
-// Text that escapes make longer than base64 is base64: so every value fits into a multi again.
+// Uses base64 for a large text that escaping would make longer than base64, so that every exported
+// value fits into a multi.
 static void write_exported_data(struct json_writer *json, const struct znode *node,
                                 enum encoding_kind encoding)
 {
@@ -138,7 +139,7 @@ static char *put_name(char *at, const char *separator, const char *name)
     return at;
 }
 
-enum { OWNER_MAX = 40 }; // bytes of the owner in Curlew-Stat
+enum { OWNER_MAX = 40 }; // space for ephemeralowner in Curlew-Stat
 
 void reply_set_curlew_stat(struct request *request, const struct stat_fields *stat)
 {
@@ -197,7 +198,7 @@ struct json_writer reply_problem_open(struct request *request, const struct prob
     reply->content_type = "application/problem+json";
     reply->retry_after_s = entry->status == 429 || entry->status == 503 ? RETRY_AFTER_S : 0;
     reply->hang_up = request->for_event_source && entry->retryable;
-    // Else an old cookie would lock a browser out of an open node.
+    // Delete the cookie, or a stale one would lock the browser out of an open node.
     if (problem->error == ERROR_UNAUTHENTICATED && request->cookie.length > 0)
         cookie_write(request, "", 0);
     struct json_writer json = {.into = &reply->body};
@@ -206,7 +207,7 @@ struct json_writer reply_problem_open(struct request *request, const struct prob
     return json;
 }
 
-// Who has waited for a leader in vain is told why there is none, as far as this node knows.
+// Adds the reason why there is no leader, if this node knows it.
 static void explain_no_leader(const struct request *request, struct problem *problem)
 {
     const struct backend *backend = &request->service->backend;
@@ -217,7 +218,8 @@ static void explain_no_leader(const struct request *request, struct problem *pro
         problem_set(problem, problem->error, "%s", status.reason);
 }
 
-// Who takes a place waits for a line, and goes on when he has read one: a problem is none.
+// Returns whether the request takes a lock or joins a group. A shell script then reads one line and
+// proceeds as the holder, so a problem must not end with a newline.
 static bool is_read_by_shell(const struct request *request)
 {
     const struct target *parts = &request->parts;
@@ -232,7 +234,9 @@ static bool is_read_by_shell(const struct request *request)
     return false;
 }
 
-// Grants are looked at first, and tell more. Who has shown nothing may be somebody whom the list means.
+// Explains a NO_AUTH without a detail. It comes from an access list, because grants are checked
+// first and set their own detail. A client without a credential gets UNAUTHENTICATED if logging in
+// might help.
 static void explain_list(const struct request *request, struct problem *problem)
 {
     problem_set(

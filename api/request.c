@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The life of a request's memory. Buffers that one large request made are not kept for the next.
+// Manages the memory of a request. Buffers that grew for a large request are freed, not reused.
 #include "api/request.h"
 
 #include <inttypes.h>
@@ -187,7 +187,7 @@ enum error request_hold_reply(struct request *request, struct problem *problem)
     request->expected = 0;
     if (body->length <= BUDGET_SMALL_BYTES)
         return ERROR_OK;
-    if (request->submission.command != NULL) { // what was done is told
+    if (request->submission.command != NULL) { // the result of a write is always sent
         request_hold(request, request->held + body->length);
         return ERROR_OK;
     }

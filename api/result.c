@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sentences name what was asked and what was found, so that nobody has to ask again to know.
+// Each detail names what was requested and what was found, so that the client needs no second
+// request to understand the error.
 #include "api/result.h"
 
 #include <inttypes.h>
@@ -22,7 +23,7 @@ static void explain_format(const struct request *request, struct problem *proble
 
     request->service->backend.status(request->service->backend.context, &status);
     upgrade_is_possible(&status, &(struct format_wish){.format = command.format}, why);
-    if (status.format < command.format) // else it has switched a moment ago
+    if (status.format < command.format) // otherwise the cluster has just switched
         problem_set(problem, ERROR_UPGRADE_UNFINISHED,
                     "this needs format %u, and the cluster uses format %u: %s", command.format,
                     status.format, why);
@@ -88,7 +89,7 @@ bool result_take(struct request *request, struct op_result *outcome, result_expl
     return false;
 }
 
-// How much of a path a sentence shows.
+// Returns how many bytes of a path a detail shows.
 static int shown_of(size_t length)
 {
     return (int)(length < SHOWN_BYTES ? length : SHOWN_BYTES);
@@ -148,7 +149,8 @@ static void explain_version(struct problem *problem, const struct op *op)
                     op->version);
 }
 
-// A result does not name its format. If the newest one allows the path, an older one has refused it.
+// A result does not name its format, so try them from the newest down: if the newest allows the
+// path, an older one refused it.
 static void explain_path(struct problem *problem, const struct op *op)
 {
     int shown = shown_of(op->path_length);
@@ -164,7 +166,7 @@ static void explain_path(struct problem *problem, const struct op *op)
                 reason != NULL ? ": " : "", reason != NULL ? reason : "");
 }
 
-// Which list did not permit it, as far as the operation tells.
+// Names the access list and the permission that the operation needed, as far as its type shows.
 static void explain_list(struct problem *problem, const struct op *op)
 {
     bool removes = op->type == OP_DELETE || op->type == OP_DELETE_TREE;
@@ -195,7 +197,8 @@ static void explain_arguments(struct problem *problem, enum error error, const s
         problem_set(problem, error, "%.*s always exists and cannot be deleted", shown, op->path);
 }
 
-// Large values and long names count as several znodes, so there may be fewer znodes.
+// Large values and long names count as several znodes, so fewer znodes than the limit can exceed
+// it.
 static void explain_too_many(struct problem *problem, const struct op *op, bool multi)
 {
     int shown = shown_of(op->path_length);
@@ -265,7 +268,7 @@ void result_explain(struct problem *problem, enum error error, const struct op *
         explain_arguments(problem, error, op);
 }
 
-// The result does not say it, so the state is asked, which may have moved on.
+// The result does not contain the owner, so read it from the state, which may have changed since.
 void result_tell_owner(const struct request *request, struct problem *problem)
 {
     char owner[SESSION_ID_MAX];
@@ -289,7 +292,8 @@ void result_tell_owner(const struct request *request, struct problem *problem)
                 shown_of(problem->path_length), problem->path, owner);
 }
 
-// The result has only the operation. If the quota has been removed since, the sentence stays.
+// The result names only the operation, so look the quota up in the state. If it has been removed
+// since, the detail stays unchanged.
 void result_name_quota(const struct request *request, struct problem *problem)
 {
     struct live_view live;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A linear search: the table is short and its busiest rows stand first.
+// A linear search is enough, because the table is short and its busiest rows come first.
 #include "api/route.h"
 
 #include <stdio.h>

@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-// These numbers are part of how a node recognises a repeated request (submit.c): a new method comes
-// after METHOD_OPTIONS.
+// These numbers are part of the hash that identifies a repeated request (submit.c). Add a new
+// method after METHOD_OPTIONS.
 enum method {
     METHOD_GET,
     METHOD_HEAD,
@@ -16,30 +16,30 @@ enum method {
     METHOD_PATCH,
     METHOD_DELETE,
     METHOD_OPTIONS,
-    METHOD_OTHER // any that we do not have
+    METHOD_OTHER // any unsupported method
 };
 
-// What a route needs of who asks (access.h): levels are those of storage/state/grants.h.
+// The rights that a route requires (access.h). The levels are those of storage/state/grants.h.
 enum need {
-    NEEDS_NOTHING,  // nobody looks who it is
-    NEEDS_ANYBODY,  // but a wrong credential is refused
-    NEEDS_USER,     // with any grants or none; the handler shows him what he may see
-    NEEDS_READ,     // at the path of the URL; at each ?path=, if there are some
-    NEEDS_WRITE,    // at the path, as the operation on it does
-    NEEDS_WRITER,   // write anywhere
+    NEEDS_NOTHING,  // the credential is not checked
+    NEEDS_ANYBODY,  // no credential is needed, but a wrong one is refused
+    NEEDS_USER,     // any user; the handler filters what the user may see
+    NEEDS_READ,     // read on the URL's path, or on every ?path= if given
+    NEEDS_WRITE,    // the rights that the operation needs on the URL's path
+    NEEDS_WRITER,   // write on at least one path
     NEEDS_ADMIN,    // admin on /
-    NEEDS_OPERATOR, // the same, or no credential at an open node
+    NEEDS_OPERATOR, // admin on /, or no credential on an open node
 };
 
 // The label under which the metrics count a request.
 enum request_kind {
-    KIND_READ,    // of znodes
-    KIND_WRITE,   // create and set
-    KIND_DELETE,  // also recursive
-    KIND_MULTI,   //
+    KIND_READ,   // reads of znodes
+    KIND_WRITE,  // create and set
+    KIND_DELETE, // including recursive deletes
+    KIND_MULTI,
     KIND_WATCH,   // long polls; streams and backups until their first byte
     KIND_SESSION, // open, renew, show, list, close
-    KIND_SERVICE, // health, cluster, metrics, and what no resource was found for
+    KIND_SERVICE, // health, cluster, metrics, and requests without a route
     KIND_COUNT
 };
 
@@ -48,30 +48,31 @@ struct route {
     const char *pattern;
     const char *operation; // operationId in openapi.yaml
     uint64_t queries;      // QUERY_BITs
-    bool body;             // a request body has a meaning
+    bool body;             // the route takes a request body
     enum need needs;
     enum request_kind kind;
 };
 
 struct route_match {
-    const struct route *route; // NULL: no such resource, or it lacks the method
-    const char *rest;          // what the variable stands for, with its leading '/' for {path}
+    const struct route *route; // NULL if there is no such resource, or it lacks the method
+    const char *rest;          // the variable's text; for {path} with the leading '/'
     size_t rest_length;
-    bool znode;       // the variable is a znode's path
-    uint32_t methods; // 1 << enum method of every method there, 0 when there is no such resource;
-                      // complete only when route is NULL
+    bool znode; // the variable is a znode's path
+    // A bit (1 << enum method) for each method of the resource, or 0 if there is no such resource.
+    // Complete only if `route` is NULL.
+    uint32_t methods;
 };
 
-// Rows in the order of routes.h.
+// The rows are in the order of routes.h.
 size_t route_count(void);
 const struct route *route_at(size_t index);
 
-// Matches an encoded path. HEAD is served by the row of GET where it has none of its own. The rest
-// points into path.
+// Finds the route for a percent-encoded path. HEAD uses the row of GET if it has none of its own.
+// match->rest points into `path`.
 void route_find(enum method method, const char *path, size_t length, struct route_match *match);
 
 enum method method_parse(const char *text);
 const char *method_name(enum method method);
 enum { ALLOW_MAX = 64 };
-// Writes the value of Allow; OPTIONS is always in it.
+// Writes the value of the Allow header, which always includes OPTIONS.
 void route_allow(uint32_t methods, char into[ALLOW_MAX]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The table of resources. Everything that depends on which resource a request is for is derived
-// from it: routing, Allow, known query parameters, and the check against openapi.yaml.
+// The route table. Routing, the Allow header, the accepted query parameters and the check against
+// openapi.yaml are all derived from it.
 #pragma once
 
 #include "api/query.h"
@@ -37,9 +37,10 @@
      QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
 
 // X(method, pattern, operation id, handler, query parameters, takes a body, needs, kind)
-// The last two are enum need and enum request_kind, in route.h.
-// A pattern can have a variable: {path}, at its end, takes the rest of the target, slashes included;
-// any other takes one segment.
+//
+// The last two are `enum need` and `enum request_kind` (route.h). A pattern can have one variable.
+// {path}, at the end of a pattern, matches the rest of the path, including slashes. Any other
+// variable matches one segment.
 #define ROUTE_TABLE(X)                                                                             \
     X(GET, "/v1/znodes/{path}", "znode_get", znode_get, QUERIES_POLL, false, READ, READ)           \
     X(HEAD, "/v1/znodes/{path}", "znode_head", znode_get, QUERIES_READ, false, READ, READ)         \

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order matters: park first, publish second; after submit the request belongs to whoever
-// completes it.
+// A request must be parked before it is submitted, because from then on it belongs to the thread
+// that completes it.
 #include "api/submit.h"
 
 #include <string.h>
@@ -18,7 +18,8 @@ static void add_text(struct buffer *into, const char *text)
     buffer_u8(into, text != NULL);
 }
 
-// Query parameters up to QUERY_USER always count, because the first release hashes all that it knows.
+// Query parameters up to QUERY_USER are hashed even if absent, because the first release hashes all
+// the parameters that it knows.
 enum { QUERIES_ALWAYS = QUERY_USER + 1 };
 _Static_assert((int)QUERIES_ALWAYS == 34, "new query parameters come last in enum query_name");
 
@@ -29,7 +30,8 @@ static void add_always(struct buffer *into, const struct query *query)
         buffer_u64(into, (uint64_t)query->value[i]);
 }
 
-// If such a parameter has a text, the text is not in `value` and has to be added as well.
+// Adds the later parameters, only if given. For a new parameter with a text value, add the text
+// too: it is not in `value`.
 static void add_where_given(struct buffer *into, const struct query *query)
 {
     for (unsigned i = QUERIES_ALWAYS; i < QUERY_COUNT; i++) {
@@ -40,10 +42,11 @@ static void add_where_given(struct buffer *into, const struct query *query)
     }
 }
 
-// Two requests are the same if this hash is: it covers what they do and for which user, not how they are
-// spelled. The state stores it under the Idempotency-Key, and a client may repeat a request at a node of
-// another release. So every release must compute the same hash. What is new counts only where a request
-// has it, at the end. tests/upgrades repeats requests of old releases.
+// Computes the hash that identifies a repeated request. It covers what the request does and for
+// which user, not how it is spelled. The state stores it under the Idempotency-Key, and a client
+// may repeat a request on a node of another release, so every release must compute the same hash.
+// Append anything new at the end, and only if the request has it. tests/upgrades repeats requests
+// of old releases.
 static struct hash128 identify(const struct request *request)
 {
     struct buffer all = {0};
@@ -64,7 +67,8 @@ static struct hash128 identify(const struct request *request)
     return identity;
 }
 
-// Each user has keys of his own: nobody can take one from others, nor learn that they have used it.
+// Gives each user its own key space, so that no user can occupy another's keys or learn which ones
+// are in use.
 static void make_own(struct request *request, struct command *command)
 {
     uint64_t owner = principal_owner(&request->asker.principal);
@@ -97,7 +101,8 @@ enum error submit_prepare(struct request *request, struct command *command, stru
             idempotency_key_parse(&request->headers, &command->key, &command->key_length, problem);
     if (error != ERROR_OK || command->key == NULL)
         return error;
-    // A user without write rights gets no stored outcome, because other users need the room.
+    // A user without write rights gets no stored outcome, because it would take up space that
+    // writers need.
     if (!principal_writes(&request->asker.principal)) {
         command->key = NULL;
         return ERROR_OK;
@@ -134,7 +139,7 @@ static bool fill_submission(struct request *request, struct buffer *encoded, boo
                     COMMAND_BYTES_MAX);
         return false;
     }
-    // What does not decode would end every node that finds it in the log.
+    // A command that cannot be decoded would stop every node that finds it in the log.
     if (command_decode(encoded->data, encoded->length, &command) != ERROR_OK) {
         problem_set(problem, ERROR_BAD_ARGUMENTS,
                     "the operation cannot be stored; a path has at most %d bytes", ZNODE_PATH_MAX);
@@ -142,14 +147,14 @@ static bool fill_submission(struct request *request, struct buffer *encoded, boo
     }
     if (request_deadline(request, &submission->deadline_ns, problem) != ERROR_OK)
         return false;
-    blob_unref(submission->command); // of an earlier one of this request
+    blob_unref(submission->command); // this request's previous command
     blob_unref(request->result);
     request->result = NULL;
     submission->received_ns = clock_monotonic_ns();
     submission->shrinks = shrinks;
     submission->complete = complete;
     submission->command = blob_copy(encoded->data, encoded->length);
-    if (encoded->length > BUDGET_SMALL_BYTES) { // a large write waits in memory once
+    if (encoded->length > BUDGET_SMALL_BYTES) { // keep only one copy of a large write
         buffer_deinit(encoded);
         buffer_deinit(&request->body);
     }

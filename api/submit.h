@@ -5,20 +5,23 @@
 #include "api/request.h"
 #include "storage/state/command.h"
 
-// Sets the parts of a command that come from headers: key, identity, retention, actor, and who asks. Errors: BAD_HEADER.
+// Sets the parts of a command that come from the request's headers: user, session, lock tokens, and
+// the Idempotency-Key with its identity and retention. Errors: BAD_HEADER.
 enum error submit_prepare(struct request *request, struct command *command,
                           struct problem *problem);
-// Submits an encoded command, empties its buffer and parks. `finish` makes the reply once the
-// backend has completed it. shrinks: the command only deletes. Makes a problem if it cannot submit.
+// Submits an encoded command, clears `encoded` and parks the request. `finish` sets the reply once
+// the backend has completed the command. Set `shrinks` if the command only deletes. If the command
+// cannot be submitted, the reply is a problem.
 void submit_command(struct request *request, struct buffer *encoded, bool shrinks,
                     void (*finish)(struct request *request));
-// A command of one operation, likewise, or a problem as the reply.
+// Like submit_command, but prepares and encodes a command with the single operation `op`.
 void submit_op(struct request *request, const struct op *op, bool shrinks,
                void (*finish)(struct request *request));
-// The same, which does nothing and fails with LOCK_LOST once the place with that token has ended; 0: no such condition.
+// Like submit_op, but the command fails with LOCK_LOST and does nothing if the lock entry with the
+// token `place` has ended. 0 means no such condition.
 void submit_op_within(struct request *request, const struct op *op, uint64_t place, bool shrinks,
                       void (*finish)(struct request *request));
-// The command that the request submitted last, and its first operation. Both borrow from the
-// submission.
+// These return the command that the request submitted last, and its first operation. Both borrow
+// from the submission.
 struct command submit_last_command(const struct request *request);
 struct op submit_last_op(const struct request *request);

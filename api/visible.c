@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A listing jumps over a hidden subtree by going on behind a name that no znode can have, and that all names there precede.
+// A listing skips a hidden subtree by resuming after an impossible name that sorts after all names
+// in that subtree.
 #include "api/visible.h"
 
 #include <string.h>
@@ -8,7 +9,7 @@
 
 #define BEHIND_ALL "/\xff" // not UTF-8
 
-// The highest that hides it; false: none does.
+// Finds the topmost grant that hides `path`. Returns false if there is none.
 static bool find_hiding(const struct principal *principal, size_t top_length, const char *path,
                         size_t length, struct grant *hiding)
 {
@@ -36,8 +37,7 @@ bool visible_is_hidden(const struct principal *principal, size_t top_length, con
 
 struct listing {
     const struct visible_tree *tree;
-    struct buffer
-        next; // where to go on behind what is hidden; empty: it was the visitor who stopped
+    struct buffer next; // where to resume after a hidden subtree; empty if the visitor stopped
 };
 
 static void jump(struct buffer *next, const char *path, size_t length)
@@ -89,7 +89,7 @@ enum error visible_list(const struct visible_tree *tree, struct view *view,
     return error;
 }
 
-// ---- The past ------------------------------------------------------------------------------------
+// ---- Access to the history ----------------------------------------------------------------------
 
 static bool has_all_grants(const struct principal *principal, const struct user *user)
 {
