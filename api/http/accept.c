@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Weights are read as thousandths; wildcards mean JSON, because every client sends them.
+// Weights are read as thousandths. Wildcards are ignored, because every client sends them, so they
+// select the default type.
 #include "api/http/accept.h"
 
 #include <stddef.h>

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// Content negotiation, as far as it goes here: JSON unless the bytes themselves are wanted more.
+// Minimal content negotiation: each function checks whether the client prefers one alternative to
+// the default.
 #pragma once
 
 #include <stdbool.h>
 
-// Whether an Accept header (NULL allowed) names application/octet-stream with a greater weight than
-// application/json (RFC 9110 section 12.5.1).
+// Returns whether an Accept header (NULL allowed) gives application/octet-stream a greater weight
+// than application/json (RFC 9110 section 12.5.1).
 bool accept_prefers_bytes(const char *accept);
-// Likewise text/html.
+// Returns whether Accept prefers text/html to application/json.
 bool accept_prefers_page(const char *accept);
-// Likewise application/x-ndjson, compared to text/event-stream.
+// Returns whether Accept prefers application/x-ndjson to text/event-stream.
 bool accept_prefers_lines(const char *accept);
-// Likewise text/event-stream, compared to text/plain.
+// Returns whether Accept prefers text/event-stream to text/plain.
 bool accept_prefers_events(const char *accept);
-// Likewise application/json, compared to text/plain: where text is the rule.
+// Returns whether Accept prefers application/json to text/plain. For resources whose default is
+// text.
 bool accept_prefers_json(const char *accept);
-// Whether an Accept-Encoding header (NULL allowed) lets a body be sent with gzip, and prefers no plain one.
+// Returns whether an Accept-Encoding header (NULL allowed) gives gzip a greater weight than
+// identity.
 bool accept_prefers_gzip(const char *accept_encoding);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One snprintf for the head, the shared problem writer for the body.
+// Formats the head with snprintf, and the body with problem_write.
 #include "api/http/canned.h"
 
 #include <inttypes.h>
@@ -34,7 +34,8 @@ size_t canned_reply(struct service *service, enum error error, const char *detai
     problem_set(&problem, error, "%.200s", detail);
     json_open(&json, '{');
     problem_write(&json, &problem, status.zxid, request.id);
-    json_close(&json, '}'); // without a line end: who asked for a lock would take it for one
+    // No newline: a script that waits for a lock would take a line for its token.
+    json_close(&json, '}');
     int length =
         snprintf(into, CANNED_MAX,
                  "HTTP/1.1 %d %s\r\nConnection: close\r\nContent-Type: "

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The phase is an atomic, so that a request costs no lock; the list's lock keeps a socket from
-// being closed, and its number from being used again, while it is shut down from another thread.
+// The phase is atomic, so that a request needs no lock. The list's lock keeps a socket from being
+// closed, and its descriptor from being reused, while another thread shuts it down.
 #include "api/http/connection.h"
 
 #include <fcntl.h>
@@ -15,7 +15,7 @@
 
 static const uint64_t ns_per_s = 1000000000;
 
-// ---- What handlers ask of their connection ----------------------------------------------------
+// ---- Callbacks for handlers -------------------------------------------------------------------
 
 static struct connection *connection_of(struct request *request)
 {
@@ -48,8 +48,8 @@ static bool is_answered(struct request *request, uint32_t milliseconds)
     return client_host_answers(connection_of(request)->wire, milliseconds);
 }
 
-// Counting first and looking at `closed` second means that either the stopper sees the count or
-// this sees `closed`.
+// Increments `parked` before it reads `closed`, so that either http_stop sees the count or this
+// function sees `closed`.
 static bool park(struct request *request)
 {
     struct connection *connection = connection_of(request);
@@ -122,8 +122,9 @@ void connections_deinit(struct connections *connections)
     pthread_mutex_destroy(&connections->lock);
 }
 
-// Whoever stands between closes his descriptor when he likes, so this one is another. Without one left, the protocol's
-// end has to do: it tells how the client leaves, though not why.
+// Returns the client's TCP socket. With TLS this is a duplicate, because the tunnel may close its
+// own descriptor at any time. If no descriptor is left, falls back to `fd`, which shows that the
+// client has disconnected, but not why.
 static int wire_of(int fd, const struct client_address *address)
 {
     int wire = address->wire != 0 ? fcntl(address->wire, F_DUPFD_CLOEXEC, 0) : fd;
@@ -168,7 +169,7 @@ bool connection_enter(struct connection *connection, enum connection_phase from,
 {
     int expected = (int)from;
 
-    // How long a request is being answered is nobody's deadline.
+    // PHASE_BUSY has no deadline, so it needs no start time.
     if (to != PHASE_BUSY)
         atomic_store_explicit(&connection->since_ns, clock_monotonic_ns(), memory_order_relaxed);
     return atomic_compare_exchange_strong(&connection->phase, &expected, (int)to);
@@ -200,7 +201,8 @@ void connection_refuse(struct connection *connection, enum connection_phase phas
 
 bool connection_is_lost(const struct connection *connection)
 {
-    struct pollfd wire = {.fd = connection->wire}; // an error, or the end of both directions
+    // No events: poll reports only errors and hangups.
+    struct pollfd wire = {.fd = connection->wire};
 
     return poll(&wire, 1, 0) > 0;
 }
@@ -222,7 +224,7 @@ void connections_expire(struct connections *connections, uint64_t reading_before
     pthread_mutex_lock(&connections->lock);
     for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
          at = LIST_NEXT(at, link)) {
-        // In this order: a phase that begins now has a new time.
+        // Read the phase first, so that a new phase is never paired with an old start time.
         enum connection_phase phase = (enum connection_phase)atomic_load(&at->phase);
         uint64_t since_ns = atomic_load(&at->since_ns);
         bool slow = phase == PHASE_READING && since_ns < reading_before_ns;
@@ -236,7 +238,8 @@ void connections_expire(struct connections *connections, uint64_t reading_before
     pthread_mutex_unlock(&connections->lock);
 }
 
-// What is told now may reach the socket only after this look, so the next one counts as well.
+// Returns whether the client may have unread data. Recent output may reach the socket only after
+// this check, so it counts for the next check too.
 static bool may_owe(struct connection *connection)
 {
     int lately = TOLD_LATELY;

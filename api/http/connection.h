@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Open connections, each with its one request, and the clock that slow senders run against. A total
-// deadline is ours to keep: the HTTP library's timeout starts again with every byte.
+// The open connections, each with its one request, and the deadlines for slow senders. The total
+// deadline of a request is enforced here, because the HTTP library's timeout restarts with every
+// byte.
 #pragma once
 
 #include <pthread.h>
@@ -15,97 +16,105 @@
 
 enum connection_phase {
     PHASE_IDLE,    // between requests
-    PHASE_READING, // the request line is here, the rest is arriving
-    PHASE_BUSY,    // the request is complete: what takes long now is not the sender's fault
-    PHASE_EXPIRED, // given up; the socket is shut down
+    PHASE_READING, // the request line has arrived, the rest has not
+    PHASE_BUSY,    // the request is complete; the sender's deadline does not apply
+    PHASE_EXPIRED, // timed out or refused; the socket is shut down
 };
 
-// Whether the client may not have taken everything yet. Only then the connection is looked at.
+// Whether the client may have unread data. Only such connections are checked for a paused reader.
 enum connection_told {
-    TOLD_NOTHING, // since the last look at the reader
+    TOLD_NOTHING, // nothing was sent since the last check
     TOLD_LATELY,
-    TOLD_MORE, // a reply is under way
+    TOLD_MORE, // a reply is being sent
 };
 
 struct connection {
     struct request request;
     LIST_ENTRY(connection) link;
     struct connections *owner;
-    void *handle;           // of the HTTP library
-    const char *target_end; // of the request, as the library sees it
+    void *handle;           // the HTTP library's connection
+    const char *target_end; // end of the target in the library's buffer
     struct worker *worker;
-    struct worker_resume resume; // while it is resumed
-    struct kept_replies *kept;   // of the worker
-    struct kept_reply *used;     // one of those, while it is sent; NULL usually
+    struct worker_resume resume; // used while the connection is being resumed
+    struct kept_replies *kept;   // the worker's cache of responses
+    struct kept_reply *used;     // the cached response being sent; usually NULL
     int fd;
-    int wire; // the client's own socket: fd itself, or a descriptor of its own for what lies behind TLS
-    struct hangup hangup; // of the wire
+    int wire;             // the client's TCP socket: `fd` itself or, with TLS, an owned duplicate
+    struct hangup hangup; // watches `wire`
     struct client_address address;
-    char *subject;                 // of the address; owned
+    char *subject;                 // owns `address.subject`
     atomic_int phase;              // enum connection_phase
     atomic_uint_fast64_t since_ns; // when the phase began
-    atomic_bool has_patience;      // of its own, which a request has set
+    atomic_bool has_patience;      // the request has set its own acknowledgement timeout
     atomic_int told;               // enum connection_told
-    struct pausing_reader reader;  // door's thread only, as is:
-    bool was_told;                 // before the last look at the reader
-    struct heads *arriving;        // http_heads.h; NULL usually
+    struct pausing_reader reader;  // door thread only
+    bool was_told;                 // data was sent before the last check; door thread only
+    struct heads *arriving;        // set while the head arrives (http_heads.h)
     uint64_t discarded;            // body bytes thrown away
     bool head_seen;                // the head was dispatched, and the request counts as in flight
     bool parked;                   // suspended; worker thread only
 };
 
 struct connections {
-    pthread_mutex_t lock; // of the list; held while a socket is used from outside its worker
+    pthread_mutex_t lock; // guards `list`; held while another thread uses a worker's socket
     LIST_HEAD(, connection) list;
     struct service *service;
     atomic_size_t parked;
-    atomic_bool closed; // nothing may park any more
+    atomic_bool closed; // parking is refused
 };
 
-// Also sets the functions of the service.
+// Also sets the callbacks in `service`, such as `park`.
 void connections_init(struct connections *connections, struct service *service);
 void connections_deinit(struct connections *connections);
-// Makes a connection and lists it.
+// Creates a connection and adds it to the list.
 struct connection *connections_open(struct connections *connections, int fd,
                                     const struct client_address *address);
-// Takes it off the list and frees it. Must precede the close of its socket.
+// Removes the connection from the list and frees it. Call this before its socket is closed.
 void connections_close(struct connections *connections, struct connection *connection);
 
-// The worker has a parked request back: its handler is called again, or its client has gone.
+// Ends the parked state when the worker gets the request back: it was resumed, or its client
+// disconnected.
 void connection_leave_park(struct connection *connection);
-// Lets other requests go first if the worker's turn has been long. True: the request is parked, and
-// continues in the next turn.
+// Yields to other requests if the worker's current iteration has taken too long. Returns true if
+// the request is parked; it then continues in the next iteration.
 bool connection_give_way(struct connection *connection);
 
-// Moves from one phase to another; false when the connection has expired meanwhile.
+// Changes the phase from `from` to `to`. Returns false if the connection is in another phase, for
+// example because it has expired.
 bool connection_enter(struct connection *connection, enum connection_phase from,
                       enum connection_phase to);
 
-// Whether a request may be on its way: bytes lie in a socket, or a connection is between two requests, or in the
-// head of one, since later than `since_ns`. Thread: any.
+// Returns whether a request may be about to arrive: an idle connection has unread bytes, or a
+// connection has become idle or begun a request after `since_ns`. Thread: any.
 bool connections_expect(struct connections *connections, uint64_t since_ns);
 
-// Some of a body has come: as long as it does at BODY_LEAST_RATE, the time for a request stands still.
-enum { BODY_LEAST_RATE = 4096 }; // bytes in a second
+// connection_progress extends the request's deadline for `bytes` of body. A body that arrives at
+// BODY_LEAST_RATE or faster never times out.
+enum { BODY_LEAST_RATE = 4096 }; // bytes per second
 void connection_progress(struct connection *connection, size_t bytes);
-// Answers with a problem from outside the HTTP library and shuts the connection down, if it is in that phase.
-// Thread: the worker's, or with the lock of the list.
+// If the connection is in `phase`, sends a problem directly to its socket and shuts it down.
+// Thread: the worker's, or any that holds the list's lock.
 void connection_refuse(struct connection *connection, enum connection_phase phase, enum error error,
                        const char *detail);
 
-// Whether nothing reaches the client any more. Behind TLS no write tells: what is sent is taken all the same (tunnel.h).
+// Returns whether the client's socket has failed or is shut down. With TLS, writes do not show
+// this, because the tunnel keeps accepting data (tunnel.h).
 bool connection_is_lost(const struct connection *connection);
-// Ends a reply that cannot be completed: what its content reader must call before it returns the error. The library
-// closes such a connection only when something happens to its socket. Thread: the worker's.
+// Aborts a reply that cannot be completed. A content reader must call this before it returns an
+// error, because the library closes such a connection only at the next event on its socket. Thread:
+// the worker's.
 void connection_break_off(struct connection *connection);
 
-// How long the reader of a backup may pause: as long as the file is lent. All others have --idle-timeout.
+// How long the reader of a backup may pause: as long as the file is kept open for the download. All
+// other clients get --idle-timeout.
 enum { PAUSE_MAX_S = 3600 };
 
-// Shuts connections down that have been reading since before `reading_before_ns` (after a 408), or
-// idle since before `idle_before_ns`: the library closes those that send nothing earlier, so such a
-// one trickles, or has not taken the end of a backup yet. Thread: any.
+// Sends 408 to, and shuts down, connections that have been reading since before `reading_before_ns`
+// or idle since before `idle_before_ns`. The library closes silent connections earlier. So such an
+// idle connection is either trickling a request line, or still reading the end of a backup, for
+// which it gets PAUSE_MAX_S more. Thread: any.
 void connections_expire(struct connections *connections, uint64_t reading_before_ns,
                         uint64_t idle_before_ns);
-// See client_host.h. A request that has set a patience sees to that itself. Thread: one.
+// Checks the connections whose clients may have paused reading (client_host.h). Skips requests that
+// have set their own timeout. Thread: always the same one.
 void connections_look_at_readers(struct connections *connections, uint64_t now_ns, bool spared);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A wait without keys: the hub wakes it when it is opened.
+// An early request is a hub wait without keys, which the hub wakes when it is opened.
 #include "api/http/early.h"
 
 #include <string.h>
@@ -16,7 +16,8 @@ struct early {
     unsigned reasons;
 };
 
-// A stream of changes waits by itself, with comments; a credential cannot be looked at yet.
+// A watch stream can start early, and sends comments while it waits. It cannot if it has a session
+// or a credential that needs the state.
 static bool can_begin(const struct request *request)
 {
     return strncmp(request->route->pattern, "/v1/watch", 9) == 0 && request->session.id == 0 &&
@@ -72,7 +73,8 @@ static void finish(struct request *request)
         request->early->go_on(request);
 }
 
-// A long poll was asked to wait anyway, and what it waits for later has a time of its own.
+// A long poll may wait here for as long as its ?wait, because its client expects a delay. Its later
+// waits get their own deadline.
 static enum error set_deadline(struct early *early, struct problem *problem)
 {
     struct request *request = early->request;

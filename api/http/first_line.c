@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Only the paths that are served for long are known here; what else the line says is for the HTTP library.
+// Recognises only /livez and long-running requests. The HTTP library parses and validates the line
+// later.
 #include "api/http/first_line.h"
 
 #include <stdbool.h>
@@ -10,7 +11,7 @@ static bool begins(const char *bytes, size_t length, const char *with)
     return length >= strlen(with) && memcmp(bytes, with, strlen(with)) == 0;
 }
 
-// Whether the target has a query parameter `wait`.
+// Returns whether the target has the query parameter `wait`.
 static bool has_wait(const char *line, size_t length)
 {
     const char *query = memchr(line, '?', length);
@@ -33,7 +34,7 @@ static bool is_stream_of_session(const char *line, size_t length)
            memmem(line, path_length, "/stream", 7) != NULL;
 }
 
-// Who takes a place waits, and stays.
+// A request that takes a lock or joins a group stays open for as long as its entry lasts.
 static bool is_place(const char *bytes, size_t length)
 {
     return begins(bytes, length, "POST /v1/locks/") || begins(bytes, length, "POST /v1/groups/");

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the first line of a connection asks for, before the HTTP library has seen it. Streams and long polls are suspended
-// for long, and the library walks all suspended connections of a daemon whenever it resumes one; so they get workers of
-// their own. On a reused connection they stay with its worker, and thousands of them make every
-// write that is resumed there more expensive.
+// Classifies a connection by its first request line, before the HTTP library sees it. Streams and
+// long polls get their own workers, because they stay suspended for a long time, and the library
+// scans all suspended connections of a daemon whenever it resumes one. On a reused connection they
+// stay with that connection's worker, where thousands of them slow down every write.
 #pragma once
 
 #include "edge/protocol.h"
 
 enum first_line {
     FIRST_LINE_USUAL = FIRST_UNKNOWN + 1,
-    FIRST_LINE_PROBES, // asks whether the process lives
-    FIRST_LINE_WAITS,  // will be held for long
-    FIRST_LINE_WATCHES, // the same, by an EventSource perhaps, which gives up for good on any status but 200
+    FIRST_LINE_PROBES, // GET /livez
+    FIRST_LINE_WAITS,  // a request that stays open for a long time
+    // A watch, perhaps by an EventSource, which never retries after a status other than 200.
+    FIRST_LINE_WATCHES,
 };
 
-// For struct protocol: one of those, or FIRST_PARTIAL.
+// Returns an `enum first_line`, or FIRST_PARTIAL if more bytes are needed. For `struct protocol`.
 int first_line_judge(const char *bytes, size_t length);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each rule is one function that either passes or names what is wrong.
+// Each rule is one function, which either passes or sets a problem.
 #include "api/http/guard.h"
 
 #include <arpa/inet.h>
@@ -78,7 +78,8 @@ enum error guard_transport(const struct client_address *client, const struct tar
         "tokens included, could be read on its way");
 }
 
-// Of these any number says the same as one long value (RFC 9110 section 5.3).
+// Returns whether the header may be repeated: several lines mean the same as one list (RFC 9110
+// section 5.3).
 static bool is_list(enum header_name name)
 {
     return name == HEADER_ACCEPT || name == HEADER_ACCEPT_ENCODING || name == HEADER_PREFER ||

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Refuses requests that are ambiguous (RFC 9112 sections 6 and 11.2: framing on which a proxy and
-// we could differ) or that a web page could make a browser send (RFC 6454, DNS rebinding).
+// Refuses requests whose framing a proxy could read differently (RFC 9112 sections 6 and 11.2), and
+// requests that a hostile web page could make a browser send (RFC 6454, DNS rebinding).
 #pragma once
 
 #include <stdbool.h>
@@ -12,29 +12,31 @@
 #include "api/http/target.h"
 
 struct guard_rules {
-    bool any_host;  // a closed node: a page that is rebound to it has no credential for it
+    bool any_host;  // set on a closed node, for which a rebinding page has no credential
     bool needs_tls; // guard_transport applies
     const char *const *allowed_hosts;   // NULL-terminated
     const char *const *allowed_origins; // NULL-terminated
-    size_t header_bytes;                // limit of the whole head
-    size_t header_memory;               // limit of struct headers' memory: the reply needs the rest
+    size_t header_bytes;                // limit on the size of the whole head
+    size_t header_memory;               // limit on `headers.memory`; the reply needs the rest
 };
 
-// Whether the pages of this origin were named: they may write, and read what is answered (CORS).
+// Returns whether `origin` is in `allowed_origins`, so that its pages may write and read the
+// replies (CORS).
 bool guard_allows_origin(const struct guard_rules *rules, const char *origin);
-// What must be right before the body can be read: the reply closes the connection, because nobody
-// knows where the next request would begin. Errors: BAD_REQUEST, HEADERS_TOO_LARGE.
+// Checks what must be valid before the body can be read. After an error the connection must be
+// closed, because the start of the next request is unknown. Errors: BAD_REQUEST, HEADERS_TOO_LARGE.
 enum error guard_framing(const struct guard_rules *rules, const struct headers *headers,
                          const char *http_version, struct problem *problem);
-// With a certificate a node answers who speaks in clear from another machine only whether it lives and is ready. Errors:
-// TLS_REQUIRED.
+// Refuses unencrypted requests from other machines, except for /livez and /readyz. For nodes that
+// have a certificate. Errors: TLS_REQUIRED.
 enum error guard_transport(const struct client_address *client, const struct target *target,
                            struct problem *problem);
-// Who may ask: Host, Origin, Content-Encoding, headers given twice. Errors: BAD_REQUEST,
+// Checks Host, Origin and Content-Encoding, and refuses repeated headers. Errors: BAD_REQUEST,
 // BAD_HEADER, MISDIRECTED, CROSS_ORIGIN, UNSUPPORTED_ENCODING.
 enum error guard_request(const struct guard_rules *rules, const struct headers *headers,
                          const struct target *target, bool mutation, struct problem *problem);
 
-// Takes the header Curlew-Session; without it the id is 0. Errors: BAD_HEADER; the detail does not repeat what was sent.
+// Parses the header Curlew-Session. If it is absent, credential->id is 0. Errors: BAD_HEADER, whose
+// detail does not quote the value.
 enum error guard_credential(const struct headers *headers, struct credential *credential,
                             struct problem *problem);

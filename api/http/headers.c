@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Names are told apart by length first, so that most headers cost one comparison of numbers.
+// Names are compared by length first, so that most comparisons need no strncasecmp.
 #include "api/http/headers.h"
 
 #include <strings.h>
@@ -76,7 +76,8 @@ static bool is_clean(const char *value, size_t length)
     return true;
 }
 
-// What libmicrohttpd 0.9.75 takes: an entry for each header beside its text, and for cookies the same again.
+// Returns the memory that libmicrohttpd 0.9.75 uses for a header: its text and one entry. Cookie
+// also needs a second copy of the text, and an entry for each cookie.
 static size_t memory_of(const char *name, size_t name_length, const char *value,
                         size_t value_length)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The request's headers that mean something here, collected in one pass over all of them.
+// The request headers that Curlew uses, collected in one pass.
 #pragma once
 
 #include <stdbool.h>
@@ -29,7 +29,7 @@ enum header_name {
     HEADER_AUTHORIZATION,
     HEADER_COOKIE,
     HEADER_FETCH_SITE, // Sec-Fetch-Site
-    HEADER_FORWARDED,  // this and the next two: a proxy was here
+    HEADER_FORWARDED,  // this and the next two indicate a proxy
     HEADER_FORWARDED_FOR,
     HEADER_VIA,
     HEADER_COUNT
@@ -40,15 +40,17 @@ struct headers {
     const char *value[HEADER_COUNT]; // first occurrence, borrowed; NULL when absent
     uint8_t count[HEADER_COUNT];     // occurrences, stops at 255
     size_t bytes;                    // of all names, values and their separators
-    size_t memory;                   // of the connection's own, that keeping them takes
+    size_t memory;                   // bytes that the headers take in the library's memory pool
     bool bad_name;                   // some name is not a token (RFC 9110 section 5.6.2)
-    bool folded;                     // some line goes on in the next one (RFC 9112 section 5.2)
-    const char *bad_value; // name of the first whose value has a control character, borrowed
+    bool folded; // some header continues on the next line (RFC 9112 section 5.2)
+    // Name of the first header with a control character in its value; borrowed.
+    const char *bad_value;
 };
 
-// Takes note of one header. value may be NULL for an empty one.
+// Records one header. `value` may be NULL if it is empty.
 void headers_add(struct headers *headers, const char *name, size_t name_length, const char *value,
                  size_t value_length);
 const char *header_name(enum header_name name);
-// Whether a page of another site makes the request, as browsers say of each; old ones, and tools, say nothing.
+// Returns whether Sec-Fetch-Site marks the request as cross-site. Old browsers and other tools do
+// not send that header.
 bool headers_of_another_site(const struct headers *headers);

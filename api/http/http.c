@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// libmicrohttpd's callbacks. A reply that is queued in the first call for a request closes the
-// connection, so that is done only where it must be closed; a request is suspended and answered
-// only in the last call.
+// The callbacks for libmicrohttpd. A reply that is queued in the first call for a request closes
+// the connection, so that is done only when the connection must be closed. Otherwise a request is
+// suspended or answered only in the last call.
 #include "api/http/http.h"
 
 #include <errno.h>
@@ -34,20 +34,20 @@
 
 enum {
     POOL_LEAST_BYTES = 16 << 10, // per connection: request head, reply head, read buffer
-    POOL_SPARE_BYTES = 8 << 10,  // beside the request's head, of which cookies are there twice
-    REPLY_HEAD_BYTES = 3 << 10,  // with all headers and the longest Location
-    LIMIT_SPARE = 64,            // connections: the library's limit stays above ours
-    DISCARDED_MAX = 64 << 20,    // body bytes read in vain, so that the reply is seen
-    TICK_MOST_MS = 500,          // between two looks at slow senders
+    POOL_SPARE_BYTES = 8 << 10,  // in addition to the request head, whose cookies are stored twice
+    REPLY_HEAD_BYTES = 3 << 10,  // enough for all headers and the longest Location
+    LIMIT_SPARE = 64,            // keeps the library's connection limit above Curlew's
+    DISCARDED_MAX = 64 << 20, // bytes of a refused body to read, so that the client sees the reply
+    TICK_MOST_MS = 500,       // interval between checks for slow senders
     TICK_LEAST_MS = 10,
-    STOP_GRACE_MS = 2000, // for requests still arriving when the api stops
-    STOP_LOOK_MS = 5,     // between two looks for those
-    STOP_QUIET_MS = 250,  // without a request, after which a kept connection is taken for unused
+    STOP_GRACE_MS = 2000, // how long http_stop waits for requests that are still arriving
+    STOP_LOOK_MS = 5,     // polling interval of http_stop
+    STOP_QUIET_MS = 250,  // http_stop treats a connection that is idle for this long as unused
 };
 
 static const uint64_t ns_per_ms = 1000000;
 
-// A worker, and what its daemon's callbacks need to know.
+// A worker, and the context for the callbacks of its daemon.
 struct lane {
     struct http *http;
     struct worker *worker;
@@ -56,17 +56,17 @@ struct lane {
 };
 
 struct http {
-    struct lane *lanes;     // limits.workers of them, and limits.stream_workers behind those
-    size_t lane_count;      // of those that run
-    unsigned adopted;       // sockets so far, to spread them. Door's thread only
+    struct lane *lanes;     // `limits.workers` lanes, followed by `limits.stream_workers` more
+    size_t lane_count;      // lanes that are running
+    unsigned adopted;       // counts sockets, for round robin; door thread only
     atomic_size_t adopting; // sockets that their worker has not taken yet
     struct service *service;
     struct connections connections;
     atomic_size_t under_way; // requests between their head and their end
-    struct log_pace library; // of the library's lines
-    uint64_t looked_ns;      // for slow senders. Door's thread only, as is:
-    bool spared;             // the last look ended none
-    uint64_t readers_ns;     // when those that pause are looked at again
+    struct log_pace library; // limits the library's log lines
+    uint64_t looked_ns;      // time of the last check for slow senders; door thread only
+    bool spared;             // the last check was skipped; door thread only
+    uint64_t readers_ns;     // time of the next check for paused readers; door thread only
 };
 
 // libmicrohttpd 0.9.75 appends the continuation of a folded header to its name, so Content-Len
@@ -88,7 +88,7 @@ static enum MHD_Result take_header(void *context, enum MHD_ValueKind kind, const
     return MHD_YES;
 }
 
-// Whether reading the body only to throw it away is not worth it.
+// Returns whether to close the connection instead of reading and discarding a refused body.
 static bool must_close(const struct request *request)
 {
     const char *length = request->headers.value[HEADER_CONTENT_LENGTH];
@@ -123,7 +123,7 @@ static void keep_nul(struct connection *connection, const char *version)
 
     if (version == connection->target_end + 1)
         return;
-    target->length--; // its end
+    target->length--; // drop the terminating NUL
     buffer_text(target, "%00");
     buffer_u8(target, 0);
 }
@@ -209,8 +209,8 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *handle_, con
     return take_body(connection, data, taken);
 }
 
-// Keeps the library from taking the query apart: it would put every parameter into the connection's pool,
-// and answers nothing at all when they do not fit. `target` lies in that pool, so it can be changed.
+// Hides the query from the library, which would put every parameter into the connection's pool and
+// send no reply at all if they did not fit. `target` is in that pool, so it is writable.
 static void hide_query(const char *target)
 {
     char *mark = strchr((char *)(uintptr_t)target, '?');
@@ -219,7 +219,8 @@ static void hide_query(const char *target)
         mark[1] = '\0';
 }
 
-// The only place where the target is seen as it was sent. What it returns becomes *state.
+// This is the only callback that sees the target as it was sent. Its result becomes *state in the
+// other callbacks.
 static void *take_target(void *context, const char *target, struct MHD_Connection *handle_)
 {
     struct lane *lane = context;
@@ -299,7 +300,8 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
     }
 }
 
-// Malformed requests make the library log a line each: enough to fill a disk.
+// Rate-limits the library's log, because it writes a line for each malformed request, which could
+// fill a disk.
 static void __attribute__((format(printf, 2, 0)))
 log_library(void *context, const char *format, va_list arguments)
 {
@@ -414,7 +416,8 @@ static void adopt(void *context, int fd, const struct client_address *address, i
     worker_adopt(http->lanes[lane].worker, fd, address);
 }
 
-// An EventSource comes back after a connection that just ended, and only then.
+// Refuses a connection above a limit. A watch gets no reply, because an EventSource reconnects
+// after a closed connection, but not after an error status.
 static void refuse(void *context, int fd, int first_line, enum error error)
 {
     struct http *http = context;
@@ -436,7 +439,8 @@ static int tick_ms(const struct api_limits *limits)
     return quarter_ms > TICK_MOST_MS ? TICK_MOST_MS : (int)quarter_ms;
 }
 
-// After a pause of the whole node the workers first read what has come meanwhile. Every other look counts in any case.
+// Returns whether to skip this check for slow senders. After a pause of the whole node, the workers
+// must first read what has arrived. Never skips two checks in a row.
 static bool spares_the_slow(struct http *http, uint64_t now_ns)
 {
     uint64_t usual_ns = (uint64_t)tick_ms(&http->service->limits) * ns_per_ms;
@@ -447,7 +451,8 @@ static bool spares_the_slow(struct http *http, uint64_t now_ns)
     return http->spared;
 }
 
-// Who pauses while it reads is waited for, unless the room for replies is needed.
+// Clients that pause while reading keep their connections, unless the memory for replies is running
+// out.
 static void look_at_readers(struct http *http, uint64_t now_ns)
 {
     bool spared = budget_has_for_readers(&http->service->lobby->budget, BUDGET_SMALL_BYTES);
@@ -458,7 +463,8 @@ static void look_at_readers(struct http *http, uint64_t now_ns)
     connections_look_at_readers(&http->connections, now_ns, spared);
 }
 
-// Gives slow senders up, and does what else is due.
+// The door's periodic tick: drops slow senders, checks paused readers and runs audit_tick. Returns
+// the time until the next tick in ms.
 static int expire(void *context)
 {
     struct http *http = context;
@@ -499,9 +505,10 @@ static bool has_work(struct http *http)
            atomic_load(&http->under_way) > 0;
 }
 
-// Until nothing is under way, nor on its way to a worker. Proxies keep connections and send the next request at any
-// time; one that crosses the close is lost. While draining each reply ends its connection, so those in use soon
-// end by themselves, and only the others are closed.
+// Waits until no request is in flight or on its way to a worker. Proxies keep connections open and
+// may send a request at any time, and one that crosses the close is lost. While draining, each
+// reply closes its connection, so busy connections soon end by themselves and only idle ones have
+// to be closed.
 static void wait_until_served(struct http *http, uint64_t deadline_ns)
 {
     wait_for_zero(&http->under_way, deadline_ns); // has_work walks all connections
@@ -511,9 +518,9 @@ static void wait_until_served(struct http *http, uint64_t deadline_ns)
     }
 }
 
-// The library aborts when it is stopped with a suspended connection, so parking ends first and the
-// parked are waited for without limit: completing them is the backend's promise. Who does not read its
-// reply is cut off.
+// The library aborts if it is stopped with a suspended connection. So this first forbids parking,
+// and then waits for the parked requests without a time limit: the backend guarantees to complete
+// them. A client that does not read its reply is disconnected.
 void http_stop(struct http *http)
 {
     wait_until_served(http, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);

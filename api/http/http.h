@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The HTTP engine: everything that knows libmicrohttpd stays behind this.
+// The HTTP server. This interface hides libmicrohttpd from the rest of the program.
 #pragma once
 
 #include "api/request.h"
@@ -8,12 +8,13 @@
 
 struct http;
 
-// Starts the worker threads. Sets service's park and unpark. Errors: IO.
+// Starts the worker threads, and sets the callbacks in `service`, such as `park`. Errors: IO.
 enum error http_start(struct service *service, struct http **http, struct failure *failure);
-// How much of a connection's memory the head of a request may take, so that any reply has room.
+// Returns how much of a connection's memory a request head may use, so that the head of any reply
+// still fits.
 size_t http_head_memory(const struct api_limits *limits);
-// HTTP as the front door sees it, until http_stop.
+// Returns the HTTP protocol for the door. Valid until http_stop.
 struct protocol http_protocol(struct http *http);
-// Waits until requests under way are answered, ends the workers and frees everything. The door must be
-// closed. Parked requests must be completed by the backend meanwhile.
+// Waits until the requests in flight are answered, stops the workers and frees everything. The door
+// must be closed. The backend must keep completing parked requests until this returns.
 void http_stop(struct http *http);

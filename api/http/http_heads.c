@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The message does not say which connection it is about. Nearly always one head alone is arriving at a worker;
-// else the library's own answer must do.
+// The library's message does not name the connection. A worker is nearly always receiving only one
+// head, so it must be that one. Otherwise the client gets the library's own reply.
 #include "api/http/http_heads.h"
 
 #include <string.h>
@@ -34,7 +34,7 @@ void heads_hear(struct heads *heads, const char *format, va_list arguments)
     va_copy(copy, arguments);
     int status = (int)va_arg(copy, unsigned);
     va_end(copy);
-    // Others may be about a connection whose first line is not here.
+    // Other statuses may belong to a connection whose request line has not arrived.
     if (status == error_entry(ERROR_HEADERS_TOO_LARGE)->status)
         connection_refuse(heads->latest, PHASE_READING, ERROR_HEADERS_TOO_LARGE,
                           "the request's headers and cookies do not fit into the server's memory "

@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// Heads that the HTTP library gives up on by itself, because they do not fit into its memory. Its answer is a
-// page of HTML, and after cookies not even that is well-formed; ours is sent instead.
+// Handles request heads that the HTTP library refuses by itself because they do not fit into its
+// memory. The library replies with an HTML page, and with a malformed reply if cookies are the
+// cause. This module sends a problem instead.
 #pragma once
 
 #include <stdarg.h>
 
 #include "api/http/connection.h"
 
-// The heads that are arriving at one worker; zeroed there are none.
+// The request heads that one worker is receiving. A zeroed struct is empty.
 struct heads {
     unsigned count;
-    struct connection *latest; // NULL when it has arrived
+    struct connection *latest; // NULL once its head is complete
 };
 
-// The first line is here. Thread: the worker's, for all.
+// Records that the request line has arrived. Thread: the worker's, for all three functions.
 void heads_begin(struct heads *heads, struct connection *connection);
-// The rest as well, or the connection is closed. Allowed when there was no begin.
+// Records that the head is complete or the connection closed. Allowed without heads_begin.
 void heads_end(struct connection *connection);
-// Takes the library's message, which comes before its answer.
+// Inspects a log message of the library, which precedes the library's own reply. Sends the problem
+// if the message reports headers that are too large.
 void heads_hear(struct heads *heads, const char *format, va_list arguments);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file that is called back ends the connection before its end: the client sees by the length that it has not
-// got everything.
+// If the download is revoked, the connection is closed early. The client sees from Content-Length
+// that the body is incomplete.
 #include "api/http/http_loan.h"
 
 #include <inttypes.h>
@@ -16,7 +16,7 @@ enum { PIECE_BYTES = 64 << 10, HEADER_MAX = 96 };
 struct reading {
     struct connection *connection;
     struct loan *loan; // a reference
-    uint64_t offset;   // of the part in the file
+    uint64_t offset;   // start of the range in the file
     struct api_metrics *metrics;
 };
 

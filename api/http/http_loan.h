@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A part of a file that is lent (storage/durable/loan.h) as the body of a reply, read piece by piece as it is sent.
+// Sends a range of a checkpoint download (storage/durable/loan.h) as the body of a reply. The file
+// is read piece by piece.
 #pragma once
 
 #include <microhttpd.h>
 
 #include "api/http/connection.h"
 
-// Queues the reply that names the loan.
+// Queues a reply whose body is the range of `reply.loan`.
 enum MHD_Result http_loan_queue(struct connection *connection);

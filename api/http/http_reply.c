@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every header costs the library three allocations, so a reply has only those that it needs, and
-// those that are the same in many replies are kept with a response (kept_replies.h).
+// Every header costs the library three allocations. So a reply has only the headers that it needs,
+// and responses are cached with the headers that many replies share (kept_replies.h).
 #include "api/http/http_reply.h"
 
 #include <string.h>
@@ -20,8 +20,9 @@ static void add_number(struct MHD_Response *response, const char *name, uint64_t
     add(response, name, text);
 }
 
-// Adds a header, or changes it where a kept response has another value. One of the same length is written
-// over what the response, which nobody else has, keeps as its own copy: a fifth of the cost of a reply.
+// Adds a header, or replaces its value in a cached response. A value of the same length overwrites
+// the response's own copy in place, which is safe because no other request uses the response. This
+// saves a fifth of the cost of a reply.
 static void set(struct MHD_Response *response, const char *name, const char *value)
 {
     const char *before = MHD_get_response_header(response, name);
@@ -44,7 +45,7 @@ static uint64_t current_position(const struct request *request)
     return status.zxid;
 }
 
-// An age that is not known is not told.
+// Omits the header if the staleness is unknown.
 static void set_staleness(struct MHD_Response *response, uint64_t staleness_ms)
 {
     const char *before = MHD_get_response_header(response, "X-Staleness-Ms");
@@ -58,7 +59,7 @@ static void set_staleness(struct MHD_Response *response, uint64_t staleness_ms)
     }
 }
 
-// Headers that differ between replies of one shape.
+// Sets the headers that differ between replies of one shape.
 static void set_changing(struct MHD_Response *response, const struct request *request)
 {
     const struct reply *reply = &request->reply;
@@ -79,7 +80,7 @@ static void set_changing(struct MHD_Response *response, const struct request *re
         set(response, "Server-Timing", timing);
 }
 
-// Whether the reply is about sessions, with a credential perhaps.
+// Returns whether the reply is about sessions, and so may contain a credential.
 static bool is_private(const struct request *request)
 {
     const struct target *parts = &request->parts;
@@ -87,7 +88,7 @@ static bool is_private(const struct request *request)
     return parts->path_length >= 12 && memcmp(parts->path, "/v1/sessions", 12) == 0;
 }
 
-// Headers that all replies of one shape have in common.
+// Adds the headers that all replies of one shape have in common.
 static void add_common(struct MHD_Response *response, const struct reply_shape *shape,
                        const struct request *request)
 {
@@ -110,7 +111,7 @@ static void add_common(struct MHD_Response *response, const struct reply_shape *
     }
 }
 
-// The origin of the page that asks, when it is one that was named; else NULL.
+// Returns the request's Origin if it is in `allowed_origins`, otherwise NULL.
 static const char *named_origin(const struct request *request)
 {
     const char *origin = request->headers.value[HEADER_ORIGIN];
@@ -120,7 +121,7 @@ static const char *named_origin(const struct request *request)
     return guard_allows_origin(&request->service->rules, origin) ? origin : NULL;
 }
 
-// What the browser must know to let the page have the reply (Fetch standard, section 3.2).
+// Adds the CORS headers that let the page read the reply (Fetch standard, section 3.2).
 static void add_cors(struct MHD_Response *response, const struct request *request,
                      const char *origin)
 {
@@ -156,13 +157,13 @@ static void add_rare(struct MHD_Response *response, const struct request *reques
 
     if (origin != NULL)
         add_cors(response, request, origin);
-    if (reply->status ==
-        MHD_HTTP_UNAUTHORIZED) // not Basic: browsers would ask for it, keep it and send it by themselves
+    // Not Basic, which browsers prompt for, store and resend automatically.
+    if (reply->status == MHD_HTTP_UNAUTHORIZED)
         add(response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
     if (reply->set_cookie.length > 0)
         add(response, MHD_HTTP_HEADER_SET_COOKIE, (const char *)reply->set_cookie.data);
     if (request->cookie.length >
-        0) // a page of another origin must not take it for a script or a picture
+        0) // keeps pages of other origins from loading it as a script or image
         add(response, "Cross-Origin-Resource-Policy", "same-origin");
     if (request->cookie.length > 0 && !reply->raw && reply->policy == NULL)
         add(response, "X-Content-Type-Options", "nosniff");
@@ -190,7 +191,8 @@ static void add_rare(struct MHD_Response *response, const struct request *reques
         add(response, MHD_HTTP_HEADER_CONNECTION, "close");
 }
 
-// Not before the node has its number, which the kept headers name.
+// Returns whether the reply can use a cached response. None can until the node has its number,
+// because cached responses contain X-Node.
 static bool can_be_kept(const struct reply_shape *shape, const struct request *request)
 {
     const struct reply *reply = &request->reply;
@@ -267,7 +269,8 @@ static ssize_t read_nothing(void *context, uint64_t position, char *into, size_t
     return MHD_CONTENT_READER_END_OF_STREAM;
 }
 
-// The head alone. Where the connection went on the library would send the end of a body that HEAD has not.
+// Answers HEAD of a stream. Closes the connection, because on a persistent one the library would
+// send the final chunk of a body, which HEAD must not have.
 static enum MHD_Result queue_endless(struct MHD_Connection *connection,
                                      const struct request *request)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The response holds a reference of its own, because the library does not say whether it is done with
-// the response or with the request first.
+// The response holds its own reference to the stream, because the library does not guarantee
+// whether it releases the response or the request first.
 #include "api/http/http_stream.h"
 
 #include <stdlib.h>
@@ -10,8 +10,8 @@
 #include "base/memory.h"
 
 enum {
-    BLOCK_BYTES = 1024,   // of no use to chunked replies, which are read into the send buffer
-    FREE_BYTES = 4 << 10, // of a piece: not worth counting
+    BLOCK_BYTES = 1024,   // unused for chunked replies, which are read into the send buffer
+    FREE_BYTES = 4 << 10, // a piece up to this size is not charged to the budget
 };
 
 struct reading {
@@ -31,7 +31,8 @@ static void hang_up(void *context, bool left)
     stream_hang_up(context, left);
 }
 
-// Suspending comes first: whoever wakes the stream from then on may resume the connection.
+// Parks the connection before the stream sleeps, because from then on any thread that wakes the
+// stream may resume the connection.
 static ssize_t read_next(void *context, uint64_t position, char *into, size_t room)
 {
     struct reading *reading = context;

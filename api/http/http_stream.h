@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Streams as the HTTP library sees them.
+// Connects a stream (stream.h) to the HTTP library.
 #pragma once
 
 #include <microhttpd.h>

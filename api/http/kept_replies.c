@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Replies are chained by their length. Several can have the same shape, because a whole group of
-// writes is answered at the same time.
+// Cached replies are hashed by their length. Several can have the same shape, because a whole batch
+// of writes is answered at the same time.
 #include "api/http/kept_replies.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "base/fifo.h"
 #include "base/memory.h"
 
-enum { KEPT_MAX = 128 }; // replies; some 2 KiB each
+enum { KEPT_MAX = 128 }; // replies, of about 2 KiB each
 
 struct kept_replies {
     struct map chains;

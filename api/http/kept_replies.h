@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Responses of the library that a worker keeps for later replies of the same shape. The library
-// copies every header of a response into three allocations; most headers are the same in all
-// replies of a kind, so that a kept response needs only those that differ.
+// A worker's cache of library responses, for reuse by replies of the same shape. The library makes
+// three allocations for every header. Most headers are the same in all replies of a shape, so a
+// cached response needs only the others updated.
 #pragma once
 
 #include <microhttpd.h>
@@ -11,7 +11,7 @@
 
 #include "base/map.h"
 
-// What a response cannot change: its length and which headers it has.
+// What is fixed in a cached response: its length, and which headers it has.
 struct reply_shape {
     size_t length;
     const char *content_type; // static text, or NULL
@@ -24,23 +24,23 @@ struct reply_shape {
 };
 
 struct kept_reply {
-    struct map_link link; // while it is kept
+    struct map_link link; // used while the reply is in the cache
     struct reply_shape shape;
     struct MHD_Response *response;
-    uint8_t body[]; // shape.length bytes, for the response alone
+    uint8_t body[]; // `shape.length` bytes, which `response` sends
 };
 
 struct kept_replies;
 
 enum { KEPT_REPLY_BYTES_MAX = 2048 }; // longer bodies are not worth a copy
 
-// Belongs to one worker: nothing here is locked.
+// Creates a cache. It has no lock, so only one worker may use it.
 struct kept_replies *kept_replies_new(void);
-// Requires that every reply taken was given back. NULL is allowed.
+// Frees the cache. Every reply that was taken must have been returned. NULL is allowed.
 void kept_replies_free(struct kept_replies *kept);
-// Takes a reply of the shape, or makes one that has no headers yet (*fresh); NULL when the library
-// cannot. Its body is whatever the last user left.
+// Takes a cached reply of this shape, or creates one without headers and sets *fresh. Returns NULL
+// if the library cannot create it. The caller must overwrite the body.
 struct kept_reply *kept_replies_take(struct kept_replies *kept, const struct reply_shape *shape,
                                      bool *fresh);
-// Gives it back. The library may still hold a reference that it only drops.
+// Returns a reply to the cache. The library may still hold a reference, but will only drop it.
 void kept_replies_give(struct kept_replies *kept, struct kept_reply *reply);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every escape is decoded exactly once, and never anything that would change where a segment ends.
+// Each escape is decoded exactly once, and decoding never changes where a segment ends.
 #include "api/http/percent.h"
 
 #include <ctype.h>

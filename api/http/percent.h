@@ -12,8 +12,8 @@ enum percent_mode {
     PERCENT_QUERY,   // a name or value of the query: '+' is a space
 };
 
-// Appends the decoded text. Returns NULL, or what is wrong as a sentence about "it": bad escapes,
-// an encoded NUL, and bytes that are not UTF-8 when decoded.
+// Appends the decoded text. Returns NULL, or for invalid text the end of a sentence, such as "has
+// an encoded NUL". Bad escapes, an encoded NUL and a result that is not UTF-8 are invalid.
 const char *percent_decode(const char *text, size_t length, enum percent_mode mode,
                            struct buffer *into);
 // Appends a path with everything but '/' and unreserved characters encoded.

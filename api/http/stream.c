@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One atomic decides who resumes: a wake that comes while the stream is awake makes it ask once more
-// before it sleeps.
+// One atomic state decides which thread resumes the connection. If a stream is woken while it is
+// awake, it asks its source once more before it sleeps.
 #include "api/http/stream.h"
 
 #include <stdatomic.h>
@@ -20,9 +20,9 @@ struct stream {
     void (*resume)(void *context);
     void *resume_context;
     struct buffer piece; // being sent
-    size_t sent;         // of it
-    bool ended;          // nothing comes behind the piece
-    bool broken;         // though something should
+    size_t sent;         // bytes of `piece` already sent
+    bool ended;          // `piece` is the last one
+    bool broken;         // the stream ended with a failure
 };
 
 struct stream *stream_new(const struct stream_source *source, void *context)
@@ -88,7 +88,7 @@ void stream_hang_up(struct stream *stream, bool left)
     stream_wake(stream);
 }
 
-// Idle streams hold no memory for pieces.
+// Frees the buffer each time, so that idle streams hold no memory for pieces.
 static void next_piece(struct stream *stream)
 {
     buffer_deinit(&stream->piece);

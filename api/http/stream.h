@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A reply that goes on: the connection asks its source for the next piece whenever the last one is
-// sent, and is suspended while there is none. What a slow reader has not taken is never more than one
-// piece; the source keeps a position, not a queue. Knows no HTTP library.
+// A streamed reply. The connection asks the source for the next piece when the previous one is
+// sent, and is suspended while there is none. So at most one piece is buffered for a slow reader:
+// the source keeps a position, not a queue. Independent of the HTTP library.
 #pragma once
 
 #include <stdbool.h>
@@ -16,43 +16,47 @@ enum stream_step {
     STREAM_MORE,   // something was appended; ask again when it is sent
     STREAM_IDLE,   // nothing more until stream_wake; something may have been appended
     STREAM_END,    // nothing more at all; something may have been appended
-    STREAM_BROKEN, // it cannot go on: the connection breaks off, so that the client sees it
+    STREAM_BROKEN, // failed: the connection is aborted, so that the client notices
 };
 
 struct stream_source {
-    // Only the source ends the stream properly. If the server stops, the connection breaks off.
+    // If set, only the source can end the stream cleanly: when the server stops, the connection is
+    // aborted.
     bool cut;
-    // Appends what comes next, about STREAM_PIECE_BYTES at most: a single item may be longer. Thread:
-    // the connection's.
+    // Appends the next piece, of about STREAM_PIECE_BYTES at most. A single item may be longer.
+    // Thread: the connection's.
     enum stream_step (*fill)(void *context, struct buffer *into);
-    // The connection has ended; left: the client has ended it, or its half of it. At most once, before
-    // close; must not wait. NULL: the end is enough to know. Thread: any.
+    // Called when the connection ends. `left` means that the client closed or half-closed it.
+    // Called at most once, before `close`, and must not block. May be NULL. Thread: any.
     void (*gone)(void *context, bool left);
-    // The stream has ended, however it did; the last call. Thread: the connection's.
+    // Called last, however the stream ended. Thread: the connection's.
     void (*close)(void *context);
 };
 
 enum { STREAM_PIECE_BYTES = 64 << 10 };
 
-// The source must outlive the stream; close tells the context that it does not have to any longer.
-// The caller has the one reference.
+// Creates a stream with one reference, which the caller owns. `source` must outlive the stream, and
+// `context` must stay valid until `close` is called.
 struct stream *stream_new(const struct stream_source *source, void *context);
-// Makes a sleeping stream ask its source again. Must not come after close returned. Thread: any.
+// Makes a sleeping stream ask its source again. Do not call it after `close` has returned. Thread:
+// any.
 void stream_wake(struct stream *stream);
 bool stream_is_cut(const struct stream *stream);
 
-// ---- For the HTTP side -------------------------------------------------------------------------
+// ---- For the HTTP server -----------------------------------------------------------------------
 
 struct stream *stream_ref(struct stream *stream);
 void stream_unref(struct stream *stream);
-// What stream_wake does to a stream that sleeps.
+// Sets the callback with which stream_wake resumes a sleeping stream.
 void stream_attach(struct stream *stream, void (*resume)(void *context), void *context);
-// Copies what is to be sent next. Returns how much, 0 when there is nothing now, or one of these.
+// stream_read copies the next bytes to send. It returns their number, 0 if there are none yet, or
+// one of these values.
 enum { STREAM_AT_END = -1, STREAM_BROKEN_OFF = -2 };
 ssize_t stream_read(struct stream *stream, void *into, size_t room);
-// Memory that its piece takes until it is sent.
+// Returns the size of the buffered piece.
 size_t stream_held(const struct stream *stream);
-// After stream_read returned 0: sleeps, unless it was woken meanwhile: then false.
+// Puts the stream to sleep after stream_read has returned 0. Returns false, and does not sleep, if
+// it has been woken since.
 bool stream_sleep(struct stream *stream);
-// The connection has ended (hangup.h). Thread: any.
+// Reports that the connection has ended (hangup.h). Thread: any.
 void stream_hang_up(struct stream *stream, bool left);

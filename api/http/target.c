@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes that cannot stand in a target are refused before anything is derived from it.
+// A target with invalid bytes is refused before it is split.
 #include "api/http/target.h"
 
 #include <string.h>
@@ -20,7 +20,7 @@ static enum error check_bytes(const char *raw, size_t length, struct problem *pr
     return ERROR_OK;
 }
 
-// Takes "http://host:port" off the front.
+// Splits off a leading "http://host:port".
 static void split_authority(const char **at, const char *end, struct target *target)
 {
     static const char scheme[] = "http://";

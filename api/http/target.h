@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The request target as it came over the wire, taken apart (RFC 9112 section 3.2). The HTTP library
-// decodes targets in place and loses what %00 and %2F were, so the raw form is read here.
+// Splits and decodes the raw request target (RFC 9112 section 3.2). The HTTP library's own decoding
+// is not used, because it works in place and loses %00 and %2F.
 #pragma once
 
 #include <stdbool.h>
@@ -22,7 +22,8 @@ struct target {
 enum error target_split(const char *raw, size_t length, struct target *target,
                         struct problem *problem);
 
-// Decodes what follows the resource's prefix ("" or "/a/b%20c") into a znode path ("/", "/a/b c"),
-// component by component. A slash at the end stays and is reported. Errors: BAD_PATH.
+// Decodes the text after the route's prefix ("" or "/a/b%20c") into a znode path ("/", "/a/b c"),
+// component by component. A trailing slash is kept, and reported in *trailing_slash. Errors:
+// BAD_PATH.
 enum error target_decode_path(const char *rest, size_t length, struct buffer *path,
                               bool *trailing_slash, struct problem *problem);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Paths may hold what nobody should find in a log, so a line names the resource and the request's number.
+// Paths may contain secrets, so a log line names only the route and the request's ID.
 #include "api/http/timing.h"
 
 #include <inttypes.h>
@@ -12,7 +12,7 @@
 enum {
     PHASES_MAX = 3,
     DIGITS_MAX = DECIMAL_MAX + 5,
-    LINES_MAX = 10, // about slow requests, in a second
+    LINES_MAX = 10, // log lines about slow requests, per second
 };
 
 static const uint64_t ns_per_ms = 1000000;
@@ -22,7 +22,7 @@ struct phase {
     uint64_t ns;
 };
 
-// A later phase that was reached closes an earlier one that was not seen.
+// Skips a phase whose end was not recorded. Its time then counts towards the next phase.
 static void add_phase(struct phase *phases, unsigned *count, const char *name, uint64_t *since_ns,
                       uint64_t until_ns)
 {
@@ -32,7 +32,7 @@ static void add_phase(struct phase *phases, unsigned *count, const char *name, u
     *since_ns = until_ns;
 }
 
-// The phases that the backend knows, in order.
+// Lists the phases that the request spent in the backend, in order, and returns their number.
 static unsigned list_phases(const struct request *request, struct phase phases[PHASES_MAX])
 {
     const struct timing *timing = &request->timing;
@@ -52,7 +52,7 @@ static unsigned list_phases(const struct request *request, struct phase phases[P
     return count;
 }
 
-// Milliseconds with as many digits as a microsecond needs, and a NUL, whose place is returned.
+// Writes `ns` as milliseconds with three decimals, and a NUL. Returns a pointer to the NUL.
 static char *put_ms(char *at, uint64_t ns)
 {
     uint64_t us = ns % ns_per_ms / 1000;
@@ -82,7 +82,8 @@ bool timing_header(const struct request *request, char into[TIMING_MAX])
     return count > 0;
 }
 
-// Long polls and streams were asked to take long; so was a read behind a position that is to come.
+// Returns whether the request is expected to be slow: a long poll, a stream, or a read with
+// ?min_zxid.
 static bool is_awaited(const struct request *request)
 {
     return query_has(&request->query, QUERY_WAIT) || query_has(&request->query, QUERY_MIN_ZXID) ||

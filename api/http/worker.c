@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The loop: wait for the daemon's epoll descriptor or for the inbox, carry in what other threads
-// handed over, let the daemon run without waiting. Everything that touches the daemon happens here.
+// Each iteration waits for the daemon's epoll descriptor or for the inbox, processes what other
+// threads put into the inbox, and runs the daemon without blocking. Only this thread uses the
+// daemon while it runs.
 #include "api/http/worker.h"
 
 #include <errno.h>
@@ -18,9 +19,10 @@
 
 enum {
     LATER_GROUP = 256,
+    // More iterations than it takes to read the largest head at 128 bytes each.
     LATE_NS =
-        20000000, // less than a step of the time that sessions have (server/sessions/heard_time.h)
-    IDLE_TURNS_MAX = 64, // more than it takes to read a head that hardly fits, by 128 bytes in each
+        20000000, // Shorter than one step of the session clock (server/sessions/heard_time.h).
+    IDLE_TURNS_MAX = 64,
     IDLE_MS = 10,
 };
 
@@ -36,9 +38,9 @@ struct worker {
     atomic_size_t *adopting;
     struct turn *turn;
     pthread_t thread;
-    unsigned idle_turns;  // in a row, in which nothing came and the daemon called nobody
-    int wake;             // eventfd, readable when the inbox was empty and no longer is
-    pthread_mutex_t lock; // of the inbox, which is all that follows
+    unsigned idle_turns;  // consecutive iterations without an event or a callback
+    int wake;             // eventfd, signalled when the inbox becomes non-empty
+    pthread_mutex_t lock; // guards the inbox: all fields below
     struct fifo arrivals;
     struct fifo resumes;
     struct fifo later;
@@ -90,17 +92,18 @@ static void adopt(struct worker *worker, struct arrival *arrival)
 {
     const struct sockaddr *address = &arrival->address.any;
 
-    // The library keeps a copy of as many bytes as it is told, and looks at none of them.
+    // The library copies as many bytes of the address as it is given, without interpreting them.
     if (MHD_add_connection(worker->daemon, arrival->fd, address, sizeof arrival->address) !=
         MHD_YES) {
-        // It has closed the socket.
+        // The library has closed the socket.
         atomic_fetch_sub(worker->adopting, 1);
         admission_leave(worker->admission, address);
     }
     free(arrival);
 }
 
-// What is left in the inbox wakes the next turn. Requires the lock.
+// Moves up to LATER_GROUP entries from `later` to `resumes`, and wakes the next iteration if any
+// are left. Requires the lock.
 static void take_group(struct worker *worker, struct fifo *resumes)
 {
     struct fifo_link *link;
@@ -111,7 +114,7 @@ static void take_group(struct worker *worker, struct fifo *resumes)
         eventfd_write(worker->wake, 1);
 }
 
-// Returns false when the thread shall end.
+// Processes the inbox. Returns false if the thread must stop.
 static bool carry_in(struct worker *worker)
 {
     struct fifo_link *link;
