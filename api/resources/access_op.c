@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A text that the client has chosen is never answered, and one that was made here only once.
+// A reply never contains a token that the client chose, and contains a generated token only once.
 #include "api/resources/access_op.h"
 
 #include <string.h>

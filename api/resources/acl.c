@@ -54,7 +54,7 @@ static void finish_put(struct request *request)
         write_reply(request, submit_last_op(request).acl, true, outcome.stat.aversion);
 }
 
-// Fills in the op, whose list lies in `list`.
+// Fills in `op` from the body. Its access list points into `list`.
 static enum error parse(const struct request *request, struct buffer *list, struct op *op,
                         struct problem *problem)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The caller reads the members, because it knows what they mean.
+// Checks only the size of the body and the names of its members. The caller reads their values.
 #include "api/resources/body.h"
 
 enum error body_parse(const struct request *request, const struct body_form *form,

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The body of a request that is a small JSON object.
+// Parses a request body that is a small JSON object.
 #pragma once
 
 #include "api/json_reader.h"
 #include "api/request.h"
 
 struct body_form {
-    const char *members[6]; // that it may have; NULL-terminated
-    uint32_t values;        // at most so many containers, and as many scalars
-    const char *too_many;   // says what to do about more
+    const char *members[6]; // the allowed members; NULL-terminated
+    uint32_t values;        // the limit for containers, and also for scalars
+    const char *too_many;   // the error text for a body above that limit
 };
 
-// Errors: BAD_JSON. Call json_free in every case.
+// Parses the body and checks it against `form`. Call json_free even if it fails.
+// Errors: BAD_JSON.
 enum error body_parse(const struct request *request, const struct body_form *form,
                       struct json_document **document, struct problem *problem);

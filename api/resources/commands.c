@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The commands of ZooKeeper's AdminServer that monitoring tools use, with ZooKeeper's members.
+// The commands of ZooKeeper's AdminServer that monitoring tools use. The replies have the same JSON
+// members as ZooKeeper's.
 #include <string.h>
 
 #include "api/reply.h"
@@ -59,7 +60,8 @@ static void answer_server(struct json_writer *json, const struct monitor *monito
     json_member_number(json, "node_count", monitor->figures.znodes);
 }
 
-// The lists stay empty, because anybody may ask. Zabbix reports an error if they are missing.
+// The lists stay empty, because this route needs no authentication. Zabbix reports an error if they
+// are missing.
 static void answer_connections(struct json_writer *json, const struct monitor *monitor)
 {
     (void)monitor;
@@ -89,7 +91,7 @@ static void answer_environment(struct json_writer *json, const struct monitor *m
 
 static const struct admin_command {
     const char *name, *short_name;
-    command_answer answer; // NULL: only `command` and `error`
+    command_answer answer; // NULL: the reply has only `command` and `error`
 } commands[] = {
     {"monitor", "mntr", answer_monitor},
     {"server_stats", "srvr", answer_server},
@@ -126,8 +128,8 @@ static void refuse(struct request *request)
     buffer_deinit(&names);
 }
 
-// A node that does not serve answers 200 with an `error`, as ZooKeeper does: liveness probes ask
-// /commands/ruok, and would otherwise restart all nodes of a cluster without a majority.
+// A node that is not serving replies 200 with an `error`, as ZooKeeper does. Liveness probes call
+// /commands/ruok, and would otherwise restart every node of a cluster that has no majority.
 void command_get(struct request *request)
 {
     const struct admin_command *command = find_command(request_path(request));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /console/: the pages for people. They are static; what they show, and what they do, goes through the
-// same API as everybody's requests.
+// GET /console/: the files of the web console. They are static: the console reads and writes
+// through the same API as any other client.
 #include <string.h>
 
 #include "api/console_files.h"
@@ -9,12 +9,13 @@
 #include "api/resources/handlers.h"
 #include "api/reply.h"
 
-// With trusted types no value that the pages show can become markup; the one policy names the worker's address.
+// Trusted Types keep displayed values from becoming markup. The only policy, "worker", supplies the
+// worker's URL.
 static const char policy[] =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
     "require-trusted-types-for 'script'; trusted-types worker";
-// What the page looks for when it starts.
+// The page looks for this tag when it starts.
 static const char read_only_mark[] = "<meta name=\"console\" content=\"read-only\">\n";
 
 static const struct console_file *find_file(const char *name)
@@ -48,7 +49,7 @@ static void reply_file(struct request *request, const struct console_file *file)
     reply_check_unchanged(request);
 }
 
-// Relative, so that it is right behind a proxy that serves this under a prefix.
+// The URL is relative, so that it also works behind a proxy that adds a path prefix.
 void console_redirect(struct request *request)
 {
     request->reply.status = 302;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A version byte and the last name, in base64url without padding (RFC 4648 section 5).
+// A cursor is a version byte and the last name, in base64url without padding (RFC 4648 section 5).
 #include "api/resources/cursor.h"
 
 #include <gnutls/gnutls.h>

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The format of the cluster's state: where an upgrade stands, and the request to switch (edge/upgrade.h).
+// The format of the replicated state: the status of an upgrade, and the request to switch formats
+// (edge/upgrade.h).
 #include "api/resources/format.h"
 
 #include "api/precondition.h"
@@ -11,7 +12,7 @@
 
 enum {
     BODY_VALUES_MAX = 40,
-    SETTLE_MS = 1500, // for a member that has just started to be heard by all others
+    SETTLE_MS = 1500, // time for all members to hear from one that has just started
 };
 
 void format_write(struct json_writer *json, const struct node_status *status)
@@ -49,7 +50,7 @@ static void answer_get(struct request *request, struct view *view)
     uint32_t format = view_position(view)->format;
 
     request->service->backend.status(request->service->backend.context, &status);
-    if (format > status.format) // the apply thread tells the node after its commit
+    if (format > status.format) // the apply thread updates the status only after its commit
         status.format = format;
     reply_format(request, &status);
 }
@@ -59,7 +60,7 @@ void format_get(struct request *request)
     read_then(request, answer_get);
 }
 
-// ---- The request to switch -----------------------------------------------------------------------
+// ---- The request to switch ----------------------------------------------------------------------
 
 static enum error read_without(struct json_object *root, struct format_wish *wish,
                                struct problem *problem)
@@ -111,7 +112,7 @@ static enum error parse(const struct request *request, struct format_wish *wish,
     return error;
 }
 
-// Refuses what no waiting can make right.
+// Refuses a request that cannot succeed, however long it waits.
 static enum error check_wish(const struct node_status *status, const struct format_wish *wish,
                              struct problem *problem)
 {
@@ -130,14 +131,14 @@ static enum error check_wish(const struct node_status *status, const struct form
     return ERROR_OK;
 }
 
-// What the request keeps while it waits.
+// The state of a PUT while it waits.
 struct switching {
     struct format_wish wish;
-    bool settled; // it has waited SETTLE_MS
-    bool sent;    // the wish has left this node and may still be granted, so it cannot be refused
+    bool settled; // it has already waited SETTLE_MS
+    bool sent;    // the request has left this node and may still succeed, so it must not be refused
 };
 
-// Replies, or waits and looks again.
+// Replies if the outcome is clear. Otherwise waits, and is called again.
 static void ask_leader(struct request *request)
 {
     struct switching *switching = request->kept;

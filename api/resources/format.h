@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where an upgrade stands, as JSON.
+// The status of an upgrade, as JSON.
 #pragma once
 
 #include "api/json_writer.h"
 #include "edge/status.h"
 
-// Writes one object. Requires that the node has started.
+// Writes the status as one object. The node must have finished starting.
 void format_write(struct json_writer *json, const struct node_status *status);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Only the last `*` that was met is tried with more text: whatever the ones before it took, it can take what is left.
+// On a mismatch, only the most recent `*` is extended. That is enough, because it can match any
+// text that an earlier `*` could have taken.
 #include "api/resources/glob.h"
 
 static bool begins_character(char byte)

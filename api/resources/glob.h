@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Patterns for names of znodes: `*` stands for any text, `?` for one character.
+// Patterns for znode names: `*` matches any text, `?` matches one character.
 #pragma once
 
 #include <stdbool.h>
@@ -9,11 +9,12 @@
 struct glob {
     const char *pattern; // UTF-8, borrowed
     size_t length;
-    uint64_t effort; // steps that all matches took so far, each at least GLOB_NAME_EFFORT
+    uint64_t effort; // steps of all matches so far; each match adds at least GLOB_NAME_EFFORT
 };
 
-enum { GLOB_NAME_EFFORT = 64 }; // what it takes to come by a name
+enum { GLOB_NAME_EFFORT = 64 }; // the cost of fetching a name, in steps
 
 bool glob_matches(struct glob *glob, const char *name, size_t length);
-// How much of the pattern stands before its first `*` or `?`: every name that matches begins with it.
+// Returns the length of the pattern before its first `*` or `?`. Every matching name begins with
+// this prefix.
 size_t glob_prefix(const struct glob *glob);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each refusal names the path or the word that is wrong.
+// Converts grants between JSON and their stored form.
 #include "api/resources/grants_json.h"
 
 #include <string.h>

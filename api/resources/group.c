@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/groups/{path}: who is there, and at what address. Members are all ephemeral children, so what a library of
-// ZooKeeper has registered is listed as well, and places with a time to live.
+// GET /v1/groups/{path}: the members of a group and their addresses. Every ephemeral child is a
+// member, so services that registered through a ZooKeeper library are listed too. So are entries
+// with a TTL.
 #include <string.h>
 
 #include "api/access.h"
@@ -10,23 +11,23 @@
 #include "api/resources/line.h"
 
 enum { VALUE_DEPTH = 8, VALUE_CONTAINERS = 100, VALUE_SCALARS = 200 };
-enum { OTHERS_MAX = 100000 }; // children that are not told of
+enum { OTHERS_MAX = 100000 }; // the limit on children that are skipped
 
 struct group {
     struct request *request;
     struct view *view;
-    struct json_writer *json; // NULL: values alone
+    struct json_writer *json; // NULL: write only the values
     struct buffer path;       // scratch
     bool prometheus;
-    uint32_t others;  // children that were passed over
-    enum error error; // of reading a member
+    uint32_t others;  // children skipped so far
+    enum error error; // from reading a member
 };
 
-// ---- Prometheus ----------------------------------------------------------------------------------
+// ---- Prometheus ---------------------------------------------------------------------------------
 
-// A value is an address, or an object with one.
+// A member's value: either an address, or a JSON object with "address" and optionally "port".
 struct service_value {
-    struct json_writer *json; // where labels go
+    struct json_writer *json; // receives the labels
     struct json_string_value address;
     struct json_string_value port;
 };
@@ -42,7 +43,7 @@ static void take_address(void *context, const char *name, const char *text, size
         value->port = found;
 }
 
-// One label with another kind of name, and Prometheus takes none of the list.
+// Prometheus rejects the whole list if one label has an invalid name.
 static bool is_label(const char *name)
 {
     static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_0123456789";
@@ -78,7 +79,7 @@ static void write_target(struct json_writer *json, const struct json_string_valu
     buffer_deinit(&target);
 }
 
-// A member without an address is none that can be asked.
+// Omits a member that has no address, because Prometheus could not scrape it.
 static void write_service(struct group *group, const struct znode *node)
 {
     const struct json_limits limits = {.depth = VALUE_DEPTH,
@@ -110,14 +111,14 @@ static void write_service(struct group *group, const struct znode *node)
     json_free(document);
 }
 
-// ---- Members -------------------------------------------------------------------------------------
+// ---- Members ------------------------------------------------------------------------------------
 
 static bool pass_over(struct group *group)
 {
     return ++group->others <= OTHERS_MAX;
 }
 
-// Values are read of members alone: what else is there may be large.
+// Reads the value only if the child is a member, because other children may be large.
 static bool write_member(void *context, const struct znode *child)
 {
     struct group *group = context;
@@ -149,7 +150,7 @@ static bool write_member(void *context, const struct znode *child)
     return true;
 }
 
-// A list that is not whole would say that the others have gone.
+// Fails rather than return a partial list, which would suggest that the other members have left.
 static enum error write_members(struct group *group)
 {
     const struct request *request = group->request;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The handlers that the route table names. Each makes the reply or parks the request.
+// The handlers in the route table. Each one either replies or parks the request.
 #pragma once
 
 #include "api/request.h"

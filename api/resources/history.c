@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/history/{path}: what has changed at and below a znode, newest first. Histories are stored
-// from old to new, so a page cannot be written in the order in which it is read.
+// GET /v1/history/{path}: the changes at and below a znode, newest first. Histories are stored
+// oldest first, so a page cannot be written in the order in which it is read.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,13 +19,13 @@
 enum {
     ITEMS_DEFAULT = 100,
     WINDOW_ZXIDS = 128,
-    LOOKED_MAX = 50000, // changes, behind which the page ends
-    ITEM_BYTES = 100,   // about, without the path
+    LOOKED_MAX = 50000, // a page ends after scanning this many changes
+    ITEM_BYTES = 100,   // approximate size of an item, without its path
     CURSOR_MAX = 40,
     PLACE_BYTES = 12,
 };
 
-// A change: its zxid, and its index among those of the zxid.
+// The position of a change: its zxid, and its index among the changes of that zxid.
 struct history_place {
     uint64_t zxid;
     uint32_t index;
@@ -34,11 +34,11 @@ struct history_place {
 struct history_page {
     struct request *request;
     struct list_page list;
-    struct history_place before; // only what stands before this
-    uint64_t first;              // no change up to here
-    uint64_t since_ms;           // nor one before that time
+    struct history_place before; // list only changes before this position,
+    uint64_t first;              // after this zxid,
+    uint64_t since_ms;           // and not older than this time
     uint32_t looked;
-    bool complete; // whatever was asked for is still known
+    bool complete; // the history covers the whole requested range
 };
 
 static bool is_before(const struct history_place *place, uint64_t zxid, uint32_t index)
@@ -71,7 +71,7 @@ void history_open_item(struct json_writer *json, const struct change *change)
     json_member_integer(json, "version", change->stat.version);
 }
 
-// ---- The history of the watchers ----------------------------------------------------------------
+// ---- The watch history --------------------------------------------------------------------------
 
 bool history_names_entry(const struct change *change)
 {
@@ -84,7 +84,7 @@ bool history_names_entry(const struct change *change)
            memcmp(ours, name, length) == 0;
 }
 
-// An entry with a ttl has no owner. Once it is gone, only its name shows what it was.
+// An entry with a TTL has no owner. Once it is deleted, only its name identifies it as an entry.
 bool history_is_ephemeral(struct view *view, const struct change *change)
 {
     struct znode now;
@@ -95,19 +95,19 @@ bool history_is_ephemeral(struct view *view, const struct change *change)
              now.place));
 }
 
-// A page is put together from windows of zxids. Each is read twice, from old to new: to count its
-// changes, and to write those that there is room for.
+// A page is assembled from windows of zxids. Each window is read twice, oldest first: once to count
+// its changes, and once to write those that fit.
 struct window {
     const struct history_page *page;
-    uint64_t zxid; // of the change before
+    uint64_t zxid; // of the previous change
     uint32_t index;
     uint32_t looked;
     uint32_t matches;
-    uint32_t skipped;            // of them, when they are written
-    struct buffer lengths;       // u32 each: of their paths, when they are counted
-    struct buffer *items;        // NULL: they are counted
-    struct buffer offsets;       // of the items
-    struct history_place oldest; // written
+    uint32_t skipped;            // second pass: the oldest matches, which do not fit
+    struct buffer lengths;       // first pass: the path length of each match, as u32
+    struct buffer *items;        // the JSON items; NULL in the first pass
+    struct buffer offsets;       // where each item starts, as u64
+    struct history_place oldest; // the oldest change written
 };
 
 static void write_change(struct window *window, const struct change *change)
@@ -141,7 +141,7 @@ static bool visit(void *context, const struct change *change)
     return true;
 }
 
-// Turns the items round.
+// Appends the window's items to the reply in reverse order.
 static void append_newest_first(struct history_page *page, const struct window *window)
 {
     struct buffer *body = &page->request->reply.body;
@@ -156,7 +156,8 @@ static void append_newest_first(struct history_page *page, const struct window *
     }
 }
 
-// How many of the matches there is room for, the newest first. One is always taken: paths can be as long as a page.
+// Returns how many of the newest matches fit into the page. The first one is accepted at any size,
+// because a path can be as long as a page.
 static uint32_t count_fitting(const struct history_page *page, const struct window *window)
 {
     size_t most_bytes = page->request->service->limits.page_bytes;
@@ -171,7 +172,7 @@ static uint32_t count_fitting(const struct history_page *page, const struct wind
     return count;
 }
 
-// What lies behind `start`. Then the page goes on before that.
+// Adds the changes after zxid `start` to the page, and moves page->before back past them.
 static enum error take_window(struct history_page *page, struct view *view, uint64_t start)
 {
     struct window window = {.page = page};
@@ -193,13 +194,14 @@ static enum error take_window(struct history_page *page, struct view *view, uint
     return error;
 }
 
-// The last zxid of which something is still to be looked at.
+// Returns the newest zxid that may still have changes to scan.
 static uint64_t last_zxid(const struct history_page *page)
 {
     return page->before.index > 0 ? page->before.zxid : page->before.zxid - 1;
 }
 
-// Zxids can be without changes, as those of sessions, by the million: each window ends with a change.
+// Millions of consecutive zxids can have no change (those of sessions, for example), so each window
+// ends at a zxid that has one.
 static enum error take_windows(struct history_page *page, struct view *view)
 {
     enum error error = ERROR_OK;
@@ -219,12 +221,12 @@ static enum error take_windows(struct history_page *page, struct view *view)
 
 // ---- Kept histories -----------------------------------------------------------------------------
 
-// The places of all changes that match are collected first. Values are read only for those that the
-// page has room for.
+// The first pass collects the positions of all matching changes. Values are then read only for
+// those that fit into the page.
 struct collection {
     const struct history_page *page;
     struct buffer places;
-    bool reaches_back; // there is a change from before the time that was asked for
+    bool reaches_back; // the history has a change from before the requested time
 };
 
 static bool collect(void *context, const struct past_change *change)
@@ -243,7 +245,7 @@ static bool collect(void *context, const struct past_change *change)
     return true;
 }
 
-// Versions wrap and leave out -1.
+// Versions wrap around and skip -1.
 int32_t history_next_version(int32_t version)
 {
     return version == INT32_MAX ? INT32_MIN : version == -2 ? 0 : version + 1;
@@ -374,7 +376,7 @@ static void page_deinit(void *kept)
     list_page_deinit(&page->list);
 }
 
-// How far back the page may go.
+// Determines how far back the page may go, and whether that covers the requested range.
 static enum error find_first(struct history_page *page, struct view *view,
                              const struct kept_history *kept)
 {
@@ -397,8 +399,8 @@ static enum error find_first(struct history_page *page, struct view *view,
     return error;
 }
 
-// The first of three histories that has the changes just before `end`: the chosen one, that of the
-// watchers (id 0), or the default one.
+// Chooses the first history that has the changes just before `end`: the recorded history of the
+// path, the watch history (id 0), or the default history.
 static enum error choose(const struct request *request, struct view *view, uint64_t end,
                          struct kept_history *kept)
 {
@@ -425,7 +427,7 @@ static void answer(struct request *request, struct view *view)
         error = find_first(page, view, &kept);
     const struct history_place newest = {.zxid = end + 1};
     if (!query_has(&request->query, QUERY_CURSOR) || page->before.zxid > newest.zxid)
-        page->before = newest; // anybody can make a cursor of any zxid
+        page->before = newest; // a client can forge a cursor with any zxid
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     json_member_text(&json, "path", request_path(request), request->path_length);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the handlers that read the past share.
+// Helpers shared by the handlers that read the history.
 #pragma once
 
 #include "api/json_writer.h"
@@ -7,24 +7,24 @@
 #include "api/resources/list_page.h"
 #include "storage/state/history.h"
 
-// Whether the client may see the tree as it was at that zxid. Errors: HISTORY_GONE.
+// Checks that the client may see the tree as it was at zxid `at`. Errors: HISTORY_GONE.
 enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
                             struct problem *problem);
-// Says that the old value of a znode is not known. Returns HISTORY_GONE.
+// Reports in `problem` that the old value of a znode is not available. Returns HISTORY_GONE.
 enum error history_explain_gone(const char *path, size_t length, struct problem *problem);
 
-// Whether the path is in the subtree of the request, and no grant hides it.
+// Returns whether `path` is in the requested subtree and no grant hides it.
 bool history_is_shown(const struct request *request, const char *path, size_t length);
-// Whether the znode has the name of a lock entry or a group member.
+// Returns whether the znode is named like a lock entry or a group member.
 bool history_names_entry(const struct change *change);
-// Whether the znode is ephemeral, a lock entry or a group member.
+// Returns whether the znode is ephemeral, a lock entry or a group member.
 bool history_is_ephemeral(struct view *view, const struct change *change);
 int32_t history_next_version(int32_t version);
 int32_t history_version_after(const struct past_change *change);
-// Opens an object with the members that every listed change has.
+// Opens a JSON object and writes the members that every listed change has.
 void history_open_item(struct json_writer *json, const struct change *change);
 
-// Checks the path, ?since and ?limit of a GET, like list_page_parse.
+// Validates the path, ?since and ?limit of a GET, and fills in `list` with list_page_parse.
 enum error history_parse(const struct request *request, struct list_page *list,
                          struct problem *problem);
 // Answers a GET without ?summary.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each history has all changes after some zxid. A change is taken from the first one that has it:
-// the default history, a recorded one, that of watches. So the changes of a znode have no gap.
+// Each history has all changes after some zxid. A change is taken from the first history that has
+// it, in this order: default, recorded, watch history. So the changes of a znode have no gaps.
 #include "api/resources/history_fold.h"
 
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 
 enum life { LIFE_UNKNOWN, LIFE_LASTING, LIFE_EXPIRING };
 
-// One history, read up to a zxid.
+// A scan of one history, up to the zxid `until`.
 struct scan {
     struct fold *fold;
     const struct fold_source *source;
@@ -28,7 +28,7 @@ static enum life life_of(const struct znode *node)
     return node->kind == ZNODE_PERSISTENT ? LIFE_LASTING : LIFE_EXPIRING;
 }
 
-// ---- The histories -------------------------------------------------------------------------------
+// ---- The histories ------------------------------------------------------------------------------
 
 static void add_source(void *context, const struct kept_history *history, const char *top)
 {
@@ -78,7 +78,7 @@ static bool is_kept(const struct fold *fold, const struct change *change)
     return false;
 }
 
-// ---- Collecting changes --------------------------------------------------------------------------
+// ---- Collecting changes -------------------------------------------------------------------------
 
 static struct fold_znode *znode_of(struct fold *fold, const char *path, size_t length)
 {
@@ -97,7 +97,7 @@ static struct fold_znode *znode_of(struct fold *fold, const char *path, size_t l
     return znode;
 }
 
-// Counts the work for a change. Returns false if that is too much.
+// Adds the cost of a change to the totals. Returns false if a limit is exceeded.
 static bool has_room(struct scan *scan, const char *path, size_t length)
 {
     struct fold *fold = scan->fold;
@@ -121,7 +121,8 @@ static void add_change(struct fold *fold, struct fold_change *change, const char
     fold->changes = (struct fold_change *)(void *)fold->storage.data;
 }
 
-// Taking a lock creates the missing znodes above its entry, directly before the entry.
+// Marks the changes that created the missing ancestors of a lock entry or container. They directly
+// precede its own creation, in the same zxid.
 static void mark_ancestors(struct fold *fold, uint64_t zxid, const char *path, size_t length,
                            bool is_entry)
 {
@@ -228,7 +229,7 @@ static enum error take_range(struct fold *fold, const struct fold_source *source
 
     if (after < source->history.from)
         after = source->history.from;
-    // An empty range would read the next transaction, which can be large.
+    // Skip an empty range: scanning it would read the next transaction, which can be large.
     if (source->history.id == 0 && after < scan.until)
         error = view_last_change(fold->view, scan.until, &scan.until);
     if (error != ERROR_OK || after >= scan.until)
@@ -239,8 +240,8 @@ static enum error take_range(struct fold *fold, const struct fold_source *source
     return error != ERROR_OK ? error : scan.error;
 }
 
-// Histories can be read only from old to new, so this goes back in growing ranges, and drops the
-// range that passes a limit. *after becomes the zxid after which it has read everything.
+// Histories can only be read oldest first, so this steps back in growing ranges, and drops the
+// range that exceeds a limit. Sets `*after` to the zxid after which it has read everything.
 static enum error take_all(struct fold *fold, uint64_t newest, uint64_t *after)
 {
     enum error error = ERROR_OK;
@@ -259,7 +260,7 @@ static enum error take_all(struct fold *fold, uint64_t newest, uint64_t *after)
     return error == ERROR_TOO_MANY_NODES ? ERROR_OK : error;
 }
 
-// ---- The changes of one znode --------------------------------------------------------------------
+// ---- The changes of one znode -------------------------------------------------------------------
 
 static int compare_newest_first(const void *a, const void *b)
 {
@@ -288,8 +289,9 @@ static enum error find_life(struct fold *fold, struct fold_change *latest)
     return error == ERROR_CORRUPT ? error : ERROR_OK;
 }
 
-// The history of watches does not know whether a znode expires. A later change in a kept history
-// or the tree may know it. Otherwise only the znode of a lock can be recognised, by its creation.
+// Links the changes of each znode, and finds out whether the znode expires. The watch history does
+// not record that, but a later change in a kept history, or the tree, may show it. Otherwise only
+// the znode of a lock can be recognised, by how it was created.
 static enum error link_changes(struct fold *fold)
 {
     enum error error = ERROR_OK;
@@ -320,7 +322,7 @@ static enum error link_changes(struct fold *fold)
     return error;
 }
 
-// ---- How far back the list goes ------------------------------------------------------------------
+// ---- How far back the list goes -----------------------------------------------------------------
 
 static bool note_time(uint64_t *from_time_ms, uint64_t time_ms)
 {
@@ -339,7 +341,7 @@ static bool note_kept_time(void *context, const struct past_change *change)
     return note_time(context, change->time_ms);
 }
 
-// The latest time that a zxid can have. It is exact if the zxid has set the user's grants.
+// Returns an upper bound for the time of `zxid`. It is exact if that zxid set the user's grants.
 static uint64_t latest_time(const struct fold *fold, uint64_t zxid)
 {
     const struct principal *principal = &fold->request->asker.principal;
@@ -352,7 +354,8 @@ static uint64_t latest_time(const struct fold *fold, uint64_t zxid)
     return view_position(fold->view)->wall_ms;
 }
 
-// The time of the last missing change is not stored. It is at most that of the next known one.
+// Sets fold->from_time_ms. The time of the last missing change is not stored, but it is no later
+// than that of the next known change.
 static enum error find_from_time(struct fold *fold, uint64_t read_after)
 {
     uint64_t from = UINT64_MAX, *time_ms = &fold->from_time_ms;
@@ -387,8 +390,8 @@ static enum error read_back_from(struct fold *fold, const struct request *reques
     return error != ERROR_OK ? error : take_all(fold, newest, after);
 }
 
-// Changes after `time` are read too, because they know the values that earlier ones wrote. If they
-// alone reach a limit, the reading starts again at `time`.
+// Also reads the changes after ?time, because they hold the values that earlier changes wrote. If
+// they alone reach a limit, it starts again from ?time.
 enum error fold_read(struct fold *fold, const struct request *request, struct view *view)
 {
     uint64_t newest = view_position(view)->zxid, read_after = 0, end = newest;
@@ -428,9 +431,9 @@ void fold_deinit(struct fold *fold)
     buffer_deinit(&fold->bytes);
 }
 
-// ---- Values --------------------------------------------------------------------------------------
+// ---- Values -------------------------------------------------------------------------------------
 
-// The change whose `value` is the one before this change. NULL if none has it.
+// Returns the change whose `value` is the znode's value before `change`, or NULL.
 static const struct fold_change *holder_before(const struct fold_change *change)
 {
     const struct fold_change *holder = change->history != 0 ? change : change->older;
@@ -439,7 +442,7 @@ static const struct fold_change *holder_before(const struct fold_change *change)
     return fits && holder->value.known ? holder : NULL;
 }
 
-// The change whose `value` is the one after this change. NULL if none has it.
+// Returns the change whose `value` is the znode's value after `change`, or NULL.
 static const struct fold_change *holder_after(const struct fold_change *change)
 {
     const struct fold_change *newer = change->newer;
@@ -464,7 +467,8 @@ static bool load_held(const struct fold *fold, const struct fold_change *holder,
     return true;
 }
 
-// Reads the value from the tree, if its length is in this range.
+// Reads the value that `change` wrote from the tree, if it is still there and has `least` to `most`
+// bytes.
 static bool load_latest(const struct fold *fold, const struct fold_change *change, uint32_t least,
                         uint32_t most, struct znode *node)
 {
@@ -492,7 +496,7 @@ bool fold_after(const struct fold *fold, const struct fold_change *change, struc
                           : load_latest(fold, change, 0, FOLD_VALUE_MAX, value);
 }
 
-// Whether the change is known to have written this value.
+// Returns whether `change` is known to have written `value`.
 static bool wrote(const struct fold *fold, const struct fold_change *change,
                   const struct fold_value *value)
 {

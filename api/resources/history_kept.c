@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// PUT and DELETE /v1/history/{path}: which histories are kept.
+// PUT and DELETE /v1/history/{path}: start and stop recording the history of a subtree.
 #include "api/reply.h"
 #include "api/resources/handlers.h"
 #include "api/result.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Undo: everything at and below a znode becomes what it was. The plan follows from the trail, and is
-// written as one multi, on condition that every znode is still as it was read.
+// Undo: restores everything at and below a znode to an earlier state. The plan is derived from the
+// trail (history_trail.h), and written as one multi that succeeds only if no znode has changed
+// since it was read.
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +17,7 @@
 #include "storage/state/access.h"
 #include "storage/state/path.h"
 
-// What the plan does with the znode of a step.
+// What the plan does to the znode of one step.
 struct action {
     uint32_t deleted_children;
     uint8_t kind; // enum change_kind; 0: nothing
@@ -28,7 +29,7 @@ struct plan {
     struct trail trail;
     struct action *actions; // one for each step
     struct buffer ops;
-    uint32_t counts[OP_PUT]; // of operations, by enum op_type; at 0: of all
+    uint32_t counts[OP_PUT]; // operations by enum op_type; [0] is the total
 };
 
 static struct action *action_of(const struct plan *plan, const struct trail_step *step)
@@ -36,7 +37,7 @@ static struct action *action_of(const struct plan *plan, const struct trail_step
     return &plan->actions[step - plan->trail.steps];
 }
 
-// ---- The plan --------------------------------------------------------------------------------------
+// ---- The plan -----------------------------------------------------------------------------------
 
 static struct op op_of(const struct plan *plan, const struct trail_step *step, enum op_type type)
 {
@@ -80,7 +81,7 @@ static void add_delete(struct plan *plan, const struct trail_step *step, const s
     add_op(plan, step, &op);
 }
 
-// NULL if the parent has not changed.
+// Returns the action for the parent of the step's znode, or NULL if the parent has not changed.
 static struct action *parent_of(const struct plan *plan, const struct trail_step *step)
 {
     const struct trail *trail = &plan->trail;
@@ -117,7 +118,7 @@ static bool ends_alike(const struct znode *now, const struct znode *then)
     return now->kind == then->kind && (now->kind != ZNODE_TTL || now->ttl_ms == then->ttl_ms);
 }
 
-// Ephemeral znodes and locks stay, and so do the znodes above them.
+// Never deletes ephemeral znodes, lock entries or their ancestors.
 static enum error encode_delete(struct plan *plan, const struct trail_step *step)
 {
     struct znode now;
@@ -133,7 +134,8 @@ static enum error encode_delete(struct plan *plan, const struct trail_step *step
     return ERROR_OK;
 }
 
-// No operation changes how a znode ends, so a leaf that ends in another way is created again.
+// Restores a changed or deleted znode. No operation changes a znode's kind or TTL, so a leaf where
+// these differ is deleted and created again.
 static enum error encode_return(struct plan *plan, const struct trail_step *step,
                                 struct problem *problem)
 {
@@ -170,9 +172,9 @@ static enum error encode_return(struct plan *plan, const struct trail_step *step
     return ERROR_OK;
 }
 
-// With `seen`, a znode that has changed since then is never touched. One that expires is skipped,
-// because leases and locks change all the time. Any other stops the request. A znode that an earlier
-// part of the same undo has restored needs no operation, so it passes.
+// With ?seen, a znode that has changed after that zxid is never touched. If it is one that expires,
+// it is skipped, because leases and locks change all the time. Any other fails the request. A znode
+// that an earlier part of the same undo has restored needs no operation, so it passes.
 static enum error encode_step(struct plan *plan, const struct trail_step *step,
                               struct problem *problem)
 {
@@ -199,8 +201,9 @@ static bool fits(const struct plan *plan)
            plan->ops.length <= COMMAND_BYTES_MAX / 8 * 7;
 }
 
-// Deletes leaves first, then restores parents first, so every beginning of the plan is valid. With
-// `limit`, the steps that do not fit are only checked, so that a refusal comes before the first part.
+// Deletes leaves first, then restores parents first, so every prefix of the plan is valid. With
+// ?limit, the steps that do not fit are still checked, so that a refusal comes before any part is
+// written.
 static enum error encode(struct plan *plan, struct problem *problem)
 {
     const struct query *query = &plan->request->query;
@@ -240,7 +243,7 @@ static enum error make_plan(struct plan *plan, struct problem *problem)
     return encode(plan, problem);
 }
 
-// ---- The reply -------------------------------------------------------------------------------------
+// ---- The reply ----------------------------------------------------------------------------------
 
 static struct json_writer open_reply(struct request *request, const uint32_t *counts)
 {
@@ -254,7 +257,7 @@ static struct json_writer open_reply(struct request *request, const uint32_t *co
     return json;
 }
 
-// Two lists of the same length, because `paths` has always been a list of strings.
+// `paths` and `events` are parallel lists, because the API defines `paths` as a list of strings.
 static void write_list(const struct plan *plan, struct json_writer *json, bool paths)
 {
     json_key(json, paths ? "paths" : "events");
@@ -269,7 +272,7 @@ static void write_list(const struct plan *plan, struct json_writer *json, bool p
     json_close(json, ']');
 }
 
-// When the first change that is undone was made.
+// Returns the time of the earliest change that the plan undoes.
 static uint64_t first_time_ms(const struct plan *plan)
 {
     uint64_t first = UINT64_MAX;
@@ -312,7 +315,7 @@ static void reply_done(struct request *request, struct result *result)
     json_end(&json);
 }
 
-// What failed, with the names of the operation that did.
+// Replies with the error, and names the operation that failed.
 static void refuse(struct request *request, const struct result *result)
 {
     struct problem problem = {.error = result->error};
@@ -342,7 +345,7 @@ static void finish(struct request *request)
         revision_again(request);
 }
 
-// ---- The request -----------------------------------------------------------------------------------
+// ---- The request --------------------------------------------------------------------------------
 
 static void submit(struct plan *plan, struct command *command)
 {
@@ -355,7 +358,8 @@ static void submit(struct plan *plan, struct command *command)
     buffer_deinit(&encoded);
 }
 
-// As for a recursive delete: nothing below may be closed to him, or the plan would tell of it.
+// As for a recursive delete, the user needs write access to the whole subtree. Otherwise the plan
+// would reveal znodes that the user may not access.
 static enum error check_grants(const struct request *request, struct problem *problem)
 {
     if (principal_lowest(&request->asker.principal, request_path(request), request->path_length,
@@ -366,7 +370,7 @@ static enum error check_grants(const struct request *request, struct problem *pr
                        request_path(request));
 }
 
-// His grants are those of the view.
+// Plans and submits the undo. The user's grants are checked as they are in `view`.
 static void go_back(struct request *request, struct view *view)
 {
     struct command command = {.multi = true, .tries = true};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/history/{path}?summary: the changes of a period in one reply. Znodes and parents that
-// change often get only a few items, so that they cannot push out the others. Each change of the
+// change often get only a few items, so that they cannot crowd out the others. Each change in the
 // period is either listed, or counted in one of `earlier`, `others` and `left_out`.
 #include <stdlib.h>
 
@@ -16,21 +16,21 @@
 
 enum {
     ZNODE_ITEMS_MAX = 3,
-    TOP_ITEMS_MAX = 20, // of the znode that the request names
+    TOP_ITEMS_MAX = 20, // for the requested znode itself
     CHILDREN_MAX = 10,
-    COUNTS_BYTES = 40, // at most, for the counts and the end of an item
-    ENDING_BYTES = 32, // at most, after the last item
+    COUNTS_BYTES = 40, // reserved for the counts and the end of each item
+    ENDING_BYTES = 32, // reserved for the text after the last item
 };
 
-// What is listed of one znode, or of the children of one parent.
+// Counts what is listed for one znode, or for the children of one parent.
 struct tally {
-    uint32_t listed;   // changes of the znode, or children
-    uint32_t unlisted; // changes
-    uint32_t oldest;   // the number of the item that shows `unlisted`
+    uint32_t listed;   // for a znode: changes; for a parent: children
+    uint32_t unlisted; // changes that are only counted
+    uint32_t oldest;   // index of the item that reports `unlisted`
 };
 
 struct item {
-    size_t end; // in the text of the items
+    size_t end; // offset in selection.text
     const struct tally *znode, *parent;
 };
 
@@ -44,10 +44,10 @@ struct selection {
     struct map znodes;    // tallies, by the hash of the path
     struct map parents;
     struct buffer items;
-    struct buffer text; // the items as JSON objects that are still open
+    struct buffer text; // the items, as JSON objects without their closing braces
 };
 
-// ---- Items ---------------------------------------------------------------------------------------
+// ---- Items --------------------------------------------------------------------------------------
 
 static void write_value(struct json_writer *json, const char *name, const struct znode *value)
 {
@@ -76,7 +76,7 @@ static void write_item(struct selection *selection, const struct fold_change *ch
         write_value(&json, "after", &value);
 }
 
-// Returns false, and writes nothing, if the reply would become too long.
+// Writes the item if it fits into the reply. Otherwise writes nothing and returns false.
 static bool try_item(struct selection *selection, const struct fold_change *change)
 {
     const struct request *request = selection->request;
@@ -90,7 +90,7 @@ static bool try_item(struct selection *selection, const struct fold_change *chan
     return false;
 }
 
-// If bytes are short, the values go first, and then the list ends.
+// When space runs out, it first omits the values, and then ends the list.
 static bool fit_item(struct selection *selection, const struct fold_change *change)
 {
     if (selection->count == selection->limit)
@@ -104,10 +104,10 @@ static bool fit_item(struct selection *selection, const struct fold_change *chan
     return false;
 }
 
-// ---- Choosing ------------------------------------------------------------------------------------
+// ---- Choosing the items -------------------------------------------------------------------------
 
-// With a random seed, two paths of a summary have the same key in less than one of 10^8 requests.
-// That would only add up their counts.
+// The seed is random, so two paths get the same key in fewer than 1 in 10^8 requests. A collision
+// would only merge their counts.
 static uint64_t key_of(const struct selection *selection, const char *path, size_t length)
 {
     return hash64(path, length, selection->fold.seed) | 1;
@@ -155,7 +155,7 @@ static void take(struct selection *selection, const struct fold_change *change)
     buffer_append(&selection->items, &item, sizeof item);
 }
 
-// ---- The reply -----------------------------------------------------------------------------------
+// ---- The reply ----------------------------------------------------------------------------------
 
 static void write_count(struct json_writer *json, const char *name, const struct tally *tally,
                         uint32_t item)
@@ -196,7 +196,7 @@ static void write_summary(struct selection *selection)
     json_member_number(&json, "from_time", complete ? start_ms : fold->from_time_ms);
     json_key(&json, "changes");
     json_open(&json, '[');
-    // Without `time` the period has no end, because the leader's clock may be ahead of this one.
+    // Without ?time the period has no end, because the leader's clock may be ahead of this node's.
     for (size_t i = 0; i < fold->count; i++) {
         const struct fold_change *change = &fold->changes[i];
         if (change->time_ms >= start_ms && (!has_end || change->time_ms <= end_ms) &&
@@ -237,7 +237,7 @@ static void answer(struct request *request, struct view *view)
     buffer_deinit(&selection.text);
 }
 
-// ---- The request ---------------------------------------------------------------------------------
+// ---- The request --------------------------------------------------------------------------------
 
 static enum error check_query(const struct query *query, struct problem *problem)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. Three histories are tried in turn: the chosen one of the subtree, the default one,
-// and with `inexact` that of the watchers. The last one also exists under format 18: there, the old
-// value of a change is what the previous change of the znode wrote.
+// Tries three histories in order: the recorded history of the subtree, the default history, and
+// with ?inexact the watch history. The last one also exists in format 18. In it, the old value of a
+// change is the value that the znode's previous change wrote.
 #include "api/resources/history_trail.h"
 
 #include <stdlib.h>
@@ -11,15 +11,16 @@
 #include "api/visible.h"
 #include "storage/state/path.h"
 
-// The watchers' history stores paths in a shortened form, so its limit does not bound the trail.
+// The watch history stores paths in a shortened form, so its own size limit does not bound the
+// trail.
 enum { TRAIL_BYTES_MAX = 64 << 20 };
 enum { FIRST_SPAN = 256, SPAN_FACTOR = 8 }; // zxids
 
 struct scan {
     struct trail *trail;
-    uint64_t from;  // the changes after this zxid are read
-    bool earlier;   // one of them is at or before `time`
-    uint64_t later; // the zxid of the first one after `time`; 0: none
+    uint64_t from;  // read the changes after this zxid
+    bool earlier;   // a change at or before ?time was seen
+    uint64_t later; // zxid of the first change after ?time; 0: none
 };
 
 const char *trail_path(const struct trail *trail, const struct trail_step *step)
@@ -33,7 +34,7 @@ void trail_deinit(struct trail *trail)
     buffer_deinit(&trail->storage);
 }
 
-// ---- Collecting changes --------------------------------------------------------------------------
+// ---- Collecting changes -------------------------------------------------------------------------
 
 static size_t store(struct trail *trail, const void *data, size_t length)
 {
@@ -41,7 +42,7 @@ static size_t store(struct trail *trail, const void *data, size_t length)
     return trail->bytes.length - length;
 }
 
-// Notes the time of a change. Returns whether the change is in the subtree.
+// Compares the time of a change with ?time, and returns whether the change is in the subtree.
 static bool look_at(struct scan *scan, uint64_t zxid, uint64_t time_ms, const char *path,
                     size_t length)
 {
@@ -88,7 +89,7 @@ static bool take_watched(void *context, const struct change *change)
         .time_ms = change->time_ms,
         .index = (uint32_t)(trail->storage.length / sizeof step),
         .kind = change->kind,
-        // This is how the end of an unused lock looks.
+        // The cleanup of an unused lock matches this pattern.
         .expires = change->kind == CHANGE_DELETED && stat->data_length == 0 &&
                    stat->cversion != 0 && stat->pzxid != change->zxid,
         .hidden = change->hidden,
@@ -121,7 +122,8 @@ static int compare(const void *a, const void *b, void *context)
     return (first->index > second->index) - (first->index < second->index);
 }
 
-// Orders the steps by path, then by time, and gives each one the value that the previous one wrote.
+// Sorts the steps by path, then by zxid. With the watch history, each step's old value is the one
+// that the znode's previous step wrote.
 static void sort_steps(struct trail *trail)
 {
     struct trail_step *steps = trail->steps = (struct trail_step *)(void *)trail->storage.data;
@@ -153,7 +155,7 @@ static enum error collect(struct scan *scan)
     return error;
 }
 
-// ---- Old values ----------------------------------------------------------------------------------
+// ---- Old values ---------------------------------------------------------------------------------
 
 enum error trail_before(const struct trail *trail, const struct trail_step *step,
                         struct znode *before)
@@ -193,11 +195,11 @@ bool trail_expires(const struct trail *trail, const struct trail_step *step)
                              now.kind != ZNODE_PERSISTENT && now.stat.czxid <= step->zxid);
 }
 
-// ---- The moment ----------------------------------------------------------------------------------
+// ---- The moment ---------------------------------------------------------------------------------
 
-// Whether undoing the step would change something that a person has probably meant. Locks and
-// znodes with a ttl come and go all the time, and tools write the same value again and again.
-// A step that cannot be judged counts, so that the plan reports why.
+// Returns whether the step is worth undoing with ?last. Locks and znodes with a TTL come and go all
+// the time, and tools often rewrite the same value, so those steps are not. If in doubt it returns
+// true, so that the plan reports the error.
 static bool matters(const struct trail *trail, const struct trail_step *step)
 {
     struct znode now, before;
@@ -212,7 +214,7 @@ static bool matters(const struct trail *trail, const struct trail_step *step)
            !trail_same_value(&now, &before);
 }
 
-// The zxid of the last step that matters; 0: none does.
+// Returns the zxid of the last step that matters, or 0 if there is none.
 static uint64_t find_last(const struct trail *trail)
 {
     uint64_t last = 0;
@@ -224,7 +226,7 @@ static uint64_t find_last(const struct trail *trail)
     return last;
 }
 
-// Returns whether the history goes back to the moment.
+// Sets trail->at. Returns whether the scanned range goes back that far.
 static bool find_moment(const struct scan *scan)
 {
     struct trail *trail = scan->trail;
@@ -243,8 +245,9 @@ static bool find_moment(const struct scan *scan)
     return last != 0;
 }
 
-// Looks back further and further, because most mistakes are recent. The watchers' history is read
-// whole, because an old value can be anywhere in it. MISSING if it does not go back to the moment.
+// Scans growing ranges backwards, because most mistakes are recent. The watch history is read
+// whole, because an old value can be anywhere in it. Returns MISSING if the history does not go
+// back to the moment.
 static enum error try_history(struct trail *trail, const struct kept_history *history)
 {
     const struct query *query = &trail->request->query;

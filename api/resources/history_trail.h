@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-// The trail of a subtree: the znodes that have changed since the moment that a request names, and
-// what they were then.
+// The trail of a subtree, used for undo: the znodes that have changed since the moment that a
+// request names, and their state at that moment.
 #pragma once
 
 #include "api/request.h"
 #include "storage/state/history.h"
 
-// A change of a znode. The fields from `hidden` on are used for the watchers' history only.
+// A change of a znode. The fields from `hidden` on are used only with the watch history.
 struct trail_step {
-    size_t path; // offset in the trail's bytes
+    size_t path; // offset into trail.bytes
     size_t path_length;
     uint64_t zxid;
     uint64_t latest; // the zxid of the znode's last change
     uint64_t time_ms;
     uint32_t index;
     uint8_t kind; // enum change_kind
-    bool expires; // the znode has a ttl, or is a container
+    bool expires; // the znode has a TTL, or is a container
     bool hidden;
     size_t acl;
     size_t acl_length;
@@ -30,28 +30,30 @@ struct trail_step {
 struct trail {
     const struct request *request;
     struct view *view;
-    uint64_t at; // the moment: the zxid after which all changes are undone
-    // The history that the steps are from. 0 is that of the watchers, which has the values that
-    // changes wrote, but not whether a znode had a ttl or was a container.
+    uint64_t at; // the moment: all changes after this zxid are undone
+    // The history that the steps come from. 0 is the watch history, which has the values that
+    // changes wrote, but does not record whether a znode had a TTL or was a container.
     uint64_t history;
-    struct trail_step *steps; // the first change of each znode after the moment, parents first
+    struct trail_step *steps; // each znode's first change after the moment, parents first
     size_t count;
     struct buffer bytes;
-    struct buffer storage; // of the steps
+    struct buffer storage; // holds `steps`
 };
 
-// Finds the moment by `at`, `time` or `last`. Call trail_deinit in any case.
+// Reads the trail since the moment given by ?at, ?time or ?last. Call trail_deinit even if it
+// fails.
 // Errors: HISTORY_GONE, TOO_MANY_NODES, CORRUPT.
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
                       struct problem *problem);
 void trail_deinit(struct trail *trail);
 
 const char *trail_path(const struct trail *trail, const struct trail_step *step);
-// The znode before a step that has not created it. It is borrowed until the next call.
+// Gets the znode as it was before `step`, which must not be its creation. The result is valid until
+// the next call.
 // Errors: HISTORY_GONE (the value is erased or not kept), NO_AUTH, CORRUPT.
 enum error trail_before(const struct trail *trail, const struct trail_step *step,
                         struct znode *before);
-// Whether the znode of a step has a ttl or is a container, as far as that is known.
+// Returns whether the step's znode is known to have a TTL or to be a container.
 bool trail_expires(const struct trail *trail, const struct trail_step *step);
-// Whether two znodes, read with their data, have the same value.
+// Returns whether two znodes have the same value. Both must have been read with their data.
 bool trail_same_value(const struct znode *now, const struct znode *then);

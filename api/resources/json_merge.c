@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The value keeps the order of its members, and its numbers as they were written.
+// A merge preserves the order of the value's members, and the exact text of its numbers.
 #include "api/resources/json_merge.h"
 
 #include <json.h>
@@ -9,7 +9,7 @@
 
 enum { CONTAINERS_MAX = 20000, SCALARS_MAX = 200000 };
 
-// Returns a reference of its own. Both are no deeper than the reader lets pass.
+// Returns a new reference. The parser's depth limit bounds the recursion.
 static struct json_object *merge(struct json_object *value, struct json_object *patch)
 {
     if (!json_object_is_type(patch, json_type_object))

@@ -10,8 +10,9 @@ struct json_text {
     size_t length;
 };
 
-// Appends the value with the patch merged into it, on several lines if the value was. A patch is an object: members
-// that are null go, others replace or are added, objects are merged. The value may be nothing. Errors: BAD_JSON (the
-// patch), WRONG_VALUE (the value).
+// Merges `patch` into `value` and appends the result to `into`, pretty-printed if `value` contains
+// a newline. The patch must be an object: null members are removed, objects are merged, and other
+// members are replaced or added. `value` may be empty.
+// Errors: BAD_JSON (the patch), WRONG_VALUE (the value).
 enum error json_merge(struct json_text value, struct json_text patch, uint32_t depth,
                       struct buffer *into, struct problem *problem);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who leads, for those who want another one: before the machine of the leader is worked on, or to have it nearer.
+// Hands leadership over to a chosen node, for example before maintenance on the leader's machine,
+// or to bring the leader closer to its clients.
 #include "api/precondition.h"
 #include "api/read.h"
 #include "api/reply.h"
@@ -27,7 +28,8 @@ static enum error parse(const struct request *request, uint16_t *node, struct pr
     return error;
 }
 
-// Whether it may lead at all. What keeps it from that now may be over soon, so it is told at the end.
+// Checks whether `node` can lead. Temporary obstacles are reported only after the wait, because
+// they may clear up.
 static enum error judge(const struct node_status *status, uint16_t node, bool waited,
                         struct problem *problem)
 {
@@ -62,13 +64,13 @@ static void tell(struct request *request, uint16_t leader)
     json_end(&json);
 }
 
-// What the request keeps while it waits.
+// The state of the request while it waits.
 struct handing {
     uint16_t node;
-    bool waited; // for that node to lead
+    bool waited; // it has already waited for that node to lead
 };
 
-// Replies, or waits and looks again.
+// Replies if the outcome is clear. Otherwise waits, and is called again.
 static void hand_over(struct request *request)
 {
     struct handing *handing = request->kept;

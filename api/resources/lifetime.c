@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One check for a query and for an operation of a multi.
+// The same check serves a query and an operation of a multi.
 #include "api/resources/lifetime.h"
 
 enum error lifetime_apply(const struct lifetime *lifetime, enum error refusal, const char *where,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a znode that is to be created ends, as clients say it: not by itself, with its session, when it
-// has lost its last child, or after a time.
+// The lifetime that a client requests for a new znode: persistent, ephemeral (ends with its
+// session), container (ends after its last child), or with a TTL.
 #pragma once
 
 #include "api/problem.h"
@@ -11,10 +11,10 @@ struct lifetime {
     bool container;
     bool has_ttl;
     int64_t ttl_ms;
-    uint64_t retention_ms; // of a container
+    uint64_t retention_ms; // for a container
 };
 
-// Sets the kind of a create. What contradicts itself is refused with `refusal`; `where` begins the
-// sentence ("the query", "ops[3]").
+// Sets the kind and TTL of a create operation. Returns the error `refusal` if the options are
+// invalid or conflict. `where` is the subject of the error text ("the query", "ops[3]").
 enum error lifetime_apply(const struct lifetime *lifetime, enum error refusal, const char *where,
                           struct op *op, struct problem *problem);

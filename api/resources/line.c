@@ -13,18 +13,18 @@
 #include "api/resources/handlers.h"
 #include "api/watching/poll.h"
 
-enum { SHOWN_MAX = 1000 }; // of those that hold, and of those that wait
+enum { SHOWN_MAX = 1000 }; // for holders, and again for waiters
 
 struct standing {
     struct place_name place;
     uint64_t czxid;
-    size_t name; // where it begins in line.names
+    size_t name; // offset into line.names
     size_t name_length;
     bool holds;
 };
 
 struct line {
-    struct buffer standings; // struct standing each
+    struct buffer standings; // array of struct standing
     struct buffer names;
     struct standing *sorted; // the data of `standings`
     uint32_t count;
@@ -93,7 +93,7 @@ static void line_deinit(struct line *line)
     buffer_deinit(&line->names);
 }
 
-// Numbers only grow, and whoever holds lets in nobody behind one who waits: so those that hold come first.
+// Holders come first in the queue, because numbers only grow and no entry overtakes a waiting one.
 enum error line_count(struct view *view, const char *path, size_t length, struct line_count *count)
 {
     struct line line = {0};
@@ -126,16 +126,18 @@ void line_write_place(struct json_writer *json, const struct znode *place, const
     json_close(json, '}');
 }
 
-// One pass over those that hold, or over those that wait. Writes each to `raw` or to `json`.
+// One pass over the holders or over the waiters. Each entry is written to `json`, or as a raw
+// value.
 struct walk {
     struct request *request;
     struct view *view;
     const struct line *line;
-    struct json_writer *json; // NULL: values alone
+    struct json_writer *json; // NULL: write only the values
     struct buffer path;       // scratch
 };
 
-// What a library has put into its znode may be large: then it is no value to show.
+// A ZooKeeper library may store a large value in its znode. A value above PLACE_VALUE_MAX is shown
+// as empty.
 static enum error read_value(struct view *view, const struct buffer *path, struct znode *node)
 {
     const char *text = (const char *)path->data;
@@ -161,7 +163,7 @@ static enum error write_one(struct walk *walk, const struct standing *standing, 
         return ERROR_OK;
     enum error error = read_value(walk->view, path, &node);
     if (error != ERROR_OK)
-        return error == ERROR_NO_AUTH ? ERROR_OK : error; // his list hides it
+        return error == ERROR_NO_AUTH ? ERROR_OK : error; // NO_AUTH: its access list hides it
     if (walk->json == NULL) {
         buffer_append(&walk->request->reply.body, node.data, node.stat.data_length);
         buffer_u8(&walk->request->reply.body, '\n');
@@ -216,7 +218,7 @@ static enum error write_values(struct walk *walk)
     return write_those(walk, true);
 }
 
-// The holders and the waiting clients, or with ?raw the values of the holders.
+// Replies with the holders and the waiters, or with ?raw the values of the holders.
 static void list_queue(struct request *request, struct view *view)
 {
     struct line line = {0};
@@ -233,7 +235,7 @@ static void list_queue(struct request *request, struct view *view)
     buffer_deinit(&walk.path);
 }
 
-// ---- Requests ------------------------------------------------------------------------------------
+// ---- Requests -----------------------------------------------------------------------------------
 
 enum error line_check_path(const struct request *request, struct problem *problem)
 {

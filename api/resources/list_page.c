@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// It ends with its items or its bytes, whichever are too many first.
+// A page ends at its limit on items or on bytes, whichever comes first.
 #include "api/resources/list_page.h"
 
 #include "api/read.h"

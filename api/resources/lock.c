@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST, PUT and DELETE of /v1/locks/{path}: adding, renewing and removing an entry of a queue.
-// A group is a queue in which every entry holds, so this serves /v1/groups/{path} as well.
+// POST, PUT and DELETE of /v1/locks/{path}: adding, renewing and removing an entry of a queue. A
+// group is a queue in which every entry is a holder, so this serves /v1/groups/{path} as well.
 //
-// One command makes the place, its session, and binds that to the stream which the reply becomes. A repeated request with
-// the same key finds what it was told, and binds the session of that place to its own stream.
+// One command creates the entry and its session, and binds the session to the stream of the reply.
+// A retry with the same Idempotency-Key gets the stored outcome, and binds that entry's session to
+// its own stream.
 #include <inttypes.h>
 #include <string.h>
 
@@ -24,12 +25,13 @@
 
 enum {
     TIMEOUT_MS = 10000,
-    GRACE_MS = 3000,    // with an Idempotency-Key: the client comes back
-    STATUS_ENDED = 204, // for a client that comes back to an entry that has ended
+    GRACE_MS = 3000,    // default with an Idempotency-Key: time to reconnect
+    STATUS_ENDED = 204, // for a retry whose entry has already ended
 };
 
-// Looks for an entry without a barrier, and for its session if it has one. The user must still have
-// the rights that the route needs. Errors: LOCK_LOST, those of access_renew.
+// Looks up an entry, and its session if it has one, without a barrier. The user must still have the
+// rights that the route needs.
+// Errors: LOCK_LOST, those of access_renew.
 static enum error find_locally(struct request *request, uint64_t token,
                                struct session_info *session, struct problem *problem)
 {
@@ -49,7 +51,8 @@ static enum error find_locally(struct request *request, uint64_t token,
     return error;
 }
 
-// Opens the result of a command. Any error but `expected` makes the reply a problem.
+// Opens the result of a command. On any error except `expected`, replies with a problem and returns
+// false.
 static bool open_result(struct request *request, struct result *result, enum error expected)
 {
     if (!result_open(request, result))
@@ -60,9 +63,9 @@ static bool open_result(struct request *request, struct result *result, enum err
     return false;
 }
 
-// ---- Taking a place ------------------------------------------------------------------------------
+// ---- Adding an entry ----------------------------------------------------------------------------
 
-// It is shown as a line of text.
+// The value of an entry is shown as one line of text.
 static enum error check_value(const struct request *request, struct problem *problem)
 {
     const struct buffer *body = &request->body;
@@ -134,7 +137,7 @@ static void fill_place(const struct request *request, struct op *op)
     op->session.grace_ms = asked_grace_ms(request);
 }
 
-// The zxid of the reply is the token, even if the client has come back.
+// The zxid of the reply is the token, even after a reconnect.
 static void open_stream(struct request *request, uint64_t token)
 {
     struct op op = submit_last_op(request);
@@ -167,7 +170,8 @@ static void finish_bind(struct request *request)
         reply_problem(request, &(struct problem){.error = result.error});
 }
 
-// Without its Idempotency-Key, which is for the rest of the request. `place`: as of submit_op_within.
+// Submits `op` without the request's Idempotency-Key, which is reserved for the request's main
+// command. `place` is as in submit_op_within.
 static void submit_keyless(struct request *request, const struct op *op, uint64_t place,
                            bool shrinks, void (*finish)(struct request *request))
 {
@@ -188,8 +192,9 @@ static void submit_keyless(struct request *request, const struct op *op, uint64_
     buffer_deinit(&encoded);
 }
 
-// What a renewal has promised holds for this connection as well: the timeout that was asked for, since that of the session is
-// shorter while it waits.
+// Binds the session to the stream of a client that has reconnected. The grace period that a renewal
+// promised applies to the new connection too. It is the requested timeout, because the session's
+// own timeout is shorter while the entry waits.
 static void come_back(struct request *request, const struct session_info *session)
 {
     const struct backend *backend = &request->service->backend;
@@ -201,7 +206,7 @@ static void come_back(struct request *request, const struct session_info *sessio
     if (op.session.grace_ms < promised_ms)
         op.session.grace_ms = promised_ms;
     backend->name_stream(backend->context, &op.session.binding);
-    submit_keyless(request, &op, 0, true, finish_bind); // it takes no room
+    submit_keyless(request, &op, 0, true, finish_bind); // needs no space
 }
 
 static void reply_token(struct request *request, uint64_t token)
@@ -295,11 +300,11 @@ void lock_post(struct request *request)
     submit_op(request, &op, false, finish_enter);
 }
 
-// ---- Renewing it ---------------------------------------------------------------------------------
+// ---- Renewing an entry --------------------------------------------------------------------------
 
 static void put_place(struct request *request, struct view *view);
 
-// A value that somebody has set since this request looked is kept: it looks again.
+// If another request has set the value since this one read it, keep that value and read again.
 static void finish_put(struct request *request)
 {
     struct result result;
@@ -307,12 +312,12 @@ static void finish_put(struct request *request)
     if (!open_result(request, &result, ERROR_PRECONDITION_FAILED))
         return;
     bool repeated = result.error == ERROR_OK && result.replayed;
-    if (repeated) // the value was set then, but the time to live went on
+    if (repeated) // the first attempt set the value, but the TTL has kept running
         buffer_clear(&request->body);
     read_again(request, repeated || result.error != ERROR_OK ? put_place : line_show);
 }
 
-// Whatever has come of it: the next look tells whether the place exists.
+// Even if the session has expired, the next read shows whether the entry exists.
 static void finish_release(struct request *request)
 {
     struct result result;
@@ -321,14 +326,16 @@ static void finish_release(struct request *request)
         read_again(request, put_place);
 }
 
-// Whether the end of a connection could end the place before the time that this renewal promises.
+// Returns whether a closed connection could end the entry before the time that this renewal
+// promises.
 static bool may_end_early(struct view *view, uint64_t token, struct session_info *session)
 {
     return view_session(view, token, session) == ERROR_OK && session->grace_ms > 0 &&
            session->grace_ms < session->timeout_ms;
 }
 
-// From its connection: the session is bound to no stream, whose counters begin at 1. Once, since later renewals find it so.
+// Detaches the session from its connection by binding it to counter 0; the counters of streams
+// start at 1. This happens only once, because later renewals find the session detached.
 static void release(struct request *request, const struct session_info *session)
 {
     const struct backend *backend = &request->service->backend;
@@ -337,11 +344,12 @@ static void release(struct request *request, const struct session_info *session)
 
     backend->name_stream(backend->context, &op.session.binding);
     op.session.binding.counter = 0;
-    submit_keyless(request, &op, 0, true, finish_release); // it takes no room
+    submit_keyless(request, &op, 0, true, finish_release); // needs no space
 }
 
-// Without a body it sets the value that the entry has, which restarts its time to live. That takes
-// no key: a stored outcome renews nothing, and a stored conflict would be repeated for ever.
+// Without a body, sets the entry's current value again, which restarts its TTL. That command has no
+// Idempotency-Key: a stored success would renew nothing, and a stored conflict would be replayed
+// for ever.
 static void set_value(struct request *request, const struct place_info *info)
 {
     struct op op = {
@@ -359,7 +367,7 @@ static void set_value(struct request *request, const struct place_info *info)
     submit_keyless(request, &op, line_token(request), false, finish_put);
 }
 
-// The steps of a renewal. Each one that is needed leads back here, with a newer view.
+// Performs the next step of a renewal. After each step it is called again with a newer view.
 static void put_place(struct request *request, struct view *view)
 {
     uint64_t token = line_token(request);
@@ -379,7 +387,7 @@ static void put_place(struct request *request, struct view *view)
         line_reply_place(request, &info);
 }
 
-// The session is renewed first only if this node knows the entry as one of this queue. Otherwise a
+// The session is renewed first only if this node knows that the entry is in this queue. Otherwise a
 // barrier comes first, so that a user cannot keep a lock at another path alive.
 void lock_put(struct request *request)
 {
@@ -402,10 +410,10 @@ void lock_put(struct request *request)
         reply_problem(request, &problem);
 }
 
-// ---- Freeing it ----------------------------------------------------------------------------------
+// ---- Removing an entry --------------------------------------------------------------------------
 
-// A renewal by PUT binds the session to no stream, so perhaps there is none that ends it. If there is one, it has the time to
-// tell its client that the place was freed.
+// A renewal by PUT may have detached the session from its stream, so that no stream ends it. If a
+// stream is still open, GRACE_MS gives it time to notify its client that the entry was freed.
 static void leave_session(const struct request *request)
 {
     const struct backend *backend = &request->service->backend;
@@ -426,7 +434,8 @@ static void finish_delete(struct request *request)
     request->reply.status = 204;
 }
 
-// Whether this may be the repetition of what has freed the place: that is answered alike.
+// Returns whether this may be a retry of the request that removed the entry. A retry gets the same
+// reply.
 static bool may_repeat(const struct request *request, struct view *view)
 {
     struct place_info info;
@@ -435,8 +444,9 @@ static bool may_repeat(const struct request *request, struct view *view)
            view_place(view, line_token(request), &info) == ERROR_LOCK_LOST;
 }
 
-// The znode goes, and its stream ends the session. Who deletes it twice is told so by the token. Where there is none any more, whatever
-// is asked for within the place changes nothing, and finds the outcome of the key.
+// Deletes the entry's znode; its stream then ends the session. The token fences the command, so a
+// second delete gets LOCK_LOST. For a possible retry whose entry is gone, it submits a check
+// instead, which changes nothing and finds the stored outcome of the Idempotency-Key.
 static void free_place(struct request *request, struct view *view)
 {
     uint64_t token = line_token(request);

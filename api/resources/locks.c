@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/locks: all that are held, in the order of their tokens. A page is also cut by what was looked at, since
-// sessions, members and those who wait lie between. A line is looked at once, as long as it is remembered.
+// GET /v1/locks: all held locks, in the order of their tokens. A page also ends after a bounded
+// scan, because sessions, group members and waiters lie between the holders. A small cache avoids
+// reading the same queue again.
 #include "api/access.h"
 #include "api/reply.h"
 #include "api/read.h"
@@ -14,7 +15,7 @@ enum { LOOKED_MAX = 10000, LINES_REMEMBERED = 64 };
 struct known_line {
     struct hash128 path;
     struct line_count count;
-    bool is_long;   // it has more places than are looked at
+    bool is_long;   // it has more than LINE_PLACES_MAX entries
     bool is_hidden; // by its access list
 };
 
@@ -22,7 +23,7 @@ struct listing {
     struct request *request;
     struct view *view;
     struct list_page *page;
-    uint32_t looked; // places of lines
+    uint32_t looked; // queue entries read so far
     struct known_line lines[LINES_REMEMBERED];
     enum error error;
 };
@@ -54,7 +55,8 @@ static bool is_held(struct listing *listing, const struct place_info *place,
 
     if (line->is_hidden)
         return false;
-    if (!line->is_long && own->number != PLACE_NUMBER_MAX) // two entries may have that one
+    // Two entries can share the highest number.
+    if (!line->is_long && own->number != PLACE_NUMBER_MAX)
         return own->number <= line->count.last;
     listing->error = view_place_ahead(listing->view, place->path, place->path_length,
                                       own->sort == PLACE_SLOT ? own->slots : 1, &ahead);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /v1/login: a browser keeps the token that a page has shown once.
+// /v1/login: stores a token in a browser's cookie, or clears it, so that a page sends it only once.
 #include "api/access.h"
 #include "api/cookie.h"
 #include "api/reply.h"

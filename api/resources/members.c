@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who belongs to the cluster: what the state says of each member, beside how it fares.
+// /v1/cluster/members: lists and changes the members of the cluster. Replies combine each member's
+// row in the state with its current status.
 #include <inttypes.h>
 #include <string.h>
 
@@ -15,7 +16,7 @@
 
 enum { BODY_VALUES_MAX = 20, SHOWN_BYTES = 300 };
 
-// ---- Finding one ---------------------------------------------------------------------------------
+// ---- Finding a member ---------------------------------------------------------------------------
 
 static bool is_at(const struct member_status *member, const char *name)
 {
@@ -26,7 +27,7 @@ static bool is_at(const struct member_status *member, const char *name)
             host_is_same(place.host, name));
 }
 
-// NULL when there is none, or more than one.
+// Returns the member at this address or host, or NULL if none or several match.
 static const struct member_status *find_at(const struct node_status *status, const char *name)
 {
     const struct member_status *found = NULL;
@@ -41,8 +42,8 @@ static const struct member_status *find_at(const struct node_status *status, con
     return found;
 }
 
-// "n4" is the member of this number, whatever its host is called: a request that is repeated must not mean
-// another one. Everything else is the name of a host.
+// "n4" always means member 4, even if a host has that name, so that a retry cannot hit another
+// member. Any other name is a host or an address.
 static const struct member_status *find_named(const struct node_status *status, const char *name)
 {
     uint16_t node = name[0] == 'n' ? host_port_number(name + 1, strlen(name + 1)) : 0;
@@ -69,7 +70,8 @@ static void refuse_unknown(struct request *request, const struct node_status *st
     reply_problem(request, &problem);
 }
 
-// Behind the barrier of the read the status knows of every change that was acknowledged before.
+// Reads the member rows and the node's status. After the read barrier, the status includes every
+// change that was acknowledged before the request.
 static bool look(struct request *request, struct view *view, struct node_status *status,
                  struct members *members)
 {
@@ -82,7 +84,7 @@ static bool look(struct request *request, struct view *view, struct node_status 
     return problem.error == ERROR_OK;
 }
 
-// ---- Telling -------------------------------------------------------------------------------------
+// ---- Reading ------------------------------------------------------------------------------------
 
 // In the order of enum member_wish.
 static const char *const wishes[] = {"as-needed", "voter", "spare", "gone"};
@@ -91,7 +93,7 @@ static uint8_t wish_of(const struct members *members, uint16_t node)
 {
     const struct member *row = members_find(members, node);
 
-    return row != NULL ? row->wish : MEMBER_AS_NEEDED; // the founders are not in yet
+    return row != NULL ? row->wish : MEMBER_AS_NEEDED; // the initial members have no rows yet
 }
 
 static const char *state_of(const struct member_status *member, uint8_t wish)
@@ -100,7 +102,7 @@ static const char *state_of(const struct member_status *member, uint8_t wish)
         return "leaving";
     if (!member->spare)
         return "voting";
-    if (member->version[0] == '\0') // nothing was heard of it yet
+    if (member->version[0] == '\0') // it has not reported yet
         return "joining";
     return member->reason[0] == '\0' ? "level" : "catching-up";
 }
@@ -176,9 +178,10 @@ void member_get(struct request *request)
     read_then(request, reply_member);
 }
 
-// ---- Changing ------------------------------------------------------------------------------------
+// ---- Changing -----------------------------------------------------------------------------------
 
-// Counts the voters but `except` that are ready. *missing is the first that is not; 0: all are.
+// Counts the ready voters other than `except`. Sets `*missing` to the first one that is not ready,
+// or to 0 if all are.
 static size_t count_ready_voters(const struct node_status *status, uint16_t except,
                                  unsigned *missing)
 {
@@ -208,8 +211,8 @@ static bool has_substitute(const struct node_status *status, const struct member
     return false;
 }
 
-// Whether the others can do without this voter, as far as this node knows; the leader looks again. Where the number of
-// voters is odd a spare takes its place.
+// Checks that the others keep a quorum without this voter, as far as this node knows; the leader
+// checks again. If the number of voters is odd, a ready spare replaces it.
 static enum error judge_loss(const struct node_status *status, const struct members *members,
                              uint16_t node, struct problem *problem)
 {
@@ -247,7 +250,7 @@ static void explain(struct request *request, struct problem *problem)
         problem_set(problem, error, "n%u votes since a moment ago: ask again", (unsigned)op.node);
 }
 
-// A voter leaves when the others do without it: 202.
+// A voter leaves later, after the other members have taken over. So its reply is 202.
 static void finish_delete(struct request *request)
 {
     struct op_result done;
@@ -256,8 +259,8 @@ static void finish_delete(struct request *request)
         request->reply.status = done.type == OP_MEMBER_GONE ? 204 : 202;
 }
 
-// Who is not there may have left by this very request, which is repeated: the state knows its key. So does who is
-// leaving already.
+// If the member is gone or already leaving, this may be a retry of the request that removed it. So
+// the command is still submitted, and execution finds the Idempotency-Key.
 static void submit_delete(struct request *request, struct view *view)
 {
     struct op op = {.type = OP_MEMBER_GONE, .member.address = ""};
@@ -310,7 +313,8 @@ static void finish_invite(struct request *request)
     json_end(&json);
 }
 
-// Reads the only member of the body, a text. It lies in the document, or is empty if missing.
+// Reads the body's only member, a string. `text` points into `*document`, and is empty if the
+// member is missing.
 static enum error read_text(const struct request *request, const char *name,
                             struct json_document **document, struct json_string_value *text,
                             struct problem *problem)
@@ -362,7 +366,8 @@ static enum error read_role(const struct request *request, uint8_t *wish, struct
                        "\"role\" of the body must be \"voter\", \"spare\" or \"as-needed\"");
 }
 
-// Whoever is invited would dial in vain, or find that somebody is there.
+// Refuses an invitation that cannot work: no other node can reach this one, or a ready member
+// already has the address.
 static enum error judge_invitation(const struct request *request, const char *peer,
                                    struct problem *problem)
 {

@@ -10,7 +10,7 @@
 #include "api/result.h"
 #include "api/submit.h"
 
-enum { RESULT_BYTES = 256 }; // of an operation in the reply, about
+enum { RESULT_BYTES = 256 }; // approximate size of one result in the reply
 
 static void write_result_head(struct json_writer *json, const struct op *op,
                               const struct op_result *outcome)
@@ -23,7 +23,8 @@ static void write_result_head(struct json_writer *json, const struct op *op,
                      named ? outcome->path_length : op->path_length);
 }
 
-// Of those that failed, or were taken back, the code; else what the znode has become.
+// If the multi failed, each result has an error code. Otherwise it has the znode's new stat, if the
+// operation produces one.
 static void write_results(struct json_writer *json, struct command command, struct result *result)
 {
     struct op_result outcome;
@@ -57,8 +58,8 @@ static void reply_results(struct request *request, struct result *result)
     json_end(&json);
 }
 
-// Finds the failing op and describes it. The result is taken by value: its ops are read again
-// after.
+// Finds the failed operation and describes it. `result` is passed by value, because the caller
+// reads its operations again.
 static void explain_failure(struct result result, struct command command, struct problem *problem)
 {
     struct op_result outcome;
@@ -103,7 +104,8 @@ static void finish_multi(struct request *request)
         reply_failure(request, &result);
 }
 
-// What execution would say of it, before anything is looked at.
+// Refuses the multi for lack of rights without submitting it. The reply has the same form as for a
+// failure during execution.
 static void refuse_op(struct request *request, const struct multi *multi, size_t refused)
 {
     const struct op *denied = &multi->ops[refused].op;
@@ -138,7 +140,8 @@ static bool may(const struct request *request, const struct multi *multi, const 
 
 static void run(struct request *request);
 
-// Each operation by itself. False: one is refused, and the reply says which; or others are asked first.
+// Checks the rights for each operation. Returns false if one is refused. Then either the reply
+// names it, or the request is parked to check again after a barrier.
 static bool is_permitted(struct request *request, const struct multi *multi)
 {
     for (size_t i = 0; i < multi->count; i++) {
@@ -184,7 +187,8 @@ static void submit_writes(struct request *request, const struct multi *multi)
     submit_command(request, encoded, shrinks, finish_multi);
 }
 
-// Parses the body, unless that is done. False: the reply is a problem.
+// Parses the body, unless it is already parsed. On an error, replies with a problem and returns
+// false.
 static bool parse(struct request *request, struct multi *multi)
 {
     const struct api_limits *limits = &request->service->limits;
@@ -204,7 +208,7 @@ static bool parse(struct request *request, struct multi *multi)
     return false;
 }
 
-// The user's rights are checked again, because the view may have changed them.
+// Checks the user's rights again, because they may be different in this view.
 static void reply_reads(struct request *request, struct view *view)
 {
     struct multi *multi = request->kept;

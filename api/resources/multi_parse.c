@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One function per part of an op, so that every refusal can name the op and the member.
+// Each part of an operation has its own function, so that every error can name the operation and
+// the member.
 #include "api/resources/multi_parse.h"
 
 #include <gnutls/gnutls.h>
@@ -17,12 +18,12 @@ enum {
     KINDS = 7,
     MEMBERS_MAX = 12,
     STAT_MEMBERS = 11,
-    LISTED_MAX = 4, // entries of an access list that each operation may have if all have one
+    LISTED_MAX = 4, // access list entries allowed per operation, on average
 };
 
 struct kind {
     const char *name;
-    enum op_type type; // of writes
+    enum op_type type; // only for writes
     bool read;
     const char *members[MEMBERS_MAX + 1]; // NULL-terminated
 };
@@ -34,7 +35,7 @@ static const struct kind kinds[KINDS] = {
                       false,
                       {"op", "path", "data", "encoding", "parents", "sequential", "next_sequence",
                        "ephemeral", "container", "ttl_ms", "acl",
-                       "stat"}}, // ignored: lines of an export have it
+                       "stat"}}, // ignored; the lines of an export contain it
     [MULTI_SET] = {"set",
                    OP_SET,
                    false,
@@ -95,7 +96,7 @@ static enum error parse_path(struct json_object *object, const char *where, stru
     return ERROR_OK;
 }
 
-// Only the exact form: no blanks, no missing padding.
+// Accepts only strict base64: no white space, no missing padding.
 static bool is_base64(const char *text, size_t length)
 {
     static const char alphabet[] =
@@ -177,7 +178,7 @@ static enum error parse_flag(struct json_object *object, const char *name, enum 
 static enum error parse_next_sequence(struct json_object *object, const char *where, struct op *op,
                                       struct problem *problem)
 {
-    int32_t next = INT32_MIN; // none
+    int32_t next = INT32_MIN; // stays so if the member is absent
     enum error error = json_get_int32(object, "next_sequence", where, &next, problem);
 
     if (error != ERROR_OK || next == INT32_MIN)
@@ -189,7 +190,8 @@ static enum error parse_next_sequence(struct json_object *object, const char *wh
     return ERROR_OK;
 }
 
-// The same condition as If-Match. Unlike a version, it never fits a znode that was made again.
+// "mzxid" is the same condition as If-Match. Unlike a version, it never matches a znode that was
+// deleted and created again.
 static enum error parse_mzxid(struct json_object *object, const char *where, struct op *op,
                               struct problem *problem)
 {
@@ -300,7 +302,8 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
     struct json_object *array = NULL;
 
     *multi = (struct multi){0};
-    // Twice as many operations as there may be, so that the usual mistake is told by its numbers.
+    // Allow twice the limit on operations here, so that the usual mistake, too many operations,
+    // gets the error below that states both numbers.
     const struct json_limits bounds = {.depth = limits->json_depth,
                                        .containers = 4 * limits->ops + 2,
                                        .scalars = 2 * (MEMBERS_MAX + STAT_MEMBERS + LISTED_MAX) *

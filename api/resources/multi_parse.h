@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON body of a multi, checked and turned into ops.
+// Validates the JSON body of a multi and converts it to operations.
 #pragma once
 
 #include "api/problem.h"
@@ -18,16 +18,16 @@ enum multi_op_type {
 
 struct multi_op {
     enum multi_op_type type;
-    struct op op; // for writes all of it, for reads the path; strings point into the document
+    struct op op;          // a read uses only the path; strings point into the document
     struct buffer decoded; // the data, if it came as base64; owned
     struct buffer list;    // the access list; owned
 };
 
 struct multi {
-    struct json_document *document; // keeps the strings
+    struct json_document *document; // owns the strings
     struct multi_op *ops;           // owned
     size_t count;
-    bool reads; // all ops read; else all write
+    bool reads; // true: all operations read; false: all write
 };
 
 struct multi_limits {
@@ -35,14 +35,15 @@ struct multi_limits {
     uint32_t ops;
     uint32_t value_bytes; // of one op
     uint64_t container_retention_ms;
-    const struct principal *asker; // whom "auth" in an access list means
+    const struct principal *asker; // the user that "auth" in an access list refers to
 };
 
-// Errors: BAD_JSON, BAD_ARGUMENTS, INVALID_ACL, BODY_TOO_LARGE; multi_free in every case.
+// Parses the body into `multi`. Call multi_free even if it fails.
+// Errors: BAD_JSON, BAD_ARGUMENTS, INVALID_ACL, BODY_TOO_LARGE.
 enum error multi_parse(const void *text, size_t length, const struct multi_limits *limits,
                        struct multi *multi, struct problem *problem);
-// Leaves the multi empty.
+// Frees the contents and leaves `multi` empty.
 void multi_free(struct multi *multi);
 const char *multi_op_name(enum multi_op_type type);
-// The name of a write, from its enum op_type.
+// Returns the JSON name of a write operation. `type` is an enum op_type.
 const char *multi_write_name(uint8_t type);

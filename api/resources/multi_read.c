@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A znode that does not exist, or that its access list hides, is an answer and not a failure: its result has a code. The whole
-// reply is bounded by page_bytes, because nothing else bounds what 1,000 gets could add up to.
+// A znode that does not exist, or that its access list hides, does not fail the multi: its result
+// has an error code. The whole reply is limited to page_bytes, because 1,000 gets could otherwise
+// add up to a huge reply.
 #include "api/resources/multi_read.h"
 
 #include "api/reply.h"

@@ -2,20 +2,20 @@
 // The stream of an entry in a lock's queue or in a group. It is in one of four states:
 //
 //   WAITING  Other entries are ahead. The session has a timeout of at most PLACE_WAITING_MS.
-//   FIRST    No entry is ahead. The stream raises the timeout to the one that the client asked for.
+//   FIRST    No entry is ahead. The stream raises the timeout to the one the client asked for.
 //   PROVING  The session has that timeout. The stream waits until a majority confirms a renewal,
 //            because the session may have ended without this node knowing it. A raised timeout
 //            counts as such a renewal.
-//   HOLDING  The token was written. If no renewal is confirmed for two thirds of the timeout, the
+//   HOLDING  The token was sent. If no renewal is confirmed for two thirds of the timeout, the
 //            stream is cut, before another client can get the lock.
 //
-// Each look at the queue chooses one of the first three states. A look after the confirmation leads
-// from PROVING to HOLDING, which is final. In every state the stream ends normally if the entry has
-// ended or another stream has taken over. It is cut if the entry may still exist, so that the
-// client can come back.
+// Each check of the queue chooses one of the first three states. A check after the confirmation
+// leads from PROVING to HOLDING, which is final. In every state, the stream ends normally if the
+// entry has ended or another stream has taken over. It is cut if the entry may still exist, so that
+// the client can reconnect.
 //
 // The stream belongs to its connection's thread. A renewal completes on another thread, perhaps
-// after the stream was closed. The later of the two frees the memory.
+// after the stream was closed. Whichever finishes last frees the memory.
 #include "api/resources/place_stream.h"
 
 #include <inttypes.h>
@@ -31,11 +31,11 @@
 #include "storage/state/places.h"
 
 enum {
-    BEATS = 6,         // per timeout, at least
+    BEATS = 6,         // minimum number of heartbeats per timeout
     RENEWALS = 4,      // per timeout, in the state HOLDING
-    SILENCE_MS = 5000, // while it waits
-    HEARD_MS = 8000,   // more than that and a beat
-    PROOF_MS = 5000,   // that the states FIRST and PROVING may last beyond the client's `wait`
+    SILENCE_MS = 5000, // time between the heartbeats sent to a waiting client
+    HEARD_MS = 8000,   // SILENCE_MS plus one heartbeat interval, with a margin
+    PROOF_MS = 5000,   // how long FIRST and PROVING may last beyond the client's ?wait
     AHEAD_TOLD_MAX = 1000,
 };
 
@@ -48,22 +48,22 @@ struct place {
     struct tether tether;
     struct place_settings settings;
     _Atomic enum place_state state;
-    struct buffer path;     // of the entry, from the first look on
+    struct buffer path;     // the entry's path; set by the first check
     struct place_name name; // the last component of that path
-    uint64_t heartbeat_ns;  // when the last one was written
-    uint32_t written_ahead; // in the last event `waiting`
+    uint64_t heartbeat_ns;  // when the last heartbeat was written
+    uint32_t written_ahead; // `ahead` in the last `waiting` event
 
     struct buffer blocker; // path that must change before this entry holds; empty: none
     struct hub_key keys[2];
     struct hub_wait changes;
-    atomic_bool watching; // `changes` was added, and has not woken
+    atomic_bool watching; // `changes` is registered and has not fired
 
     struct read_wait renewal;
     struct submission extension;
     uint64_t sent_ns;                  // when the renewal in flight began
     atomic_uint_fast64_t confirmed_ns; // when the newest confirmed renewal began; 0: none
-    pthread_mutex_t lock;              // of these:
-    bool in_flight;                    // `renewal` or `extension`
+    pthread_mutex_t lock;              // protects the fields below
+    bool in_flight;                    // `renewal` or `extension` is in flight
     bool closed;
 };
 
@@ -85,7 +85,7 @@ static uint64_t timeout_ns(const struct place *place)
     return atomic_load(&place->tether.timeout_ms) * ns_per_ms;
 }
 
-// ---- Confirmed renewals --------------------------------------------------------------------------
+// ---- Confirmed renewals -------------------------------------------------------------------------
 
 // Returns false if another renewal is in flight.
 static bool begin_renewal(struct place *place)
@@ -99,9 +99,9 @@ static bool begin_renewal(struct place *place)
     return idle;
 }
 
-// A failed renewal leaves `confirmed_ns` as it is, so the next heartbeat retries it. Otherwise the
-// holder can lose the lock although the majority is back in time. No test: it needs a long timeout
-// and an outage of over a quarter of it.
+// A failed renewal leaves `confirmed_ns` unchanged, so the next heartbeat retries it. Without that
+// retry, the holder could lose the lock even if the majority returns in time. Not tested: it needs
+// a long timeout and an outage of more than a quarter of it.
 static void end_renewal(struct place *place, enum error error)
 {
     pthread_mutex_lock(&place->lock);
@@ -138,7 +138,8 @@ static void renew(struct place *place)
     backend->read(backend->context, &place->renewal);
 }
 
-// The next look shows whether the session still existed. If so, it has its full timeout again.
+// The next check of the queue shows whether the session still existed. If so, it has its full
+// timeout again.
 static void extended(struct submission *submission, enum error error, struct blob *result)
 {
     blob_unref(result);
@@ -160,7 +161,7 @@ static void extend(struct place *place)
         (struct submission){.command = submission_encode(&op),
                             .received_ns = place->sent_ns,
                             .deadline_ns = place->sent_ns + PLACE_WAITING_MS * ns_per_ms / 3,
-                            .shrinks = true, // it takes no room
+                            .shrinks = true, // needs no space
                             .complete = extended};
     backend->submit(backend->context, &place->extension);
 }
@@ -177,7 +178,8 @@ static void keep_alive(struct tether *tether)
         renew(place);
 }
 
-// Whether a confirmed renewal is recent. None begins in the state WAITING.
+// Returns whether a renewal that began within the last third of the timeout is confirmed. No
+// renewal begins in the state WAITING.
 static bool has_proof(const struct place *place, uint64_t confirmed_ns)
 {
     return confirmed_ns > 0 && clock_monotonic_ns() < confirmed_ns + timeout_ns(place) / 3;
@@ -188,7 +190,7 @@ static uint64_t renewed_until_ns(const struct place *place)
     return atomic_load(&place->confirmed_ns) + timeout_ns(place) * 2 / 3;
 }
 
-// ---- Writing to the client -----------------------------------------------------------------------
+// ---- Writing to the client ----------------------------------------------------------------------
 
 static void write_event(struct place *place, const char *kind, const char *key, uint64_t number)
 {
@@ -242,7 +244,7 @@ static void write_heartbeat(struct place *place)
         event_comment(&tether->writer);
 }
 
-// ---- Looking at the queue ------------------------------------------------------------------------
+// ---- Checking the queue -------------------------------------------------------------------------
 
 static enum error find_entry(struct place *place, struct view *view)
 {
@@ -277,7 +279,7 @@ static enum error choose_state(struct place *place, struct view *view, struct pl
 
 static enum error examine(struct place *place, struct view *view, struct place_ahead *ahead)
 {
-    struct problem problem = {0}; // not sent: the stream is cut
+    struct problem problem = {0}; // never sent: on an error the stream is cut
 
     enum error error = tether_look(&place->tether, view, &problem);
     if (error != ERROR_OK || place->tether.ended != NULL)
@@ -305,7 +307,7 @@ static enum error look(struct place *place, struct place_ahead *ahead)
     return error;
 }
 
-// ---- Waiting for changes -------------------------------------------------------------------------
+// ---- Waiting for changes ------------------------------------------------------------------------
 
 static void changed(struct hub_wait *wait, unsigned reasons)
 {
@@ -316,7 +318,8 @@ static void changed(struct hub_wait *wait, unsigned reasons)
     stream_wake(place->tether.stream);
 }
 
-// The nearest entry ahead. For a semaphore it is the queue itself, because any entry frees a slot.
+// Appends the path to watch: the nearest entry ahead. For a semaphore it is the queue itself,
+// because the end of any entry can free a slot.
 static void find_blocker(const struct place *place, const struct place_ahead *ahead,
                          struct buffer *blocker)
 {
@@ -331,7 +334,7 @@ static void find_blocker(const struct place *place, const struct place_ahead *ah
     buffer_append(blocker, ahead->name, ahead->name_length);
 }
 
-// Waits until the entry ends, its blocker changes, or the time is over.
+// Waits until the entry ends, its blocker changes, or `until_ns` is reached.
 static enum stream_step await(struct place *place, const struct place_ahead *ahead,
                               uint64_t until_ns)
 {
@@ -356,7 +359,7 @@ static enum stream_step await(struct place *place, const struct place_ahead *ahe
                                        .key_count = blocker.length > 0 ? 2 : 1,
                                        .deadline_ns = until_ns,
                                        .wake = changed};
-    atomic_store(&place->watching, true); // first, because the wait can wake immediately
+    atomic_store(&place->watching, true); // set first, because the wait can fire immediately
     enum hub_added added = hub_add(hub, &place->changes, place->tether.zxid);
     if (added == HUB_ADDED)
         return STREAM_IDLE;
@@ -364,7 +367,7 @@ static enum stream_step await(struct place *place, const struct place_ahead *ahe
     return added == HUB_LATE ? STREAM_MORE : STREAM_BROKEN;
 }
 
-// ---- The stream ----------------------------------------------------------------------------------
+// ---- The stream ---------------------------------------------------------------------------------
 
 // Ends the session, even if a renewal by PUT has detached it from this stream.
 static enum stream_step leave(struct place *place)
@@ -375,9 +378,9 @@ static enum stream_step leave(struct place *place)
     return STREAM_END;
 }
 
-// Does what the state needs. The next look follows a change, a confirmation or a heartbeat.
-// `confirmed_ns` is from before the look: a renewal is confirmed even if the session has ended, and
-// only a later look shows that.
+// Acts on the current state. The next check follows a change, a confirmation or a heartbeat.
+// `confirmed_ns` must be read before the check, because a renewal is confirmed even if the session
+// has ended, and only a later check shows that.
 static enum stream_step advance(struct place *place, const struct place_ahead *ahead,
                                 uint64_t confirmed_ns)
 {
@@ -393,13 +396,13 @@ static enum stream_step advance(struct place *place, const struct place_ahead *a
         write_ahead(place, ahead->count);
         return await(place, ahead, give_up_ns);
     }
-    // A client that has reconnected may already hold the lock, so keep its entry. No test: the
-    // majority must fail in the millisecond between the reconnect and its renewal.
+    // A client that has reconnected may already hold the lock, so keep its entry. Not tested: the
+    // majority would have to fail in the millisecond between the reconnect and its renewal.
     if (give_up_ns < UINT64_MAX && now_ns >= give_up_ns + PROOF_MS * ns_per_ms)
         return place->settings.returned ? STREAM_BROKEN : leave(place);
     if (state == FIRST) {
-        // A client whose machine died while it waited would block the lock for the whole timeout.
-        // No test: it needs a machine that loses power.
+        // Raise the timeout only if the client's machine still answers. A dead one would block the
+        // lock for the whole timeout. Not tested: it needs a machine that loses power.
         if (request->service->is_answered(request, HEARD_MS))
             extend(place);
         return STREAM_IDLE;
@@ -438,7 +441,8 @@ static enum stream_step fill(void *context, struct buffer *into)
     return step;
 }
 
-// A grace that is not shorter than the timeout is left to the timeout, which respects renewals.
+// The grace period applies only if it is shorter than the timeout. Otherwise the timeout ends the
+// session, and it takes renewals into account.
 static void gone(void *context, bool left)
 {
     struct tether *tether = context;

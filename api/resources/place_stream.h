@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// A place that lasts as long as a connection: the reply to who takes a lock or joins a group.
+// The streamed reply to a client that takes a lock or joins a group. Its entry lasts as long as the
+// connection.
 #pragma once
 
 #include "api/request.h"
 
 struct place_settings {
-    uint64_t token;                 // of the place, which lives with the session of that id
-    struct session_binding binding; // of this stream, which the session has
-    uint32_t timeout_ms;            // that the place is to have once it holds
+    uint64_t token;                 // the entry's token, which is also the id of its session
+    struct session_binding binding; // the session's binding to this stream
+    uint32_t timeout_ms;            // the session's timeout once the entry holds the lock
     uint32_t grace_ms;
-    uint64_t give_up_ns; // clock_monotonic_ns until which it waits; UINT64_MAX: for ever
-    bool returned;       // its client had another stream, which may have told him that he holds
+    uint64_t give_up_ns; // when to stop waiting, in clock_monotonic_ns; UINT64_MAX: never
+    // The client has reconnected, and its earlier stream may have granted it the lock.
+    bool returned;
 };
 
-// Makes the reply such a stream. The session must exist.
+// Turns the reply into such a stream. The session must exist.
 void place_stream_open(struct request *request, const struct place_settings *settings);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// /v1/quotas: how much there may be at and below a path, and how much there is.
+// /v1/quotas: the limits on znodes and bytes at and below a path, and the current usage.
 #include "storage/state/quota.h"
 
 #include "api/access.h"
@@ -90,7 +90,7 @@ void quota_get(struct request *request)
         reply_problem(request, &problem);
 }
 
-// ---- The list ------------------------------------------------------------------------------------
+// ---- The list -----------------------------------------------------------------------------------
 
 static bool write_item(void *context, const struct quota *quota)
 {
@@ -118,9 +118,9 @@ void quotas_get(struct request *request)
     list_page_read(request, reply_quotas);
 }
 
-// ---- Changing ------------------------------------------------------------------------------------
+// ---- Changing -----------------------------------------------------------------------------------
 
-// What it counts is read behind the change; it may be gone again by then.
+// The usage is read after the write. By then the quota may have been deleted again.
 static void finish_put(struct request *request)
 {
     struct op_result outcome;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What this node has executed when a command was refused has whatever was in its way, so the next look needs no barrier.
+// When a command fails with a conflict, this node has already executed the conflicting write. So
+// the next attempt needs no read barrier.
 #include "api/resources/revision.h"
 
 #include "api/read.h"

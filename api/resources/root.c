@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /: what this is, with examples that can be pasted, as JSON. A browser, which asks for HTML, is led to the console;
-// where there is none it gets a page that loads nothing and runs nothing.
+// GET /: a JSON description of the service, with examples that can be pasted into a shell. A
+// browser (a client that prefers HTML) is redirected to the console. With --console off it gets a
+// page that loads nothing and has no scripts.
 #include "config.h"
 
 #include <stdio.h>
@@ -21,8 +22,8 @@ enum { PLACE_MAX = 300 };
 
 static const struct {
     const char *name;
-    const char *command; // up to the host
-    const char *target;  // the rest
+    const char *command; // the part before the host
+    const char *target;  // the part after the host
 } examples[] = {
     {"write", "curl -X PUT -d hello http://", "/v1/znodes/greeting"},
     {"read", "curl http://", "/v1/znodes/greeting"},
@@ -52,8 +53,9 @@ enum {
     RESOURCE_COUNT = sizeof resources / sizeof resources[0]
 };
 
-// The host that was asked, which was let in. Where any is, it can have characters that mean something to a
-// shell or a page: then there is none.
+// Gets the host that the request names, for the examples. If the node accepts any host, the name
+// may contain characters that are special in a shell or in HTML. In that case it uses the
+// placeholder "HOST".
 static void find_place(const struct request *request, char place[PLACE_MAX])
 {
     static const char safe[] =
@@ -71,7 +73,7 @@ static void find_place(const struct request *request, char place[PLACE_MAX])
         snprintf(place, PLACE_MAX, "%.*s", (int)length, host);
 }
 
-// ---- For programs and terminals ----------------------------------------------------------------------
+// ---- For programs and terminals -----------------------------------------------------------------
 
 static void write_json(struct request *request, const char *place)
 {
@@ -97,7 +99,7 @@ static void write_json(struct request *request, const char *place)
     json_end(&json);
 }
 
-// ---- For browsers --------------------------------------------------------------------------------------
+// ---- For browsers -------------------------------------------------------------------------------
 
 static void write_escaped(struct buffer *into, const char *text)
 {
@@ -126,7 +128,7 @@ static void write_state(struct buffer *into, const struct request *request)
     buffer_text(into, ".\n");
 }
 
-// Links are relative, so that they are right behind a proxy that serves this under a prefix.
+// Links are relative, so that they also work behind a proxy that adds a path prefix.
 static void write_page(struct request *request, const char *place)
 {
     struct buffer *body = &request->reply.body;
@@ -169,5 +171,5 @@ void root_get(struct request *request)
         write_page(request, place);
     else
         console_redirect(request);
-    request->reply.no_store = true; // it depends on who asks, and how
+    request->reply.no_store = true; // the reply depends on the request's headers
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The resources about the service itself: what it is, whether it lives, who is in the cluster.
+// Resources about the service itself: liveness, readiness, the cluster's status, the API contract
+// and problem types.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -34,7 +35,7 @@ static enum error readiness(const struct request *request, const struct node_sta
     if (status->draining || atomic_load(&request->service->lobby->draining))
         return ERROR_DRAINING;
     if (status->starting || !atomic_load(&request->service->open))
-        return ERROR_STARTING; // also when the node has begun to serve but the first request would be held
+        return ERROR_STARTING; // even if the node serves, but would still hold back requests
     if (status->serving)
         return ERROR_OK;
     return status->leader == 0 || status->lacks_quorum ? ERROR_NO_LEADER : ERROR_STARTING;
@@ -238,7 +239,7 @@ void cluster_get(struct request *request)
 void openapi_get(struct request *request)
 {
     request->reply.status = 200;
-    // A browser shows text, and would only save YAML.
+    // A browser displays plain text, but would download YAML.
     request->reply.content_type = accept_prefers_page(request->headers.value[HEADER_ACCEPT])
                                       ? "text/plain; charset=utf-8"
                                       : "application/yaml";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sessions as resources. Opening and closing are changes; a renewal is a read that the leader has to
-// hear of first. A request with a credential comes from the holder, and read.h checks the secret.
-// A request without one comes from an operator.
+// /v1/sessions. Opening and closing a session are writes. A renewal is a read that first notifies
+// the leader. A request with a credential comes from the session's holder, and read.h checks the
+// secret. A request without one comes from an operator.
 #include "api/resources/session.h"
 
 #include <string.h>
@@ -18,9 +18,10 @@
 
 enum {
     BODY_VALUES_MAX = 20,
-    PASSED_MAX = 10000, // sessions of others, while a page of one's own is looked for
+    PASSED_MAX = 10000, // the most sessions of other users that one page skips
 };
-enum { DELETE_CODE = 0x7f, CONTROLS_END = 0xa0 }; // of Unicode
+// DEL, and the end of Unicode's C1 control characters.
+enum { DELETE_CODE = 0x7f, CONTROLS_END = 0xa0 };
 
 static void write_id(struct json_writer *json, uint64_t id)
 {
@@ -30,7 +31,7 @@ static void write_id(struct json_writer *json, uint64_t id)
     json_member_string(json, "id", text);
 }
 
-// Takes the outcome, or makes the reply a problem and returns false.
+// Opens the result of a command. On an error, replies with a problem and returns false.
 static bool open_result(struct request *request, struct result *result)
 {
     struct problem problem = {0};
@@ -43,7 +44,7 @@ static bool open_result(struct request *request, struct result *result)
     return problem.error == ERROR_OK;
 }
 
-// ---- Opening -------------------------------------------------------------------------------------
+// ---- Opening ------------------------------------------------------------------------------------
 
 static enum error take_timeout(struct json_object *root, struct session_op *op,
                                struct problem *problem)
@@ -60,7 +61,7 @@ static enum error take_timeout(struct json_object *root, struct session_op *op,
                        SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS);
 }
 
-// It is shown on terminals, so it must not be able to steer them.
+// Session names are shown on terminals, so they must not contain control characters.
 static bool is_printable(const char *text, size_t length)
 {
     const uint8_t *at = (const uint8_t *)text, *end = at + length;
@@ -92,7 +93,7 @@ static enum error take_name(struct json_object *root, struct session_op *op,
                        SESSION_NAME_MAX);
 }
 
-// The name points into the document.
+// op->name points into `*document`.
 static enum error parse_open(const struct request *request, struct json_document **document,
                              struct session_op *op, struct problem *problem)
 {
@@ -127,8 +128,8 @@ static void finish_open(struct request *request)
     json_end(&json);
 }
 
-// The outcome is kept without the secret, which nobody but the first caller has seen: there is nothing
-// to replay. A session that nobody uses ends by itself.
+// A stored outcome would not contain the secret, so it could not be replayed. A plain retry is
+// harmless, because an unused session expires.
 static enum error refuse_key(const struct request *request, struct problem *problem)
 {
     if (request->headers.value[HEADER_IDEMPOTENCY_KEY] == NULL)
@@ -163,7 +164,7 @@ void sessions_post(struct request *request)
     json_free(document);
 }
 
-// ---- Pages ---------------------------------------------------------------------------------------
+// ---- Pages --------------------------------------------------------------------------------------
 
 bool id_page_keep(struct request *request)
 {
@@ -190,7 +191,7 @@ void id_page_close(struct id_page *page, enum error error)
     list_page_close(&page->list, error);
 }
 
-// ---- One session ---------------------------------------------------------------------------------
+// ---- One session --------------------------------------------------------------------------------
 
 enum error session_find(const struct request *request, uint64_t id, struct session_info *session)
 {
@@ -205,7 +206,7 @@ enum error session_find(const struct request *request, uint64_t id, struct sessi
     return error;
 }
 
-// 0: the path is not an id.
+// Returns the session id in the path, or 0 if the path is not an id.
 static uint64_t path_id(const struct request *request)
 {
     uint64_t id;
@@ -242,14 +243,14 @@ bool session_is_holder(struct request *request)
     return false;
 }
 
-// Who looks may read everything, who ends a session does what operators do.
+// Ending another client's session needs an operator's rights. Reading it needs read access to /.
 static bool is_operator(const struct request *request)
 {
     return request->method == METHOD_DELETE ? principal_operates(&request->asker.principal)
                                             : access_level(request, "/", 1) >= LEVEL_READ;
 }
 
-// A credential of another session is more likely a mistake than an operator's.
+// Refuses a credential of another session even from an operator, because it is probably a mistake.
 static bool is_holder_or_operator(struct request *request)
 {
     bool ends = request->method == METHOD_DELETE;
@@ -282,7 +283,7 @@ static void write_session(struct json_writer *json, const struct session_info *i
     json_member_number(json, "ephemeral_count", info->ephemeral_count);
 }
 
-// A page is also cut by its bytes: paths are long.
+// A page is also limited in bytes, because paths can be long.
 static bool write_owned(void *context, uint64_t node, const char *path, size_t length)
 {
     struct id_page *page = context;
@@ -301,7 +302,7 @@ static bool write_owned(void *context, uint64_t node, const char *path, size_t l
     return true;
 }
 
-// With a page of the znodes that the session owns, if the request has kept one.
+// Replies with the session, and with a page of the znodes that it owns if request->kept has a page.
 static void describe(struct request *request, struct view *view)
 {
     struct id_page *page = request->kept;
@@ -342,8 +343,8 @@ static void confirm(struct request *request, struct view *view)
         describe(request, view);
 }
 
-// The leader hears of the session only once the credential is known to be right: where this node does not
-// know the session yet, a barrier comes first.
+// The renewal reaches the leader only after the credential is verified. If this node does not know
+// the session yet, a barrier comes first.
 void session_put(struct request *request)
 {
     if (session_is_holder(request))
@@ -371,12 +372,12 @@ void session_delete(struct request *request)
         submit_op(request, &op, true, finish_close);
 }
 
-// ---- All sessions --------------------------------------------------------------------------------
+// ---- All sessions -------------------------------------------------------------------------------
 
 struct listing {
     struct id_page *page;
-    bool own_only;   // the user may not see the sessions of others
-    uint32_t passed; // sessions of others
+    bool own_only;   // the user may not see the sessions of other users
+    uint32_t passed; // sessions of other users skipped so far
 };
 
 static bool write_item(void *context, const struct session_info *info)
@@ -389,7 +390,8 @@ static bool write_item(void *context, const struct session_info *info)
     if (list->more)
         return false;
     listing->page->last = info->id;
-    // Those that belong to nobody, as all of ZooKeeper's clients do, are no stranger's own.
+    // Sessions without an owner, such as those of all ZooKeeper clients, do not count as an
+    // unauthenticated client's own.
     if (listing->own_only && (user == 0 || info->owner != user)) {
         listing->passed++;
         return true;

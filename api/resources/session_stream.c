@@ -12,9 +12,9 @@
 #include "api/submit.h"
 #include "base/memory.h"
 
-enum { BEATS = 3 }; // per timeout, at least
+enum { BEATS = 3 }; // minimum number of heartbeats per timeout
 
-// ---- The stream ----------------------------------------------------------------------------------
+// ---- The stream ---------------------------------------------------------------------------------
 
 static void open_event(struct tether *tether, const char *kind)
 {
@@ -85,7 +85,7 @@ static void close_stream(void *context)
 
 static const struct stream_source source = {.fill = fill, .gone = gone, .close = close_stream};
 
-// ---- The request ---------------------------------------------------------------------------------
+// ---- The request --------------------------------------------------------------------------------
 
 static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t zxid)
 {
@@ -121,7 +121,7 @@ static void finish_bind(struct request *request)
         reply_problem(request, &problem);
 }
 
-// A binding that was opened again is another one, so no key can make it the same.
+// The command has no Idempotency-Key, because every new stream is a new binding.
 static void bind_session(struct request *request)
 {
     const struct backend *backend = &request->service->backend;

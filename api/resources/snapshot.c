@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/snapshot: a backup. A barrier first, then a checkpoint that holds what the barrier has made visible:
-// so every write that was acknowledged before the request is in it, whichever node is asked.
+// GET /v1/snapshot: a backup. After a read barrier, it sends a checkpoint that includes everything
+// up to that barrier. So on any node, the backup contains every write that was acknowledged before
+// the request.
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +12,8 @@
 #include "api/read.h"
 #include "api/reply.h"
 
-// The tag of the file whose reading goes on, from a strong entity tag as this resource makes them; 0: none does.
+// Returns the tag of the file whose download the client resumes, from the strong entity tag in
+// If-Range. Returns 0 if the client does not resume one.
 static uint64_t tag_of(const struct request *request)
 {
     const char *etag = request->headers.value[HEADER_IF_RANGE];
@@ -24,7 +26,8 @@ static uint64_t tag_of(const struct request *request)
     return strcmp(end, "\"") == 0 ? tag : 0;
 }
 
-// One range from somewhere to somewhere or to the end; whatever else a client may ask for is the whole.
+// Supports a single range, "bytes=N-M" or "bytes=N-". For any other Range header the client gets
+// the whole file.
 static bool wants_part(const struct request *request, uint64_t bytes, uint64_t *from, uint64_t *to)
 {
     const char *range = request->headers.value[HEADER_RANGE];
@@ -41,7 +44,8 @@ static bool wants_part(const struct request *request, uint64_t bytes, uint64_t *
     return *end == '\0' && *from <= *to;
 }
 
-// A range counts only of the file that the client has begun to read: parts of two backups are none.
+// A range applies only to the file that the client began to download, because parts of two backups
+// do not make a valid one.
 static void reply_loan(struct request *request)
 {
     struct reply *reply = &request->reply;

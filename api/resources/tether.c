@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The state records which stream a session is bound to, so a connection that ends late ends nothing
-// once another stream has taken over.
+// The state records which stream a session is bound to. So an old connection that closes after
+// another stream has taken over does not end the session.
 //
-// Only a client that leaves ends its session: it closes or resets the connection, or the kernel
-// does when its process dies. When the node ends the stream, or the network is silent, the timeout
-// runs. The session is renewed while the client's host acknowledges what it is sent. A program that
-// never reads is sent no more than its host takes; then the kernel asks whether the host is there.
+// A session ends early only if its client leaves: the client closes or resets the connection, or
+// its kernel does when the process dies. If the node ends the stream, or the network is silent, the
+// session is left to its timeout. The session is renewed while the client's host acknowledges the
+// data sent to it. If the program never reads, the node sends only as much as the host accepts, and
+// from then on the kernel probes the host.
 #include "api/resources/tether.h"
 
 #include <string.h>
@@ -18,8 +19,8 @@
 #include "storage/state/session.h"
 
 enum {
-    BEATS_PER_S = 1000,   // of all sessions of this node together, if that is enough
-    RETRY_LEAST_MS = 250, // as of other streams
+    BEATS_PER_S = 1000,   // target for all sessions of this node, if their timeouts allow
+    RETRY_LEAST_MS = 250, // the same as for other streams
     RETRY_SPREAD_MS = 1750,
 };
 
@@ -53,9 +54,10 @@ void tether_touch(struct tether *tether)
         backend->touch(backend->context, tether->session, tether->proof);
 }
 
-// At each heartbeat: renews the session if the previous heartbeat has arrived, or on a long link
-// anything recently; otherwise the network may be down. This is not done in `fill`, which can run
-// too late while many watchers are sent a large value. No test: that takes a gigabyte.
+// At each heartbeat, renews the session if the client's host has acknowledged the previous
+// heartbeat or, on a slow link, any recent data. Otherwise the network may be down. `fill` does not
+// do this, because it can run too late while a large value is sent to many watchers. Not tested:
+// that takes a gigabyte.
 static void wake(struct hub_wait *wait, unsigned reasons)
 {
     struct tether *tether = CONTAINER_OF(wait, struct tether, wait);
@@ -68,8 +70,9 @@ static void wake(struct hub_wait *wait, unsigned reasons)
     stream_wake(tether->stream);
 }
 
-// One second, because some proxies notice that their client has left only when a write fails.
-// Longer if the node has thousands of sessions.
+// Returns the heartbeat interval. It is one second, because some proxies notice that their client
+// has left only when a write fails. It is longer if the node has thousands of sessions, and shorter
+// if the timeout requires it.
 static uint64_t beat_ns(const struct tether *tether, struct hub *hub)
 {
     uint64_t longest_ns = atomic_load(&tether->timeout_ms) * ns_per_ms / tether->beats;
@@ -115,7 +118,8 @@ bool tether_resume(struct tether *tether, struct buffer *into)
     return true;
 }
 
-// Renewing a lock by PUT binds its session to no stream, with a counter of 0. That replaces none.
+// Renewing a lock by PUT detaches its session, with a binding counter of 0. That does not count as
+// replacing the stream.
 static bool is_replaced(const struct session_binding *own, const struct session_binding *now)
 {
     return now->counter != 0 &&
@@ -146,7 +150,7 @@ enum error tether_look(struct tether *tether, struct view *view, struct problem 
     return ERROR_OK;
 }
 
-// A reset that is noticed only because a write fails ends the stream without this call.
+// If a reset is noticed only through a failed write, the stream ends without this call.
 void tether_gone(struct tether *tether, bool left, bool departs)
 {
     struct service *service = tether->request->service;

@@ -10,48 +10,48 @@
 #include "api/watching/event.h"
 
 struct tether {
-    // Set before tether_open; all other fields start as zero.
-    struct request *request; // that the stream answers, and that outlives it
+    // Set these before tether_open. All other fields start as zero.
+    struct request *request; // the stream's request; it outlives the stream
     uint64_t session;
-    struct session_binding binding; // of this stream
+    struct session_binding binding; // the binding that names this stream
     uint32_t grace_ms;
-    atomic_uint timeout_ms; // of the session; tether_look updates it
-    unsigned beats;         // per timeout, at least
+    atomic_uint timeout_ms; // the session's timeout; tether_look updates it
+    unsigned beats;         // minimum number of heartbeats per timeout
     bool text;              // the reply is plain text instead of events
-    uint64_t zxid;          // of the binding; tether_look updates it
+    uint64_t zxid;          // initially that of the binding; tether_look updates it
     // Called at each heartbeat while the client's host answers. Thread: the hub's.
     void (*renew)(struct tether *tether);
 
     // Results of tether_look:
     const char *ended;              // why the stream must end; NULL: it continues
-    struct session_binding current; // that the session has
+    struct session_binding current; // the session's current binding
     uint8_t proof[SESSION_PROOF_BYTES];
     atomic_bool proof_known; // can also be set before tether_open
 
     // Results of tether_resume:
     struct event_writer writer;
-    bool started;  // `wait` was added
+    bool started;  // `wait` is registered with the hub
     bool beat_due; // a heartbeat has woken the stream
 
     struct stream *stream;
     struct hub_key key;
     struct hub_wait wait;
-    atomic_uint reasons; // why the hub woke it
+    atomic_uint reasons; // why the hub woke the stream
 };
 
-// The type of the events that the client prefers: JSON lines or Server-Sent Events.
+// Returns the content type for events that the client prefers: JSON lines or Server-Sent Events.
 const char *tether_event_type(const struct request *request);
-// Makes the reply a stream. The source's functions get the tether as their context.
+// Turns the reply into a stream. The source's functions get the tether as their context.
 void tether_open(struct tether *tether, const struct stream_source *source);
-// The first step of the source's `fill`. Returns false if the node is stopping.
+// Call this first in the source's `fill`. Returns false if the node is stopping.
 bool tether_resume(struct tether *tether, struct buffer *into);
 // Reads the session, and sets `ended` to "expired" or "replaced" if this stream has lost it.
 // Errors: those of access_renew and of views.
 enum error tether_look(struct tether *tether, struct view *view, struct problem *problem);
-// Renews the session without a confirmation, if its proof is known. Thread: any.
+// Renews the session without waiting for a confirmation, if its proof is known. Thread: any.
 void tether_touch(struct tether *tether);
-// For the source's `gone`. If the client has left and `departs` is set, the session ends after the
-// grace. Otherwise its timeout runs.
+// Call this from the source's `gone`. If the client has left and `departs` is set, the session ends
+// after the grace period. Otherwise it is left to its timeout.
 void tether_gone(struct tether *tether, bool left, bool departs);
-// For the source's `close`. After this, `renew` is not called.
+// Call this from the source's `close`. Afterwards `renew` is not called again.
 void tether_close(struct tether *tether);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// /v1/tokens: keys to a user. Everybody has his own in hand; for others one needs admin on /.
+// /v1/tokens: the credentials of users. Users manage their own tokens. Managing those of another
+// user needs admin on /.
 #include <string.h>
 
 #include "api/access.h"
@@ -22,10 +23,10 @@ static void write_id(struct json_writer *json, uint64_t id)
     json_member_string(json, "id", text);
 }
 
-// ---- Making --------------------------------------------------------------------------------------
+// ---- Creating -----------------------------------------------------------------------------------
 
-// Read back: one that was there already is as it was, and one can do no more than that with which
-// it was made.
+// Reads the token back from the state, because it may differ from the request: an existing token
+// stays unchanged, and a new one has no more rights than the token that created it.
 static void write_made(struct request *request, struct json_writer *json,
                        const struct access_op *access, uint64_t expires_ms)
 {
@@ -157,9 +158,9 @@ void tokens_post(struct request *request)
     buffer_deinit(&grants);
 }
 
-// ---- Deleting ------------------------------------------------------------------------------------
+// ---- Deleting -----------------------------------------------------------------------------------
 
-// Whom ?user= names, or whoever asks.
+// Finds the user that ?user names, or by default the authenticated user.
 static enum error find_user(const struct request *request, const char **name, size_t *length,
                             struct problem *problem)
 {
@@ -191,7 +192,7 @@ void token_delete(struct request *request)
         reply_problem(request, &problem);
 }
 
-// ---- Listing -------------------------------------------------------------------------------------
+// ---- Listing ------------------------------------------------------------------------------------
 
 struct listing {
     struct json_writer json;
@@ -233,7 +234,7 @@ static enum error list(struct request *request, struct view *view, const char *n
     return error;
 }
 
-// The user's rights are checked again, because the view may have changed them.
+// Checks the user's rights again, because they may be different in this view.
 static void reply_tokens(struct request *request, struct view *view)
 {
     struct problem problem = {0};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// /v1/users: names with grants. Who has admin on / sees and changes all, everybody sees himself.
+// /v1/users: users and their grants. A user with admin on / can read and change all users. Every
+// user can read their own record.
 #include <string.h>
 
 #include "api/access.h"
@@ -23,9 +24,9 @@ static enum error check_name(const struct request *request, struct problem *prob
         USER_NAME_MAX);
 }
 
-// ---- Making and changing -------------------------------------------------------------------------
+// ---- Creating and changing ----------------------------------------------------------------------
 
-// The members that a PUT sets.
+// Writes the JSON members that a PUT sets.
 static void write_settings(struct json_writer *json, struct grants grants, const char *subject,
                            size_t subject_length, uint32_t requests_per_s)
 {
@@ -57,7 +58,7 @@ static void finish_put(struct request *request)
     etag_raw(request->reply.etag, outcome.access.mzxid);
 }
 
-// The subject of his certificate, which lies in the document.
+// Reads the subject of the user's certificate. It points into the document.
 static enum error take_subject(struct json_object *body, struct op *op, struct problem *problem)
 {
     struct json_string_value subject = {.length = 0};
@@ -88,7 +89,7 @@ static enum error take_rate(struct json_object *body, struct op *op, struct prob
     return error;
 }
 
-// Fills in the op. What it points to lies in the document, the request, `grants` and `hash`.
+// Fills in `op`, which then points into `*document`, the request, `grants` and `hash`.
 static enum error parse_put(struct request *request, struct json_document **document,
                             struct buffer *grants, uint8_t hash[TOKEN_HASH_BYTES], struct op *op,
                             struct problem *problem)
@@ -157,7 +158,7 @@ void user_delete(struct request *request)
         submit_op(request, &op, true, access_finish_delete);
 }
 
-// ---- Reading -------------------------------------------------------------------------------------
+// ---- Reading ------------------------------------------------------------------------------------
 
 static void write_user(struct json_writer *json, const struct user *user)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/whoami: who the service takes somebody for, what he may at a path, and which grant says so.
+// GET /v1/whoami: the user that the client is authenticated as, the user's access level at a path,
+// and the grant that gives it.
 #include <string.h>
 
 #include "api/access.h"
@@ -27,7 +28,7 @@ static enum error check_path(const struct request *request, struct problem *prob
                : problem_set(problem, error, "the path \"%.200s\" is not valid: %s", path, reason);
 }
 
-// Whom ?user= names, as he is with a token that has no grants of its own.
+// Looks up the user that ?user names, with the rights of a token that has no grants of its own.
 static enum error find_user(const struct request *request, struct view *view,
                             struct principal *principal, struct problem *problem)
 {
@@ -74,7 +75,8 @@ static void write_level(struct json_writer *json, const struct principal *princi
         json_null(json);
 }
 
-// What the access list there gives him, if who asks may know what exists.
+// Writes the permissions that the access list at `path` gives to `principal`. Omitted if the client
+// may not read `path`, because they would reveal that it exists.
 static void write_permissions(const struct request *request, struct json_writer *json,
                               struct view *view, const struct principal *principal,
                               const char *path)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// All lines of an export come from one view. The first piece is written in the handler, and is
-// the whole reply if the subtree is small. Otherwise a thread writes the rest into a file without
-// a name, and the stream follows that file. So a slow client holds a file, never a view.
+// All lines of an export come from one view. The handler writes the first piece, which is the whole
+// reply if the subtree is small. Otherwise a thread writes the export to an unnamed file, and the
+// stream follows that file. So a slow client holds a file open, never a view.
 #include "api/resources/znode_export.h"
 
 #include <pthread.h>
@@ -20,7 +20,7 @@
 
 enum {
     PIECE_BYTES = 1 << 20,
-    EXPORTS_MAX = 8, // with a file, at the same time
+    EXPORTS_MAX = 8, // concurrent exports that use a file
 };
 
 // Turns one view into lines, piece by piece.
@@ -28,23 +28,23 @@ struct lines {
     struct live_view view;
     struct principal reader; // with the grants of that view
     struct buffer top;       // path of the subtree
-    struct buffer last;      // path that was visited last; empty before the first
+    struct buffer last;      // the last path visited; initially empty
     uint32_t depth;
     enum encoding_kind encoding;
     struct buffer piece;
-    bool more; // after the piece
+    bool more; // more znodes follow this piece
 };
 
 struct spool {
     struct service *service;
-    struct request *request; // that the stream answers, and that outlives it
+    struct request *request; // the stream's request; it outlives the stream
     struct stream *stream;
-    struct lines lines; // the thread's
+    struct lines lines; // owned by the thread
     pthread_t thread;
     int file;
     atomic_uint_fast64_t written; // bytes in the file
     atomic_int end;               // STREAM_IDLE while the thread writes, then END or BROKEN
-    atomic_bool closed;           // the stream
+    atomic_bool closed;           // the stream was closed
     uint64_t sent;
 };
 
@@ -158,7 +158,7 @@ static void *write_file(void *context)
 static bool may_go_on(struct spool *spool)
 {
     struct service *service = spool->service;
-    struct problem problem = {0}; // the client sees only the broken stream
+    struct problem problem = {0}; // the client sees only that the stream is cut
     struct live_view now;
 
     if (atomic_load(&service->lobby->draining) || live_acquire(service->live, &now) != ERROR_OK)
@@ -171,7 +171,8 @@ static bool may_go_on(struct spool *spool)
 static enum stream_step fill(void *context, struct buffer *into)
 {
     struct spool *spool = context;
-    enum stream_step end = (enum stream_step)atomic_load(&spool->end); // before `written`
+    // Must be read before `written`.
+    enum stream_step end = (enum stream_step)atomic_load(&spool->end);
     uint64_t left = atomic_load(&spool->written) - spool->sent;
     size_t length = left < STREAM_PIECE_BYTES ? (size_t)left : STREAM_PIECE_BYTES;
 
@@ -187,7 +188,7 @@ static enum stream_step fill(void *context, struct buffer *into)
     return STREAM_MORE;
 }
 
-// The thread ends after the piece that it is writing.
+// Waits for the thread, which stops after its current piece.
 static void close_spool(void *context)
 {
     struct spool *spool = context;
@@ -225,7 +226,7 @@ static enum error start_thread(struct spool *spool, struct problem *problem)
     return problem_set(problem, ERROR_OVERLOADED, "this node has no file or thread for an export");
 }
 
-// On success the thread owns the lines.
+// On success the thread owns `lines`.
 static enum error begin_stream(struct request *request, const struct lines *lines,
                                struct problem *problem)
 {

@@ -48,7 +48,8 @@ static enum error check_fits(const struct request *request, enum view_kind view,
     return ERROR_OK;
 }
 
-// A poll is for one thing that has one position.
+// A long poll waits for one znode or one list of children, so it cannot be combined with a tree,
+// details, a filter or a cursor.
 static enum error check_poll(const struct request *request, enum view_kind view,
                              struct problem *problem)
 {
@@ -104,7 +105,7 @@ static void write_json(struct request *request, const struct znode *node, bool w
         reply_set_curlew_stat(request, &node->stat);
 }
 
-// As it is, or as it was.
+// Reads the znode as it is, or with ?at as it was at that zxid.
 static enum error read_node(const struct request *request, struct view *view, bool with_data,
                             struct znode *node, struct problem *problem)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A page ends after `limit` items, after the item that makes it larger than page_bytes, or when
-// `match` or `contains` has done enough work. Names and details of children are two arrays, so the
-// second grows beside the first.
+// A page ends after ?limit items, after the item that makes it larger than page_bytes, or when
+// ?match or ?contains has reached its limit on work. The names and the details of children are two
+// JSON arrays, so the details are collected in a separate buffer.
 #include "api/resources/znode_list.h"
 
 #include <string.h>
@@ -17,8 +17,8 @@
 #include "storage/state/path.h"
 
 enum {
-    EFFORT_MAX = 1 << 19,      // of one page, for names that do not match: some milliseconds
-    VALUE_BYTES_PER_STEP = 32, // which were read in vain
+    EFFORT_MAX = 1 << 19,      // steps per page before matching stops; a few milliseconds
+    VALUE_BYTES_PER_STEP = 32, // reading this many bytes of a value counts as one step
     NO_BYTE_OF_A_NAME = 0xff,
     CURSOR_WHOLE_BYTES = 4096, // a longer name or path may not fit into a URL as a cursor
 };
@@ -27,12 +27,12 @@ struct page {
     struct request *request;
     struct json_writer names; // children: the names; tree: unused
     struct json_writer nodes; // the objects of `nodes`
-    struct buffer details;    // what `nodes` writes to for children
+    struct buffer details;    // children: the buffer that `nodes` writes to
     struct list_page list;    // its `last` may also be a name that did not match
-    struct buffer path;       // of the item that is written
-    struct glob glob;         // `match`; an empty pattern: none
-    struct search *search;    // `contains`, or NULL; valid only during the walk
-    bool past;                // children: no name from here on matches
+    struct buffer path;       // of the current item
+    struct glob glob;         // ?match; the pattern is empty if there is none
+    struct search *search;    // ?contains, or NULL; valid only during the walk
+    bool past;                // children: no later name can match
     bool children;
     bool with_nodes;
     bool with_data;
@@ -61,7 +61,7 @@ static void page_deinit(void *kept)
     buffer_deinit(&page->path);
 }
 
-// The node's whole path; of a child it is put together.
+// Puts the znode's full path into page->path. For a child, `node` has only the name.
 static void find_path(struct page *page, const struct znode *node)
 {
     const struct request *request = page->request;
@@ -129,8 +129,8 @@ static void write_node(struct page *page, const struct znode *node, bool denied)
     json_close(&page->nodes, '}');
 }
 
-// Ends the page before `next`. If the last name is very long, the cursor needs only enough of it to
-// lie between the two.
+// Ends the page before `next`, and returns false. If the last name is very long, it is shortened to
+// a cursor that still sorts between the two.
 static bool end_before(struct page *page, const struct znode *next)
 {
     struct buffer *last = &page->list.last;
@@ -149,13 +149,14 @@ static bool end_before(struct page *page, const struct znode *next)
     return false;
 }
 
-// One long name can use up the effort of a page. The page must still get past that name.
+// One long name can use up the whole effort of a page. The page must still advance past that name.
 static bool effort_spent(const struct page *page)
 {
     return page->glob.effort > EFFORT_MAX && page->list.last.length > 0;
 }
 
-// Refuses the node that does not fit any more, so that `next` is given only when there is more.
+// Adds the znode, or ends the page if it is full. A page thus has "next" only if there are more
+// items.
 static bool take(struct page *page, const struct znode *node, bool denied)
 {
     if (page_full(page))
@@ -188,8 +189,8 @@ static bool visit(void *context, const struct znode *node, bool denied)
     return take(page, node, denied);
 }
 
-// A search sees the znodes that an export shows. The
-// cursor can name a denied znode, as in every listing.
+// A search covers the same znodes as an export. As in every listing, the cursor can name a denied
+// znode.
 static bool visit_searching(void *context, const struct znode *node, bool denied)
 {
     struct page *page = context;
@@ -249,8 +250,8 @@ static void end_document(struct page *page, struct json_writer *json,
     json_end(json);
 }
 
-// Names with the pattern's beginning are in one piece. Behind what the piece begins is looked: behind all names with
-// a smaller last byte.
+// Names that start with the pattern's prefix are contiguous, so the first page starts directly
+// before them: after all names whose byte at the end of the prefix is smaller.
 static void seek_prefix(const struct page *page, struct buffer *after)
 {
     size_t length = glob_prefix(&page->glob);
@@ -276,7 +277,7 @@ static enum error walk_children(struct page *page, struct view *view, struct zno
     return error;
 }
 
-// A user that may not read the top is refused, as for the znode itself.
+// A user who may not read the top znode is refused, as for a GET of that znode.
 static enum error walk_tree(struct page *page, struct view *view, struct znode *top)
 {
     const struct request *request = page->request;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// PATCH of a znode. A number is added where the log is executed. JSON is merged here, and written on condition that the
-// value is still the one that was read; else it is read and merged again.
+// PATCH of a znode. The state machine adds a number itself. JSON is merged here, and written only
+// if the value is still the one that was read. Otherwise it is read and merged again.
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -13,7 +13,7 @@
 #include "api/result.h"
 #include "api/submit.h"
 
-// ---- Numbers -------------------------------------------------------------------------------------
+// ---- Numbers ------------------------------------------------------------------------------------
 
 static void add(struct request *request, struct op *op)
 {
@@ -32,9 +32,10 @@ static void add(struct request *request, struct op *op)
     submit_op(request, op, false, znode_written);
 }
 
-// ---- JSON ----------------------------------------------------------------------------------------
+// ---- JSON ---------------------------------------------------------------------------------------
 
-// The conditions of the request, which the write replaces by one of its own. node is NULL where there is none.
+// Evaluates the request's preconditions here, because the write replaces them with its own. `node`
+// is NULL if the znode does not exist.
 static bool conditions_hold(const struct op *op, const struct znode *node)
 {
     if (node == NULL)
@@ -67,7 +68,8 @@ static void bind_to(struct op *op, const struct znode *node)
         op->flags |= OP_MUST_NOT_EXIST;
 }
 
-// Makes the operation that writes what the patch makes of the value. `merged` becomes its data.
+// Applies the patch to the current value, and sets up `op` to write the result. Its data points
+// into `merged`.
 static enum error prepare(const struct request *request, struct view *view, struct op *op,
                           struct buffer *merged, struct problem *problem)
 {
@@ -125,7 +127,8 @@ static void merge(struct request *request, struct view *view)
     buffer_deinit(&merged);
 }
 
-// Whether somebody has written between the look and the write. Without its parent the znode is gone, too.
+// Returns whether another write came between this request's read and its write. NO_NODE counts if
+// the znode existed at the read: it was deleted together with its parent.
 static bool was_overtaken(const struct request *request)
 {
     struct result result;
@@ -145,7 +148,7 @@ static void finish_merge(struct request *request)
         znode_written(request);
 }
 
-// ---- Both ----------------------------------------------------------------------------------------
+// ---- The request --------------------------------------------------------------------------------
 
 static enum error check(struct request *request, struct op *op, struct problem *problem)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A search runs on an HTTP worker, so each page has a limit on bytes and on time. A value is always
-// searched as a whole: a cursor is only a path.
+// searched whole, because a cursor holds only a path.
 #include "api/resources/znode_search.h"
 
 #include <string.h>
@@ -12,8 +12,8 @@ enum {
     PAGE_BYTES = 4 << 20,
     PAGE_NS = 20 * 1000 * 1000,
     EXCERPT_BYTES = 200,
-    // An excerpt ends before this distance from the start of the match. So it never includes the
-    // rest of a character that is cut there.
+    // An excerpt stays closer than this to the start of the match, so it never includes part of a
+    // character that is cut at this distance.
     REACH_BYTES = EXCERPT_BYTES + 4,
 };
 
@@ -36,7 +36,7 @@ bool search_admits(struct search *search, const struct znode *node, bool denied)
            (search->bytes <= PAGE_BYTES && clock_monotonic_ns() < search->deadline_ns);
 }
 
-// The search in the path starts so late that every match ends in the last name.
+// Only the end of the path is searched, so that every match ends within the znode's own name.
 bool search_matches(struct search *search, const struct znode *node)
 {
     const struct needle *needle = &search->needle;
@@ -52,7 +52,7 @@ bool search_matches(struct search *search, const struct znode *node)
 
 // ---- The excerpt -------------------------------------------------------------------------------
 
-// Each byte that is not UTF-8 becomes U+FFFD.
+// Replaces each byte that is not valid UTF-8 with U+FFFD.
 static void append_as_text(struct buffer *into, const uint8_t *at, const uint8_t *end)
 {
     uint32_t code_point;
@@ -86,7 +86,7 @@ static size_t copy_line(struct buffer *into, const uint8_t *value, size_t length
     return offset;
 }
 
-// The match is in the middle, unless the line ends earlier on one side.
+// Centres the excerpt on the match, unless the line ends earlier on one side.
 static void write_excerpt(struct json_writer *json, const struct znode *node,
                           struct needle_match match)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// `contains` in a listing of a subtree: whether a znode has the text, where it has it, and when a
-// page has done enough work. In all functions node->name is the path.
+// ?contains in the listing of a subtree: finds the text in a znode's name or value, and limits the
+// work per page. In all functions, node->name is the full path.
 #pragma once
 
 #include "api/json_writer.h"
@@ -10,20 +10,22 @@
 struct search {
     struct needle needle;
     uint64_t deadline_ns;
-    size_t znodes; // that this page has come to
-    size_t bytes;  // of their values and names
+    size_t znodes; // visited for this page
+    size_t bytes;  // total size of their values and names
     // The result of the last search_matches:
     bool in_path;
     bool in_value;
     struct needle_match match; // the first one in the value
 };
 
-// Starts the work of one page. The text is as for needle_init.
+// Starts the search for one page. `text` is as for needle_init.
 void search_begin(struct search *search, const void *text, size_t length);
-// Counts the znode, and returns whether the page still has time and room for it. The first znode
-// always fits. The size of a denied znode has no effect, because the page's end would reveal it.
+// Counts the znode, and returns whether the page's limits on time and bytes allow searching it. The
+// first znode is always allowed. The size of a denied znode is not counted, because the end of the
+// page would reveal it.
 bool search_admits(struct search *search, const struct znode *node, bool denied);
-// Requires a znode with its value, which the client may read.
+// Returns whether the znode contains the text. `node` must include its value, and the client must
+// be allowed to read it.
 bool search_matches(struct search *search, const struct znode *node);
 // Writes "in_path", "line" and "excerpt" for the znode that has just matched.
 void search_write_members(const struct search *search, struct json_writer *json,

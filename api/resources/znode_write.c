@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// PUT, POST and DELETE of a znode: one command of one op each. What can be decided without the
-// state is refused here; everything else is for the state machine, in ZooKeeper's order of errors.
+// PUT, POST and DELETE of a znode. Each is one command with one operation. Errors that do not
+// depend on the state are reported here. The state machine reports all others, in the same order as
+// ZooKeeper.
 #include "api/resources/znode_write.h"
 
 #include <inttypes.h>
@@ -38,10 +39,11 @@ void znode_explain(struct request *request, struct problem *problem)
     access_explain(request, problem);
 }
 
-// The head of a reply has room for any name of format 18, percent-encoded.
+// The reply's headers have space for any name of format 18, percent-encoded.
 enum { LOCATION_MAX = sizeof "znodes/" + 3 * ZNODE_NAME_MAX };
 
-// Relative to the URL that was asked, so that it is right behind a proxy with a prefix, too.
+// The location is relative to the request's URL, so that it also works behind a proxy that adds a
+// path prefix.
 static void set_location(struct request *request, const char *path, size_t length)
 {
     struct buffer *location = &request->reply.location;
