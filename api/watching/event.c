@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON has no line breaks in it, so the object is one data line of an event.
+// The JSON contains no line breaks, so each object fits on one `data:` line.
 #include "api/watching/event.h"
 
 #include "api/problem.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Events as text: Server-Sent Events (WHATWG HTML section 9.2) or one JSON object per line. The last
-// event stays open until it is known whether another of its transaction follows, because only the
-// last one has an id.
+// Writes events as text: Server-Sent Events (WHATWG HTML section 9.2), or one JSON object per line.
+// Only the last event of a transaction has an ID, so an event stays open until it is known whether
+// another one follows.
 #pragma once
 
 #include "api/watching/event_id.h"
@@ -9,35 +9,35 @@
 #include "base/errors.h"
 #include "storage/state/history.h"
 
-// A zeroed writer with `lines` and `tag` set is ready.
+// A zeroed writer with `lines` and `tag` set is ready for use.
 struct event_writer {
     bool lines;          // JSON lines, else SSE
-    uint32_t tag;        // of ids
+    uint32_t tag;        // the cluster's tag, for event IDs
     struct buffer *into; // borrowed while something is written
     struct json_writer json;
-    bool open;     // an event is
-    uint64_t zxid; // of it
+    bool open;     // an event is open
+    uint64_t zxid; // of the open event
 };
 
-// The name of an enum change_kind.
+// Returns the event name for an `enum change_kind`.
 const char *event_name(uint8_t kind);
-// Begins an event, about a path unless that is NULL; more members may follow. One that was open is
-// closed without an id.
+// Opens an event, to which the caller may add members. `path` may be NULL. An event that is still
+// open is first closed without an ID.
 void event_open(struct event_writer *writer, const char *kind, const char *path, size_t length,
                 uint64_t zxid);
-// `data` and `encoding`.
+// Adds the members "data" and "encoding".
 void event_data(struct event_writer *writer, const uint8_t *data, size_t length, bool null_data);
 void event_text(struct event_writer *writer, const char *name, const char *text);
-// When it happened, and by whom if he has a name.
+// Adds the time of the change, and its user if that has a name.
 void event_origin(struct json_writer *json, const struct change *change);
 void event_boolean(struct event_writer *writer, const char *name, bool value);
 void event_number(struct event_writer *writer, const char *name, uint64_t number);
-// Closes the event that is open, if one is.
+// Closes the open event, if there is one.
 void event_close(struct event_writer *writer, bool with_id);
-// Tells an EventSource how long to wait before it connects again.
+// Sets how long an EventSource waits before it reconnects. Writes nothing for JSON lines.
 void event_retry(struct event_writer *writer, unsigned milliseconds);
-// Something that is no event.
+// Writes a heartbeat: a comment in SSE, a "heartbeat" object in JSON lines.
 void event_comment(struct event_writer *writer);
-// The event `problem`.
+// Writes the event `problem`.
 void event_problem(struct event_writer *writer, enum error error, const char *detail, uint64_t zxid,
                    const char *request_id);

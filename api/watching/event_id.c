@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tag is the beginning of the cluster's id, in hexadecimal.
+// The tag is the first four bytes of the cluster's ID, in hexadecimal.
 #include "api/watching/event_id.h"
 
 #include <inttypes.h>

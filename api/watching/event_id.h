@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Positions as clients keep them: "<cluster tag>.<zxid>". The tag tells a position of this cluster from
-// one of another that had the same address before.
+// Event IDs, the positions that clients store: "<cluster tag>.<zxid>". The tag distinguishes this
+// cluster from an earlier one at the same address.
 #pragma once
 
 #include <stdbool.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// In tree order '/' comes before every other byte, and a path before those it is a prefix of. So what
-// covers a path is the greatest watched path that is not behind it, or nothing.
+// In tree order, '/' sorts before every other byte, and a path before those that it is a prefix of.
+// So the only watched path that can cover a path is the greatest one that does not sort after it.
 #include "api/watching/filter.h"
 
 #include <stdlib.h>

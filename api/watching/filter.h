@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The znodes that a stream is about: some paths, alone or with everything below them. Paths are kept in
-// tree order, in which a subtree is listed without a gap: parents first, siblings in byte order.
+// The znodes that a stream watches: a set of paths, with or without their descendants. The paths
+// are in tree order, in which each subtree is contiguous: parents first, siblings in byte order.
 #pragma once
 
 #include <stdbool.h>
@@ -12,16 +12,16 @@ struct filter_path {
 };
 
 struct filter {
-    struct filter_path *paths; // owned; in tree order; none is the same as, or covered by, another
+    struct filter_path *paths; // owned; in tree order; no path repeats or covers another
     size_t count;
     bool recursive;
 };
 
 enum { FILTER_NONE = -1 };
 
-// Borrows `count` legal paths, at least one, which follow each other in any order and each end with
-// NUL. Ownership: filter_deinit.
+// Initialises the filter from `names`, which it borrows: `count` valid paths (at least one), each
+// NUL-terminated, in any order. Ownership: filter_deinit.
 void filter_init(struct filter *filter, const char *names, size_t count, bool recursive);
 void filter_deinit(struct filter *filter);
-// The index of the path that covers this one; FILTER_NONE when none does.
+// Returns the index of the watched path that covers `path`, or FILTER_NONE.
 long filter_find(const struct filter *filter, const char *path, size_t length);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A poll looks, and if nothing is new it waits in the hub, which refuses it when something came since
-// it looked: then it looks again, at what it has not seen yet, so that it makes progress however fast others
-// write. Its time being up is not enough to say that nothing has changed: unless the read is local, a barrier
-// must have passed after that.
+// A poll checks the state, and waits in the hub if nothing has changed. The hub refuses the wait if
+// the poll may have missed a change since that check. The poll then checks only the new changes, so
+// it makes progress however fast other clients write. A timeout alone does not prove that nothing
+// has changed, so a last check follows it, after a barrier unless the read is local.
 #include "api/watching/poll.h"
 
 #include <string.h>
@@ -14,7 +14,7 @@
 #include "storage/state/history.h"
 #include "storage/state/path.h"
 
-enum { ROWS_OF_A_LOOK = 10000 }; // of the history, so that others have their turn
+enum { ROWS_OF_A_LOOK = 10000 }; // history rows per check, so that other requests can run
 enum { AT_ITS_END_NS = 100 * 1000000 };
 
 struct poll {
@@ -23,22 +23,22 @@ struct poll {
     struct request *request;
     enum poll_subject subject;
     read_answer answer;
-    bool has_since; // else the first look sets it
+    bool has_since; // if false, the first check sets `since`
     uint64_t since;
-    uint64_t looked; // nothing has come between `since` and here
-    bool behind;     // there is more in the state than was looked at
-    bool last_look;  // the time is up, or the server stops: this look decides
+    uint64_t looked; // no relevant change lies between `since` and this zxid
+    bool behind;     // the last check stopped before the end of the history
+    bool last_look;  // timed out, or the server is stopping: do not wait for more changes
     unsigned reasons;
 };
 
-// ---- Whether there is something new ------------------------------------------------------------
+// ---- Checking for a change ---------------------------------------------------------------------
 
 struct search {
     const struct request *request;
-    uint64_t zxid; // of the last row
+    uint64_t zxid; // of the last row visited
     uint32_t rows;
     bool found;
-    bool stopped; // before the end
+    bool stopped; // stopped at the row limit
 };
 
 static bool compare(void *context, const struct change *change)
@@ -54,8 +54,9 @@ static bool compare(void *context, const struct change *change)
     return !search->found;
 }
 
-// An absent znode was absent all the time unless the history tells, or does not know. Nothing has come and gone
-// where the deepest ancestor that exists has the children that it had.
+// Checks whether a znode that is absent existed at some time after `looked`. It did not if the
+// children of its deepest existing ancestor are unchanged. Otherwise the history decides. If that
+// does not reach back far enough, the znode counts as changed.
 static enum error absent_differs(struct poll *poll, struct view *view, bool *differs)
 {
     const struct request *request = poll->request;
@@ -86,7 +87,7 @@ static enum error look(struct poll *poll, struct view *view, bool *differs)
     struct znode node;
 
     poll->behind = false;
-    // What is older than this cluster was known of another one.
+    // A zxid from before this cluster's creation describes the state of another cluster.
     *differs = poll->since < view_position(view)->founded;
     if (*differs)
         return ERROR_OK;
@@ -118,8 +119,8 @@ static void gone(struct request *request)
 static void answer_or_wait(struct request *request, struct view *view);
 static void look_after_barrier(struct request *request);
 
-// A leader that was awaited in vain is awaited again while the poll has time: a failover may take
-// longer than other requests are held.
+// If the barrier timed out without a leader, tries again while the poll has time left, because a
+// failover may take longer than an ordinary request waits.
 static void finish_barrier(struct request *request)
 {
     struct problem problem = {.error = request->outcome};
@@ -163,8 +164,9 @@ static void finish(struct request *request)
     }
 }
 
-// Parks until the hub knows more. Parking comes first: the hub may wake at once. Where others write without a
-// pause it may refuse each time, and the time is up all the same.
+// Parks the request until the hub wakes it. It parks first, because the hub may wake it
+// immediately. Under constant writes the hub may refuse every wait, so the deadline is checked here
+// too.
 static void wait(struct poll *poll)
 {
     struct request *request = poll->request;
@@ -217,7 +219,7 @@ void poll_start(struct request *request, enum poll_subject subject, read_answer 
     look_after_barrier(request);
 }
 
-// What the GET would say decides between 304 and 204.
+// Replies 304 if the ordinary GET would, otherwise 204.
 static void answer_unchanged(struct poll *poll, struct view *view)
 {
     struct reply *reply = &poll->request->reply;

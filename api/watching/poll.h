@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// Long polls: a GET with ?wait answers once the znode differs from what was true at ?since.
+// Long polls: a GET with ?wait is answered once the znode differs from its state at ?since.
 #pragma once
 
 #include "api/read.h"
 
-// What a poll looks at.
+// The changes that end a poll.
 enum poll_subject {
     POLL_NODE,     // creation, value, deletion
     POLL_CHILDREN, // the list of children (pzxid), creation, deletion
 };
 
-// Whether the request is one.
+// Returns whether the request is a long poll.
 static inline bool poll_wanted(const struct request *request)
 {
     return query_has(&request->query, QUERY_WAIT);
 }
 
-// `answer` makes the reply of the plain GET.
+// Starts a long poll. `answer` sets the reply, as for a GET without ?wait.
 void poll_start(struct request *request, enum poll_subject subject, read_answer answer);
 
-// Serves a GET that may be one.
+// Serves a GET as a long poll if it has ?wait, otherwise as an ordinary read.
 static inline void poll_get(struct request *request, enum poll_subject subject, read_answer answer)
 {
     if (poll_wanted(request))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /v1/watch: from the request to a stream, and the stream's life. An EventSource gives up for good on
-// any status but 200, so whatever will pass is waited for inside the stream, or closes the connection.
+// GET /v1/watch: turns the request into a stream, and manages the stream's lifecycle. An
+// EventSource never retries after a status other than 200. So on a temporary error, the watch
+// either waits inside the stream or closes the connection.
 #include "api/watching/watch.h"
 
 #include <stdlib.h>
@@ -20,19 +21,20 @@
 
 enum {
     PATHS_MAX = 1000,
-    RETRY_LEAST_MS = 250, // for browsers to connect again, spread so that they do not come at once
+    RETRY_LEAST_MS = 250, // reconnect delay for browsers, randomised to spread the load
     RETRY_SPREAD_MS = 1750,
-    BARRIER_HELD_MS = 100, // less: the backend refused at once
-    FREE_BYTES = 4 << 10,  // of what is remembered of its paths: not worth counting
+    BARRIER_HELD_MS = 100, // a barrier that fails more than this before its deadline was refused
+    FREE_BYTES = 4 << 10,  // paths that need at most this much memory are not charged to the budget
 };
 
-// Bookmarks come at least every 5 s, comments at least every 15 s. Who reads a sample hears every second what it left out.
+// A bookmark is sent at least every 5 s or, if none can be, a heartbeat at least every 15 s. A
+// stream with ?sample reports its skipped events every second.
 static const uint64_t period_ns = 5000000000;
 static const uint64_t sample_period_ns = 1000000000;
 static const uint64_t silence_ns = 10000000000;
 static const uint64_t ns_per_ms = 1000000;
 
-// ---- References: the stream's, and the backend's while it holds the barrier --------------------
+// ---- References: one for the stream, one for a pending barrier ---------------------------------
 
 static void watch_unref(struct watch *watch)
 {
@@ -73,7 +75,8 @@ static void begin_barrier(struct watch *watch)
     backend->read(backend->context, &watch->barrier);
 }
 
-// Whether it has passed; else it is under way, or waits for the next tick because it was refused.
+// Returns whether the barrier has passed, and starts one if necessary. A barrier that timed out is
+// retried immediately, one that was refused only at the next tick.
 static bool pass_barrier(struct watch *watch, bool tick)
 {
     const struct backend *backend = &watch->service->backend;
@@ -89,9 +92,9 @@ static bool pass_barrier(struct watch *watch, bool tick)
     return false;
 }
 
-// ---- The beginning -----------------------------------------------------------------------------
+// ---- Starting the stream -----------------------------------------------------------------------
 
-// A position of another cluster says nothing here.
+// Returns whether the client's position is unusable: malformed, or from another cluster.
 static bool is_foreign(const struct watch *watch)
 {
     return watch->since_unusable ||
@@ -116,7 +119,8 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
     return STREAM_MORE;
 }
 
-// What is no longer known of that time is said, and needs no snapshot: nobody follows a state by the clock.
+// Starts at `since_ms`. If earlier changes are gone or hidden, the bookmark says "complete": false.
+// No snapshot follows, because a client that starts by time does not keep a copy of the state.
 static enum stream_step begin_at_time(struct watch *watch, struct view *view)
 {
     uint64_t start = visible_past_start(&watch->request->asker.principal, view);
@@ -133,7 +137,7 @@ static enum stream_step begin_at_time(struct watch *watch, struct view *view)
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
     event_boolean(&watch->writer, "complete", complete);
     event_close(&watch->writer, true);
-    watch->owes = true; // a bookmark, as soon as all of it was told
+    watch->owes = true; // send a bookmark once the past changes are written
     return STREAM_MORE;
 }
 
@@ -165,8 +169,8 @@ static bool is_reached(const struct watch *watch)
     return reached;
 }
 
-// Before the node serves nothing is known but the time. A position that this node has reached needs no
-// leader; anything else needs a barrier before the state is looked at.
+// Waits until the node serves. A stream that resumes at a zxid that this node has reached needs no
+// leader. Any other stream passes a barrier before it reads the state.
 static enum stream_step begin(struct watch *watch, bool tick)
 {
     const struct service *service = watch->service;
@@ -197,7 +201,8 @@ static bool greet(struct watch *watch)
     return watch->waiting;
 }
 
-// An idle stream opens no view, so it notices the end of its token with the next bookmark.
+// An idle stream opens no view, so it checks its token only on a tick, when the next bookmark is
+// due.
 static enum stream_step advance(struct watch *watch, bool tick)
 {
     enum stream_step step = STREAM_IDLE;
@@ -211,7 +216,8 @@ static enum stream_step advance(struct watch *watch, bool tick)
     return step == STREAM_IDLE ? watch_follow(watch) : step;
 }
 
-// A bookmark says that nothing else has happened, so it needs contact.
+// A bookmark asserts that nothing else has changed, so it is sent only while this node is in
+// contact with a quorum. Otherwise a heartbeat keeps the stream alive.
 static void keep_alive(struct watch *watch)
 {
     const struct backend *backend = &watch->service->backend;
@@ -314,8 +320,9 @@ static void make_keys(struct watch *watch)
                           .wake = wake};
 }
 
-// Many paths take more memory than their connection, and there may be thousands of those. Whatever they take, they leave a
-// part of it to small requests.
+// Charges the paths to the memory budget, because many paths take more memory than their
+// connection, and there may be thousands of connections. They count as a large request, so they
+// never use the part that is reserved for small ones.
 static enum error hold_paths(struct watch *watch, struct problem *problem)
 {
     struct budget *budget = &watch->service->lobby->budget;
@@ -333,7 +340,7 @@ static enum error hold_paths(struct watch *watch, struct problem *problem)
     return ERROR_OK;
 }
 
-// What a browser sends when it connects again is newer than what the page asked for.
+// Last-Event-ID overrides ?since, because a reconnecting browser repeats the original URL.
 static void take_position(struct watch *watch, const struct request *request)
 {
     const char *last = request->headers.value[HEADER_LAST_EVENT_ID];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A snapshot is listed page by page, each from a view of its own. Before a page come the changes up to
-// its zxid: those of znodes that were listed before are written, the others are already in what will
-// be listed. So at the end the reader's picture is the state at the last page's zxid.
+// A snapshot is listed page by page, each from its own view. Before each page, the changes up to
+// its zxid are read. Those to znodes already listed are written; the others show in later pages. So
+// at the end, the client's copy is the state at the zxid of the last page.
 #include "api/watching/watch.h"
 
 #include "api/access.h"
@@ -12,11 +12,11 @@
 #include "storage/state/path.h"
 
 enum {
-    MANY_CHANGES = 1000, // of one transaction that were written: it is a long one
+    MANY_CHANGES = 1000, // a transaction with this many changes handled counts as long
     LONG_PIECE_BYTES = 512 << 10,
-    SCARCE_PIECE_BYTES = 2 << 10, // where there is no memory for more: not worth counting
-    PASSED_MAX = 2000,            // znodes that nothing is written of, in one piece
-    LOOKED_MAX = 10000,           // changes, likewise, but for those of one transaction
+    SCARCE_PIECE_BYTES = 2 << 10, // piece size when memory is short; too small to be charged
+    PASSED_MAX = 2000,            // hidden znodes skipped per piece
+    LOOKED_MAX = 10000,           // changes visited per read; checked only between transactions
 };
 
 static bool is_full(const struct watch *watch)
@@ -24,19 +24,19 @@ static bool is_full(const struct watch *watch)
     return watch->writer.into->length >= watch->piece_bytes;
 }
 
-// ---- Values --------------------------------------------------------------------------------------
+// ---- Values -------------------------------------------------------------------------------------
 
-// A piece stays in memory until its reader has taken it, and there may be thousands of readers. It is counted
-// once it is made (http_stream.c).
+// Returns whether the budget has room for `more` bytes. A piece stays in memory until its client
+// has read it, and there may be thousands of clients. It is charged once it is complete
+// (http_stream.c).
 static bool has_room(const struct watch *watch, size_t more)
 {
     return budget_has_for_readers(&watch->service->lobby->budget,
                                   watch->writer.into->length + more);
 }
 
-// In the middle of a transaction all that was written of it is passed over again first, so the pieces of a
-// long one are larger.
-// No test: only the speed depends on it.
+// A piece that starts inside a transaction must first skip the changes already written, so a long
+// transaction gets larger pieces. No test covers this, because it affects only the speed.
 void watch_begin_piece(struct watch *watch)
 {
     bool is_long = watch->written >= MANY_CHANGES;
@@ -47,7 +47,8 @@ void watch_begin_piece(struct watch *watch)
     watch->passed = 0;
 }
 
-// As JSON a value can be six times as long as it is.
+// Writes the value, or "data_omitted" if memory is short. Checks again afterwards, because JSON can
+// make a value six times as long.
 static void write_value(struct watch *watch, const uint8_t *data, size_t length, bool null_data)
 {
     const struct event_writer before = watch->writer;
@@ -63,7 +64,7 @@ static void write_value(struct watch *watch, const uint8_t *data, size_t length,
     event_boolean(&watch->writer, "data_omitted", true);
 }
 
-// ---- Samples -------------------------------------------------------------------------------------
+// ---- Samples ------------------------------------------------------------------------------------
 
 static const uint64_t second_ns = 1000000000;
 
@@ -79,7 +80,8 @@ static void tell_skipped(struct watch *watch, uint64_t zxid)
     sample->skipped = 0;
 }
 
-// Whether so many events may be written now; else they are counted.
+// Returns whether the sample allows `events` more events in this second. If not, counts them as
+// skipped.
 static bool take_sample(struct watch *watch, uint32_t events, uint64_t zxid)
 {
     struct sample *sample = &watch->sample;
@@ -114,7 +116,7 @@ static enum stream_step pass_over(struct watch *watch, const char *reason, uint6
     return STREAM_MORE;
 }
 
-// ---- Where the reader is -------------------------------------------------------------------------
+// ---- Bookmarks, resets and failures -------------------------------------------------------------
 
 void watch_bookmark(struct watch *watch)
 {
@@ -146,7 +148,7 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
     return STREAM_MORE;
 }
 
-// A stream that has begun starts again when its user may see other things than before.
+// A stream that has started is reset when its user's rights change.
 enum stream_step watch_look(struct watch *watch, watch_step look)
 {
     const struct asker *asker = &watch->request->asker;
@@ -176,11 +178,11 @@ struct reading {
     struct watch *watch;
     struct view *view;
     uint32_t index;  // of the change within its zxid
-    uint32_t looked; // changes
+    uint32_t looked; // changes visited
     bool full;       // stopped before the end
 };
 
-// Whether the path is watched, may be seen and, during a snapshot, was listed already.
+// Returns whether `path` is watched, visible to the user and, during a snapshot, already listed.
 static bool is_due(const struct watch *watch, const char *path, size_t length)
 {
     const struct buffer *cursor = &watch->cursor;
@@ -197,7 +199,8 @@ static bool is_due(const struct watch *watch, const char *path, size_t length)
            path_order(path, length, (const char *)cursor->data, cursor->length) <= 0;
 }
 
-// A value that the history left out is the node's, as long as nobody has written another.
+// If the history has not stored a value, takes it from the znode, provided that it has not changed
+// since.
 static void write_left_out(struct reading *reading, const struct change *change)
 {
     struct znode node;
@@ -235,7 +238,8 @@ static void write_children(struct watch *watch, const struct change *change, siz
     counter_add(&watch->service->metrics.events, 1);
 }
 
-// The znode first, then its parent's children. A recursive watch has no children events.
+// Writes the znode's event, then the `children` event of its parent, which a recursive watch omits.
+// Returns false, and writes nothing, if the piece is full.
 static bool write_change(struct reading *reading, const struct change *change)
 {
     struct watch *watch = reading->watch;
@@ -257,8 +261,9 @@ static bool write_change(struct reading *reading, const struct change *change)
     return true;
 }
 
-// An id stands on the last event of a zxid, which is known when its last change was seen. During a
-// snapshot there are none. When the piece is full in the middle of a zxid, what follows has an event.
+// The last event of a zxid gets an ID, so an event stays open until the last change of its zxid is
+// seen. Events during a snapshot get no ID. If the piece fills up within a zxid, the open event is
+// not the last, because the change that did not fit has an event.
 static bool visit(void *context, const struct change *change)
 {
     struct reading *reading = context;
@@ -286,7 +291,8 @@ static bool visit(void *context, const struct change *change)
     return true;
 }
 
-// Writes the changes up to the view's zxid, or to the last that matters. *full: there are more.
+// Writes the changes up to the view's zxid, but not beyond `watch->last`. Sets *full if it stopped
+// early.
 static enum error read_changes(struct watch *watch, struct view *view, bool *full)
 {
     struct reading reading = {.watch = watch, .view = view};
@@ -343,7 +349,7 @@ static enum error list_tree(struct watch *watch, struct view *view, bool *more)
     return visible_list(&tree, view, &watch->cursor, more);
 }
 
-// Lists what fits; *more tells that something is left.
+// Lists as many znodes as fit into the piece. Sets *more if some are left.
 static enum error list_page(struct watch *watch, struct view *view, bool *more)
 {
     *more = false;
@@ -359,7 +365,7 @@ static enum error list_page(struct watch *watch, struct view *view, bool *more)
     return ERROR_OK;
 }
 
-// ---- Both --------------------------------------------------------------------------------------
+// ---- Reading changes and snapshots -------------------------------------------------------------
 
 // Writes changes, and during a snapshot the next page after them.
 static enum stream_step read_on(struct watch *watch, struct view *view)
@@ -376,7 +382,7 @@ static enum stream_step read_on(struct watch *watch, struct view *view)
         return watch_fail(watch, error, NULL);
     watch->behind = full || listing;
     if (full && watch->writer.into->length == 0)
-        event_comment(&watch->writer); // after an empty piece the next one follows in the same turn
+        event_comment(&watch->writer); // an empty piece would not let the worker yield
     if (!full && listing) {
         watch_bookmark(watch);
         watch->phase = WATCH_FOLLOW;
@@ -384,8 +390,8 @@ static enum stream_step read_on(struct watch *watch, struct view *view)
     return watch->behind ? STREAM_MORE : STREAM_IDLE;
 }
 
-// Between two changes that concern a stream there can be many that do not, and many streams: none of
-// them reads what is between.
+// Gets from the hub the next range of zxids with changes for this stream. Streams thereby skip the
+// many unrelated changes in between.
 static bool take_range(struct watch *watch)
 {
     struct hub_range range;
@@ -396,7 +402,7 @@ static bool take_range(struct watch *watch)
     return true;
 }
 
-// The view comes after the range, so it has all of it.
+// The view is opened after the range is taken, so it contains the whole range.
 enum stream_step watch_follow(struct watch *watch)
 {
     enum stream_step step = STREAM_IDLE;
