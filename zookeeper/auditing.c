@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Operations have the names of ZooKeeper's requests.
+// Operations are named after ZooKeeper's requests.
 #include "zookeeper/auditing.h"
 
 static const char *name_of(int32_t type)
@@ -29,7 +29,8 @@ static const char *name_of(int32_t type)
     }
 }
 
-// The line of a quota command has the path of the subtree, so its name must say "quota".
+// The audit line of a quota command shows the subtree's path, so the operation's name must say
+// "quota".
 static const char *name_of_change(const struct zk_written *written)
 {
     if (!written->of_quota)

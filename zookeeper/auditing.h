@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the audit log is told of ZooKeeper's clients.
+// Reports the requests of ZooKeeper's clients to the audit log.
 #pragma once
 
 #include "zookeeper/client.h"
 
-// A change has come back, or was lost.
+// Records a submitted change, after its result has arrived or was lost.
 void zk_audit_change(const struct zk_client *client, const struct zk_pending *pending);
-// A read was refused to him.
+// Records a request that was refused with NO_AUTH before it was submitted or answered.
 void zk_audit_refusal(const struct zk_client *client, const struct zk_call *call);

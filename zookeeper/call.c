@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One function per shape of body. What stands behind a body is ignored, as ZooKeeper does: newer clients may say more.
+// One function per shape of body. As in ZooKeeper, extra bytes after a body are ignored, because
+// newer clients may send more.
 #include "zookeeper/call.h"
 
 #include "storage/state/path.h"
@@ -18,7 +19,7 @@ void zk_acl_next(struct reader *acl, struct zk_acl_entry *entry)
     entry->id = jute_bytes(acl);
 }
 
-// Passes over it.
+// Skips the access list, and returns a reader at its start.
 static struct reader read_acl(struct reader *body)
 {
     const struct reader acl = *body;
@@ -51,7 +52,8 @@ static void read_path_and_version(struct reader *body, struct zk_call *call)
     call->version = jute_int(body);
 }
 
-// They are taken up one by one, from `rest`. So it has to be known before that all of them can be read.
+// Checks that all lists of watches can be parsed. They are later registered one by one from `rest`,
+// so an error must be found beforehand.
 static void look_through_watches(struct reader *body, int32_t type)
 {
     struct reader ahead = *body;
@@ -65,7 +67,7 @@ static void look_through_watches(struct reader *body, int32_t type)
         reader_fail(body);
 }
 
-// As far as this kind has a body. Returns false for one that is not known.
+// Parses the body, if this type has one. Returns false for an unknown type.
 static bool read_body(struct reader *body, struct zk_call *call)
 {
     switch (call->type) {
@@ -151,7 +153,7 @@ bool zk_call_next(struct reader *rest, int32_t multi, struct zk_call *op, enum z
     *op = (struct zk_call){.type = jute_int(rest)};
     bool done = jute_bool(rest);
 
-    jute_int(rest); // an error, which means something in replies alone
+    jute_int(rest); // an error code, meaningful only in replies
     if (!rest->failed && done)
         return false;
     if (!rest->failed && !is_for_multi(op->type, multi))
@@ -180,7 +182,7 @@ bool zk_hello_read(const uint8_t *frame, size_t length, struct zk_hello *hello)
     struct reader reader;
 
     reader_init(&reader, frame, length);
-    jute_int(&reader); // a version, which is always 0
+    jute_int(&reader); // the protocol version, always 0
     hello->last_zxid = (uint64_t)jute_long(&reader);
     hello->timeout_ms = jute_int(&reader);
     hello->session = (uint64_t)jute_long(&reader);

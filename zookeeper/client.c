@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header.
+// Events, activity and memory accounting of one connection: see client.h.
 #include "zookeeper/client.h"
 
 #include "base/assert.h"
@@ -8,7 +8,7 @@
 #include "storage/state/session.h"
 
 enum {
-    UNREAD_MAX = 24 << 20, // bytes; a client with more is closed. A long list fits
+    UNREAD_MAX = 24 << 20, // unread bytes above which a client is closed; a long list fits
     TOUCH_NS = 100000000,  // between two reports to the session clock
 };
 

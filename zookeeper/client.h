@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One connection: its session and its buffers. Its socket belongs to the worker (worker.h).
+// The state of one connection: its session and its buffers. The worker (worker.h) owns its socket.
 #pragma once
 
 #include <sys/queue.h>
@@ -13,109 +13,110 @@
 #include "zookeeper/write.h"
 
 enum zk_phase {
-    ZK_GREETS, // it has said nothing yet, or not enough
-    ZK_JOINS,  // its session is being opened, or taken over
-    ZK_CLAIMS, // was taken over: by whom, the state tells
-    ZK_SERVED, //
-    ZK_PARTS,  // nothing more is heard of it; it is closed when it has taken what was said
-    ZK_PARTED, // and that was all
-    ZK_LOST,   // to be closed at once
+    ZK_GREETS, // waiting for a complete first frame
+    ZK_JOINS,  // its session is being opened or taken over
+    ZK_CLAIMS, // the takeover was executed; a view must confirm that it is the latest
+    ZK_SERVED, // it has a session, and its requests are handled
+    ZK_PARTS,  // input is discarded; the remaining output is being sent
+    ZK_PARTED, // all output is sent, and the sending half is closed
+    ZK_LOST,   // to be closed immediately
 };
 
-enum { ZK_LATE_NS = 20000000 }; // of a turn, after which what is left has to wait for the next
+enum { ZK_LATE_NS = 20000000 }; // busy time after which remaining work waits for the next iteration
 
 struct zk_client;
 
 // A request whose reply is not known yet, or must wait for those before it.
 struct zk_pending {
     struct fifo_link link;    // in its client's queue
-    struct fifo_link arrival; // on its way back to the worker
+    struct fifo_link arrival; // in the worker's queue of results
     struct zk_client *client;
     int32_t xid;
-    uint64_t heard_ns; // when the request had arrived
+    uint64_t heard_ns; // when the request arrived
     struct submission submission;
     struct zk_written written;
-    size_t bytes; // that it holds
+    size_t bytes; // memory that it holds
     bool done;
-    bool last;           // its connection ends with the reply
-    enum zk_error error; // of one that was never submitted
-    enum error outcome;  // of one that was
+    bool last;           // the connection closes after this reply
+    enum zk_error error; // for a request that was never submitted
+    enum error outcome;  // for a submitted request
     struct blob *blob;
-    struct result result; // borrows from the blob
+    struct result result; // points into `blob`
 };
 
-// What a client needs of its worker. Thread: the worker's own.
+// The interface through which a client uses its worker. Thread: the worker.
 struct zk_ports {
     void *context;
     struct zk_service *service;
     struct zk_watches *watches;
     struct zk_long_read *long_read;
     const struct turn *turn;
-    uint64_t piece_ns; // of a request that takes several turns
-    // Sends a submission on its way, behind those before it.
+    uint64_t piece_ns; // time per iteration for a request that takes several
+    // Queues a submission for the backend, after the earlier ones.
     void (*submit)(void *context, struct submission *submission);
     // Hands a completed submission back to the worker, which calls zk_queue_settle. Thread: any.
     void (*completed)(void *context, struct zk_pending *pending);
-    // Likewise for the barrier of a client, and zk_conversation_pass.
+    // Hands a client whose read barrier has completed back to the worker, which calls
+    // zk_conversation_pass. Thread: any.
     void (*passed)(void *context, struct zk_client *client);
-    // It is in a session from now on.
+    // Reports that the client now has its session.
     void (*joined)(void *context, struct zk_client *client);
 };
 
 struct zk_client {
-    // The worker's:
-    int fd; // -1: closed, and waits for what is under way
+    // Used by the worker:
+    int fd; // -1: closed, and waiting for `under_way` to reach 0
     struct client_address address;
     struct fifo_link due, touched, arrival;
     bool is_due, is_touched, is_doubted;
-    LIST_ENTRY(zk_client) link; // among those with a socket
-    uint32_t polled;            // for which events
+    LIST_ENTRY(zk_client) link; // in the list of clients with an open socket
+    uint32_t polled;            // the events that epoll waits for
     struct deadline deadline;
     uint64_t heard_ns;
-    // Its own:
+    // The protocol's state:
     const struct zk_ports *ports;
     enum zk_phase phase;
-    struct buffer in; // what it has said
-    size_t taken;     // bytes of it that were handled
+    struct buffer in; // received bytes
+    size_t taken;     // bytes of `in` that were handled
     struct buffer out;
-    size_t sent;         // bytes of it that were taken by the socket
+    size_t sent;         // bytes of `out` that the socket has accepted
     struct fifo waiting; // struct zk_pending
     size_t waiting_count;
     size_t waiting_bytes;
-    size_t under_way;  // submissions and barriers that have not come back
-    size_t held;       // bytes that stand in the account (edge/budget.h)
-    uint64_t asked_ns; // when the request that comes next had arrived; 0: there is none
-    bool asks;         // a barrier is under way for the request that comes next
-    bool asked;        // and it has passed
-    bool paced;       // the request that comes next was counted among those that the user may make,
-    bool is_too_fast; // and was one too many
-    bool reads_long;  // the request that comes next takes longer than a turn may
-    size_t renewed;   // paths that it names were handled in earlier turns
+    size_t under_way;  // submissions and barriers in flight
+    size_t held;       // bytes counted in the budget (edge/budget.h)
+    uint64_t asked_ns; // when the next request arrived; 0: there is none
+    bool asks;         // a barrier is in flight for the next request
+    bool asked;        // that barrier has passed
+    bool paced;        // the next request was checked against the user's rate limit
+    bool is_too_fast;  // and it exceeded the limit
+    bool reads_long;   // the next request is a long read (long_read.h)
+    size_t renewed;    // paths of the current SET_WATCHES that earlier iterations handled
     struct read_wait read;
     enum error read_outcome;
-    bool is_deaf;        // it has asked for something behind which nothing else is handled
-    uint64_t greeted_ns; // when it asked for its session
+    bool is_deaf;        // it has sent its last request; later ones are not handled
+    uint64_t greeted_ns; // when its connect request arrived
     bool has_read_only;
-    uint64_t last_zxid; // that it said it has seen
-    uint64_t zxid;      // that it was told last
+    uint64_t last_zxid; // from its connect request
+    uint64_t zxid;      // the highest zxid sent to it
     struct zk_identity identity;
-    bool is_guest;    // counted as such
-    bool is_new;      // its session was opened by this connection, which has not closed it
+    bool is_guest;    // counted in the limit on anonymous clients
+    bool is_new;      // if the client is anonymous, its session ends with this connection
     uint64_t session; // 0: none yet
     uint64_t tenure;
     uint32_t timeout_ms;
     struct session_binding binding;
     uint8_t password[ZK_PASSWORD_BYTES];
     uint8_t proof[SESSION_PROOF_BYTES];
-    uint64_t touched_ns; // when the session clock was told last
+    uint64_t touched_ns; // when its activity was last reported to the session clock
     struct zk_watcher watcher;
     struct buffer empty_directory; // below /zookeeper/quota: quotas.h
 };
 
 enum zk_progress {
-    ZK_WAITS,   // for its socket, or for what is under way
+    ZK_WAITS,   // it waits for its socket, a submission or a barrier
     ZK_LOOKS,   // the next request needs a view
-    ZK_GOES_ON, // there is more, and others come first
+    ZK_GOES_ON, // there is more to do, after other clients have been served
 };
 
 // Bytes of output that the socket has not taken yet.
@@ -124,17 +125,20 @@ static inline size_t zk_client_unread(const struct zk_client *client)
     return client->out.length - client->sent;
 }
 
-// The zxid for the next reply or event: this one, or a higher one that the client has seen.
+// Returns the zxid for the next reply or event: `zxid`, or a higher one that the client has already
+// seen.
 uint64_t zk_client_tell_zxid(struct zk_client *client, uint64_t zxid);
-// Says that something has happened to a path that is watched.
+// Appends a watch event to the client's output, if the client may read the path.
 void zk_client_tell(struct zk_client *client, const struct zk_news *news);
-// Counts the reply to a request that had arrived at this time.
+// Counts a reply and its latency. `heard_ns` is when the request arrived.
 void zk_client_count_reply(const struct zk_client *client, uint64_t heard_ns);
-// Something was heard of it: its session lives on. False: there is doubt whether it still did.
+// Records activity of the client, which keeps its session alive. Returns false if the session may
+// have ended.
 bool zk_client_hear(struct zk_client *client, uint64_t now_ns);
-// Whether its session is still in the hands of this connection.
+// Returns whether the session exists and still belongs to this connection.
 bool zk_client_has_session(const struct zk_client *client, struct view *view);
-// Brings the account up to date with what it holds. False: there is no room for that.
+// Updates the budget with the memory that the client holds. Returns false if the budget is
+// exceeded.
 bool zk_client_account(struct zk_client *client);
-// Requires that nothing is under way.
+// Requires that no submission or barrier is in flight.
 void zk_client_deinit(struct zk_client *client);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A request that cannot be handled yet stays where it is, and is read again when that has changed.
+// A request that cannot be handled yet stays in the input buffer, and is parsed again later.
 #include "zookeeper/conversation.h"
 
 #include <string.h>
@@ -17,10 +17,10 @@
 #include "zookeeper/words.h"
 
 enum {
-    REQUESTS_PER_TURN = 64,    // of one connection; then others come first
-    UNREAD_ENOUGH = 256 << 10, // bytes that a client has to take before it is read on
+    REQUESTS_PER_TURN = 64,    // per connection; then other connections are served
+    UNREAD_ENOUGH = 256 << 10, // above this many unread bytes, its requests wait
     GREETING_MAX = 1024,       // bytes of the first frame
-    INPUT_MAX = 64 << 10,      // bytes that wait to be handled, unless one frame has more
+    INPUT_MAX = 64 << 10,      // unhandled bytes, unless a single frame has more
     HEADER_BYTES = 8,          // of a request
 };
 
@@ -39,7 +39,7 @@ static int32_t announced(const struct zk_client *client)
     return jute_int(&reader);
 }
 
-// The next complete frame. One with a forbidden length ends the connection.
+// Finds the next complete frame. An invalid length ends the connection.
 static bool next_frame(struct zk_client *client, struct frame *frame)
 {
     size_t there = client->in.length - client->taken;
@@ -56,7 +56,7 @@ static bool next_frame(struct zk_client *client, struct frame *frame)
     return there - 4 >= frame->length;
 }
 
-// Keeps what was not handled, and no memory for a connection that is silent.
+// Discards the handled bytes. Frees an empty buffer, so that an idle connection holds no memory.
 static void drop_taken(struct zk_client *client)
 {
     size_t left = client->in.length - client->taken;
@@ -104,7 +104,8 @@ void zk_conversation_pass(struct zk_client *client)
         client->phase = ZK_LOST;
 }
 
-// Whether everything that was acknowledged before this request is visible here. If not, that is on its way.
+// Returns whether all writes acknowledged before this request are visible here. If not, the request
+// must wait: for earlier replies, and then for the read barrier that this function starts.
 static bool has_caught_up(struct zk_client *client)
 {
     const struct backend *backend = &client->ports->service->backend;
@@ -126,8 +127,8 @@ static bool has_caught_up(struct zk_client *client)
 
 // ---- Identity -----------------------------------------------------------------------------------
 
-// An unknown credential is accepted, as by ZooKeeper, whose clients have passwords for access lists.
-// One that was made a moment ago must work, so the node checks whether it has missed a change.
+// As in ZooKeeper, an unknown credential is accepted, because clients use passwords for access
+// lists. A token that was just created must work, so a closed node first waits at a read barrier.
 static enum zk_progress authenticate(struct zk_client *client, struct zk_call *call,
                                      struct view *view)
 {
@@ -162,7 +163,7 @@ static void put_identity(struct buffer *into, const char *scheme, const char *na
     jute_put_bytes(into, name, length);
 }
 
-// Of a digest the name, which stands before the colon.
+// Answers WHO_AM_I. For a digest it returns only the name before the colon.
 static enum zk_error introduce(struct zk_client *client)
 {
     const struct principal *principal = &client->identity.principal;
@@ -189,8 +190,8 @@ static enum zk_error introduce(struct zk_client *client)
     return ZK_OK;
 }
 
-// What is read and what is watched from then on are of one view. A long read that has to wait for
-// another one begins again.
+// The read and the start of its watch use the same view. A long read that must wait for another one
+// starts again later, and so sets no watch yet.
 static enum zk_error answer_from(struct zk_client *client, struct zk_call *call, struct view *view,
                                  struct zk_reading *reading)
 {
@@ -297,7 +298,7 @@ static enum zk_progress renew_watches(struct zk_client *client, struct zk_call *
         return progress;
     if (error == ZK_NO_AUTH || progress == ZK_GOES_ON)
         return answer(client, call, error, false);
-    client->phase = ZK_LOST; // clients do not look at the error, and would wait for events in vain
+    client->phase = ZK_LOST; // clients ignore the error, and would wait for events in vain
     return ZK_WAITS;
 }
 
@@ -316,7 +317,7 @@ static enum zk_progress sync_path(struct zk_client *client, const struct zk_call
 
 // ---- Changes -----------------------------------------------------------------------------------
 
-// What does not decode would end every node that finds it in the log.
+// A command that does not decode would stop every node that finds it in the log.
 static bool is_sound(const struct buffer *encoded)
 {
     struct command command;
@@ -344,7 +345,7 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
 
     if (zk_queue_is_full(client))
         return ZK_WAITS;
-    if (zk_identity_is_guest(&client->identity)) // nothing of a stranger's is replicated
+    if (zk_identity_is_guest(&client->identity)) // never replicate an anonymous client's request
         return refuse_change(client, call);
     if (call->type == ZK_SET_ACL)
         writer.format = live_format(atomic_load(&client->ports->service->live));
@@ -378,7 +379,8 @@ static enum zk_progress change_quota(struct zk_client *client, struct zk_call *c
 
 // ---- All requests ------------------------------------------------------------------------------
 
-// What keeps the session, or ends it, is never one too many.
+// Returns whether the request exceeds the user's rate limit. Requests that maintain or end the
+// session are exempt.
 static bool is_too_fast(struct zk_client *client, int32_t type)
 {
     const struct principal *principal = &client->identity.principal;
@@ -405,7 +407,7 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
     enum zk_error error = zk_call_read(frame->data, frame->length, &call);
     if (error == ZK_OK && is_too_fast(client, call.type))
         error = ZK_THROTTLED_OP;
-    if (error != ZK_OK) // as ZooKeeper does, which takes what it does not know for another protocol
+    if (error != ZK_OK) // like ZooKeeper, treat an unknown type as another protocol and close
         return answer(client, &call, error, error == ZK_UNIMPLEMENTED);
     if (view != NULL)
         view_read_for(view, &client->identity.principal);
@@ -495,7 +497,7 @@ bool zk_conversation_hears(const struct zk_client *client)
 {
     size_t there = client->in.length;
 
-    // What is announced was not looked at yet, and may be more than anybody may say.
+    // The frame's length has not been validated yet, and may exceed ZK_FRAME_MAX.
     return there < INPUT_MAX || (there < 4 + ZK_FRAME_MAX && there < 4 + (size_t)announced(client));
 }
 

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The requests of one connection.
 //
-// Requests are handled in order, and replies leave in the same order. Changes are submitted without
-// waiting for each other. A read waits until earlier changes are answered, and the requests after
-// it stay unread in `in` meanwhile.
+// Requests are handled in order, and replies are sent in the same order. Changes are submitted
+// without waiting for each other. A read waits until earlier changes are answered. Until then, the
+// requests after it stay in the client's `in` buffer.
 #pragma once
 
 #include "zookeeper/client.h"
 
-// Handles what was said, as far as that goes without waiting. view NULL: there is none now.
+// Handles received requests as far as possible without waiting. `view` may be NULL; a request that
+// needs one then returns ZK_LOOKS.
 enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view);
-// The barrier of the client has come back.
+// Handles the completion of the client's read barrier.
 void zk_conversation_pass(struct zk_client *client);
-// Whether there is room for more of what it says.
+// Returns whether the input buffer has room, so that the socket should be read.
 bool zk_conversation_hears(const struct zk_client *client);
-// The connection ends. A session that an anonymous client has opened ends with it, so that such
-// clients cannot fill the state. So does one that it has taken over, if it had time to authenticate;
-// otherwise a client whose user is deleted could keep its locks by reconnecting.
+// Called when the connection ends. A session that an anonymous client has opened ends with it, so
+// that such clients cannot fill the state. So does a session that it has taken over, if it had time
+// to authenticate. Otherwise a client whose user is deleted could keep its locks by reconnecting.
 void zk_conversation_leave(struct zk_client *client);

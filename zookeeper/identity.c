@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A token is looked up by its hash, which nobody can steer.
+// A token is looked up by its hash, which an attacker cannot control.
 #include "zookeeper/identity.h"
 
 #include <gnutls/crypto.h>
@@ -43,8 +43,8 @@ enum error zk_identity_begin(struct zk_identity *identity, struct view *view)
     return become(identity, view, &who);
 }
 
-// Writes the id of a credential as ZooKeeper's clients have it in their lists: the name, and the SHA-1 of all that was shown in
-// base64. Errors: ACCESS_FULL, when it is too long for a list.
+// Writes a credential's id as it appears in ZooKeeper's access lists: the name, a colon, and the
+// base64 SHA-1 of the whole credential. Errors: ACCESS_FULL if it cannot be part of a list.
 static enum error write_digest(struct buffer *into, const char *credential, size_t length)
 {
     const char *colon = length > 0 ? memchr(credential, ':', length) : NULL;
@@ -92,7 +92,7 @@ static bool is_named(const char *name, const char *credential, size_t length)
     return strlen(name) == length && memcmp(name, credential, length) == 0;
 }
 
-// Nothing is kept of a token that was shown with another name.
+// A token that is presented with another user's name is ignored, and no digest of it is kept.
 static enum error show_token(struct zk_identity *identity, struct view *view,
                              const struct token *token, const char *name, size_t name_length)
 {

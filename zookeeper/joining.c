@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A session is that of the HTTP interface. Its password is 16 random bytes; the digits that spell them are the secret of its
-// credential there.
+// Sessions are the same as in the HTTP API. A session's password is 16 random bytes, and their
+// hexadecimal form is the secret of its HTTP credential.
 //
-// To take one over is to bind it: the log decides who comes last, and from then on nothing is executed that an earlier
-// connection had under way (struct command, tenure).
+// A connection takes a session over by binding it. The log decides which binding is the last. From
+// then on, no command that an earlier connection had in flight is executed (`tenure` in struct
+// command).
 #include "zookeeper/joining.h"
 
 #include <string.h>
@@ -15,7 +16,8 @@
 #include "edge/monitor.h"
 #include "storage/state/session.h"
 
-enum { PATIENCE_LEAST_MS = 1000, PATIENCE_MOST_MS = 2000 }; // for a session, without a majority
+// Bounds of the wait for a session without a majority.
+enum { PATIENCE_LEAST_MS = 1000, PATIENCE_MOST_MS = 2000 };
 
 static void reply(struct zk_client *client, uint32_t timeout_ms, uint64_t session,
                   const uint8_t password[ZK_PASSWORD_BYTES])
@@ -32,7 +34,7 @@ static void reply(struct zk_client *client, uint32_t timeout_ms, uint64_t sessio
     jute_set_int(&client->out, start, (int32_t)(client->out.length - start - 4));
 }
 
-// The client is to begin anew.
+// Replies that the session has expired, so the client must open a new one.
 static void refuse(struct zk_client *client)
 {
     const uint8_t none[ZK_PASSWORD_BYTES] = {0};
@@ -56,8 +58,8 @@ static uint32_t clamp(const struct zookeeper_settings *settings, int32_t wanted_
                                                            : (uint32_t)wanted_ms;
 }
 
-// On a closed node as a guest, whatever `anonymous` may do: who may only read needs a session as well, if only to say who he
-// is.
+// On a closed node the session is opened as an anonymous client, whatever the user `anonymous` may
+// do. A client that may only read needs a session too, if only to authenticate.
 static void open_session(struct zk_client *client, struct buffer *into)
 {
     bool open = client->identity.principal.who.kind == WHO_OPEN;
@@ -121,7 +123,7 @@ bool zk_join_count(struct zk_client *client)
     return true;
 }
 
-// A client that is sent away tries another node.
+// A refused client tries another node.
 static bool is_admitted(struct zk_client *client, struct view *view)
 {
     const struct zk_service *service = client->ports->service;
@@ -154,8 +156,9 @@ void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, stru
         take_session(client, &hello, command);
 }
 
-// Waiting is right during an election, and in a slow cluster. But a node that hears nothing may be the
-// only one that is cut off, and its client needs time to reach another one before the session expires.
+// Waiting is right during an election, and in a slow cluster. But a node that hears nothing may be
+// the only one that is cut off. Its client then needs time to reach another node before the session
+// expires.
 bool zk_join_is_late(const struct zk_client *client, uint64_t now_ns)
 {
     const struct backend *backend = &client->ports->service->backend;
@@ -194,8 +197,8 @@ static bool is_same(const struct session_binding *a, const struct session_bindin
     return a->node == b->node && a->boot == b->boot && a->counter == b->counter;
 }
 
-// The state is at what bound the session or further, and so at all that its client can have seen: who has seen more has
-// seen another cluster.
+// The view includes the command that bound the session, and so everything that the client can have
+// seen. A client that has seen a higher zxid comes from another cluster.
 void zk_join_claim(struct zk_client *client, struct view *view)
 {
     struct session_info info;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header.
+// Encodes replies: see jute.h.
 #include "zookeeper/jute.h"
 
-enum { ERROR_AT = 4 + 4 + 8, HEADER_BYTES = ERROR_AT + 4 }; // of a reply, with its length
+// Offsets in a reply, counting its length field.
+enum { ERROR_AT = 4 + 4 + 8, HEADER_BYTES = ERROR_AT + 4 };
 
 void jute_put_stat(struct buffer *into, const struct stat_fields *stat)
 {
@@ -26,7 +27,8 @@ void jute_put_multi(struct buffer *into, int32_t type, bool done, int32_t error)
     jute_put_int(into, error);
 }
 
-// Some clients look for the error in what stands before, others behind it.
+// The error is written twice, because some clients read it from the header and others from the
+// body.
 void jute_put_multi_error(struct buffer *into, int32_t error)
 {
     jute_put_multi(into, -1, false, error);

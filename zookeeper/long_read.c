@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header.
+// Keeps a read's view and partial reply between iterations: see long_read.h.
 #include "zookeeper/long_read.h"
 
 #include "base/assert.h"
@@ -31,7 +31,7 @@ bool zk_long_read_keep(struct zk_long_read *read, const struct live_view *view)
 
 void zk_long_read_deliver(struct zk_long_read *read, struct buffer *into)
 {
-    if (into->length == 0) { // there can be megabytes
+    if (into->length == 0) { // swap, because a copy could be megabytes
         struct buffer empty = *into;
         *into = read->answer;
         read->answer = empty;

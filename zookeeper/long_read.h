@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// A read that takes longer than a turn may. It is one reply from one view, so the view stays open
-// over several turns.
+// A read that takes too long for one iteration of the worker. Its reply must come from one view, so
+// the view stays open over several iterations.
 //
-// The pages of an open view cannot be used again, so the live state grows with every change. That
-// is why a worker has only one long read at a time: the others wait for it. No read has more than
-// ZK_LONG_LISTING_MAX bytes, and each turn adds ten milliseconds' work, so the view closes after
-// a second or so.
+// The pages of an open view cannot be reused, so the database grows with every change. Therefore a
+// worker runs only one long read at a time, and others wait for it. A read has at most
+// ZK_LONG_LISTING_MAX bytes, and gets 10 ms in each iteration, so the view closes after about a
+// second.
 //
-// Events of later changes must not come before the reply: the client would not know yet that it
-// watches. They wait behind it.
+// Events of later changes are held back until after the reply, because the client would not know
+// yet that its watch is set.
 #pragma once
 
 #include "storage/state/live.h"
@@ -17,24 +17,24 @@
 
 struct zk_client;
 
-// A zeroed one is free.
+// A zeroed one is unused.
 struct zk_long_read {
-    const struct zk_client *client; // that asked; NULL: there is no long read
-    struct live_view view;          // its view is NULL until the end of the turn in which it began
+    const struct zk_client *client; // the client that reads; NULL: there is no long read
+    struct live_view view; // `view.view` is NULL until the end of the read's first iteration
     struct zk_reading reading;
     struct jute_reply reply; // in `answer`
     struct buffer answer;
     struct buffer events;
 };
 
-// Moves a reply that has begun, and is not complete, out of the buffer where it stands last.
+// Starts a long read by moving an incomplete reply from the end of its buffer to `answer`.
 void zk_long_read_begin(struct zk_long_read *read, const struct zk_client *client,
                         const struct jute_reply *reply, const struct zk_reading *reading);
-// Takes over the view of this turn if a read that began in it needs it.
+// Takes over this iteration's view if a long read began in it. Returns whether it did.
 bool zk_long_read_keep(struct zk_long_read *read, const struct live_view *view);
-// Appends the reply, which is complete, and the events behind it.
+// Appends the complete reply, and then the events that were held back.
 void zk_long_read_deliver(struct zk_long_read *read, struct buffer *into);
-// Bytes that it holds for this client.
+// Returns the bytes that the long read holds for this client.
 size_t zk_long_read_bytes(const struct zk_long_read *read, const struct zk_client *client);
-// Frees it if it is that of this client, who needs it no longer.
+// Ends the long read and frees its resources, if it belongs to this client.
 void zk_long_read_end(struct zk_long_read *read, const struct zk_client *client, struct live *live);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What has no certain outcome ends the connection: its client then knows that it does not know.
+// A request with an unknown outcome closes the connection, which is how ZooKeeper's clients learn
+// that the outcome is unknown.
 #include "zookeeper/queue.h"
 
 #include <stdlib.h>
@@ -63,7 +64,7 @@ static void write_reply(struct zk_client *client, struct zk_pending *pending)
     zk_client_count_reply(client, pending->heard_ns);
 }
 
-// Whether nobody knows what became of it, or the session is no longer that of this connection.
+// Returns whether the request has no result, or the session no longer belongs to this connection.
 static bool is_lost(const struct zk_pending *pending)
 {
     bool refused =
@@ -92,7 +93,7 @@ static void finish(struct zk_client *client, struct zk_pending *pending)
         if (pending->last)
             client->phase = ZK_PARTS;
     } else if (has_opened(client, pending)) {
-        // The client has left without the password, so the session is of no use.
+        // The client disconnected before it got the password, so the session is useless.
         client->session = pending->result.zxid;
         client->tenure = 1;
         zk_queue_close_session(client, 0);
@@ -134,7 +135,7 @@ static void complete(struct submission *submission, enum error error, struct blo
     ports->completed(ports->context, pending);
 }
 
-// Later ones must not pass one that has to wait, so none is given up.
+// The submission has no deadline, because later ones must not overtake one that has to wait.
 void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
                      const struct buffer *command, bool shrinks)
 {
@@ -163,7 +164,7 @@ void zk_queue_close_session(struct zk_client *client, int32_t xid)
 
     zk_write_op(&writer, &op, &command);
     pending->last = client->is_deaf = true;
-    client->is_new = false; // there is nothing more to end
+    client->is_new = false; // do not close the session a second time
     zk_queue_submit(client, pending, &command, true);
     buffer_deinit(&command);
 }

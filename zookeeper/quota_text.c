@@ -65,8 +65,8 @@ static bool take_fields(const char *at, uint64_t fields[FIELDS])
     return *at == '\0';
 }
 
-// zkCli.sh reads the text, changes one field and writes all of it. So the changed field counts.
-// If both have changed, the hard limit counts, provided that there is one.
+// zkCli.sh reads the text, changes one field and writes it all back, so the changed field wins. If
+// both have changed, the hard limit wins, unless it is "no limit".
 static uint64_t choose(uint64_t current, uint64_t soft, uint64_t hard)
 {
     if (hard != current && hard != NO_LIMIT)

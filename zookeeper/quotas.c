@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A request for a directory looks at all quotas, of which there are at most QUOTAS_MAX.
+// A request for a directory scans all quotas, of which there are at most QUOTAS_MAX.
 #include "zookeeper/quotas.h"
 
 #include <string.h>
@@ -12,10 +12,10 @@
 
 enum kind { KIND_DIRECTORY, KIND_LIMITS, KIND_USAGE };
 
-// What a path below ZK_QUOTAS stands for.
+// The meaning of a path below ZK_QUOTAS.
 struct target {
     enum kind kind;
-    const char *path; // of the subtree, without ZK_QUOTAS and the name of the kind; may be empty
+    const char *path; // of the subtree, without ZK_QUOTAS and the leaf's name; may be empty
     size_t length;
 };
 
@@ -56,7 +56,7 @@ static bool is_valid(struct jute_bytes path)
 
 // ---- Looking up --------------------------------------------------------------------------------
 
-// The quota of exactly this subtree. Errors: NO_NODE, SYSTEM_ERROR.
+// Finds the quota of exactly this subtree. Errors: NO_NODE, SYSTEM_ERROR.
 static enum zk_error find_quota(struct view *view, const struct target *target, struct quota *quota)
 {
     enum error error =
@@ -67,7 +67,7 @@ static enum zk_error find_quota(struct view *view, const struct target *target, 
     return error == ERROR_OK ? ZK_OK : ZK_SYSTEM_ERROR;
 }
 
-// A znode as reads show it.
+// A computed znode, as reads return it.
 struct shown {
     struct buffer value;
     struct buffer names; // of the children, encoded
@@ -77,9 +77,9 @@ struct shown {
 
 struct listing {
     const struct target *directory;
-    const struct principal *reader; // NULL: all quotas count
+    const struct principal *reader; // NULL: list all quotas, whatever the permissions
     struct shown *shown;
-    struct quota last; // that was listed
+    struct quota last; // the last quota listed
 };
 
 static void add_child(struct shown *shown, const char *name, size_t length)
@@ -88,7 +88,8 @@ static void add_child(struct shown *shown, const char *name, size_t length)
     shown->children++;
 }
 
-// Quotas come in the order of their paths, so only the last one can share a directory with this one.
+// Quotas are visited in path order, so shared directories are found by comparing with the previous
+// quota.
 static bool list_quota(void *context, const struct quota *quota)
 {
     struct listing *listing = context;
@@ -233,7 +234,7 @@ static bool creates(const struct zk_call *call)
     return call->type == ZK_CREATE || call->type == ZK_CREATE2;
 }
 
-// A quota has no place for a mode, an access list or a version.
+// A quota cannot store a mode, an access list or a version.
 static enum zk_error check(const struct zk_call *call, const struct target *target)
 {
     if (!is_valid(call->path) || target->length == 0 || target->length > QUOTA_PATH_MAX)
@@ -247,8 +248,9 @@ static enum zk_error check(const struct zk_call *call, const struct target *targ
     return is_possible && call->version == -1 ? ZK_OK : ZK_BAD_ARGUMENTS;
 }
 
-// Also for zookeeper_stats. That znode comes and goes with zookeeper_limits, but zkCli.sh creates
-// and deletes it afterwards. So both requests succeed, and do nothing, while its directory exists.
+// Also handles zookeeper_stats. That znode appears and disappears with zookeeper_limits, but
+// zkCli.sh creates and deletes it afterwards. So both requests succeed, and do nothing, while its
+// directory exists.
 static enum zk_error change_directory(struct view *view, struct buffer *empty,
                                       const struct zk_call *call, const struct target *target)
 {

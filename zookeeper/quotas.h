@@ -4,8 +4,9 @@
 // quotas, and changes become quota commands.
 //
 // A directory exists while a quota is at or below it. zkCli.sh also uses empty directories, before
-// it creates a quota and after it deletes one. So each connection remembers its last one in `empty`,
-// as the path behind /zookeeper/quota. That directory and its parents are in no listing.
+// it creates a quota and after it deletes one. So each connection remembers its last one in
+// `empty`, as the part of the path after /zookeeper/quota. That directory and its parents appear in
+// no listing.
 #pragma once
 
 #include "zookeeper/identity.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Illegal paths are those of znodes that do not exist, as in ZooKeeper.
+// As in ZooKeeper, an invalid path is treated as a znode that does not exist.
 #include "zookeeper/read.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "zookeeper/write.h"
 
 enum {
-    LOOK_AFTER = 256, // children, at the clock
+    LOOK_AFTER = 256, // children between two checks of the clock
 };
 
 static enum error get(struct view *view, const struct zk_call *call, bool with_data,
@@ -47,7 +47,7 @@ static enum zk_error read_data(struct view *view, const struct zk_call *call, st
     return ZK_OK;
 }
 
-// What stands in a digest behind the name is shown to those alone who may set the list.
+// The hash in a digest is shown only to clients that may set the access list (`plain`).
 static void put_id(struct buffer *body, const struct acl_entry *entry, bool plain)
 {
     const char *colon = memchr(entry->id, ':', entry->id_length);
@@ -128,7 +128,8 @@ static enum zk_error read_children(struct view *view, const struct zk_call *call
                                    struct buffer *body, struct zk_reading *reading)
 {
     struct listing listing = {.body = body, .reading = reading, .most = listing_max(view)};
-    // The listing has found its start before it appends, which may move the body.
+    // `after` points into `body`, which an append may move. That is safe, because view_children
+    // uses it only before the first append.
     const char *after =
         reading->list != 0 ? (const char *)body->data + body->length - reading->last_length : NULL;
     struct znode parent;
@@ -155,7 +156,7 @@ static enum zk_error read_children(struct view *view, const struct zk_call *call
 
 struct counting {
     const struct zk_identity *identity;
-    bool all; // he may read all of it
+    bool all; // the client may read the whole subtree
     uint32_t passed;
     uint32_t count;
 };
@@ -169,8 +170,8 @@ static bool count_node(void *context, const struct znode *node)
     return ++counting->passed <= ZK_COUNTED_MAX + 1;
 }
 
-// The subtree is walked, so its size has a bound; that of the whole tree is known. What is closed to him does not count, or he
-// could see how it grows.
+// Counting walks the subtree, so its size is limited; only the whole tree's count is stored. Znodes
+// that the client may not read are not counted, or it could see how they grow.
 static enum zk_error read_number(struct view *view, const struct zk_identity *identity,
                                  const struct zk_call *call, struct buffer *body)
 {
@@ -196,7 +197,7 @@ static enum zk_error read_number(struct view *view, const struct zk_identity *id
     return ZK_OK;
 }
 
-// ---- What a session owns -----------------------------------------------------------------------
+// ---- A session's ephemerals --------------------------------------------------------------------
 
 struct owned {
     struct buffer *body;
@@ -256,7 +257,8 @@ static enum zk_error read_one(struct view *view, const struct zk_identity *ident
     }
 }
 
-// Each by itself: one that fails does not hold up the others. Returns SYSTEM_ERROR or OK.
+// Answers one operation of a MULTI_READ. Its failure does not affect the others. Returns
+// SYSTEM_ERROR or OK.
 static enum zk_error read_part(struct view *view, const struct zk_identity *identity,
                                const struct zk_call *op, struct buffer *body,
                                struct zk_reading *reading)

@@ -15,14 +15,14 @@ struct zk_service {
     struct backend backend;
     struct lobby *lobby;
     _Atomic(struct live *) live;   // NULL: not open yet
-    atomic_uint_fast64_t answered; // the results of all changes up to this zxid were handed out
+    atomic_uint_fast64_t answered; // the results of all changes up to this zxid were delivered
     atomic_size_t connections;
     atomic_size_t watches;
-    struct admission *guests; // owned; clients that have not said who they are, where they have to
+    struct admission *guests; // owned; limits the anonymous clients of a closed node
     struct counter received;  // requests
     struct counter sent;      // replies and events
     // See struct client_figures.
-    atomic_size_t waiting; // submissions
+    atomic_size_t waiting; // submissions in flight
     atomic_size_t syncs;
     struct counter received_bytes, rejected, dropped, resumed;
     struct summary latency_us;

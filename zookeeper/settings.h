@@ -8,8 +8,8 @@ struct zookeeper_settings {
     uint32_t workers;          // threads, >= 1
     uint32_t work_max;         // see struct command
     uint64_t container_ms;     // how long a container stays without children
-    uint32_t timeout_least_ms; // of sessions; what a client asks for is moved between the two
+    uint32_t timeout_least_ms; // a client's requested session timeout is clamped to these two
     uint32_t timeout_most_ms;
-    bool needs_tls;                   // for a session from another machine
-    const struct entry_policy *entry; // for clients without a credential; borrowed
+    bool needs_tls;                   // clients on other machines need TLS to get a session
+    const struct entry_policy *entry; // the access mode; borrowed
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Two tables: from a path to its watches, and from a path and a watcher to the one watch that he has there, so that
-// thousands may watch one path and each may ask again and again.
+// Two tables: from a path to its watches, and from a path and a watcher to that watcher's one watch
+// on it. The second keeps a repeated request cheap, even if thousands watch the same path.
 #include "zookeeper/watches.h"
 
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #include "storage/state/path.h"
 #include "zookeeper/wire.h"
 
-// A path that somebody watches.
+// A path that has at least one watch.
 struct zk_place {
     struct map_link link;
     LIST_HEAD(, zk_watch) watches;
@@ -33,14 +33,14 @@ struct zk_watch {
     unsigned kinds;
 };
 
-// A user on this worker, whatever number of connections he has.
+// A user's account on this worker, shared by all its connections.
 struct zk_payer {
     uint64_t user;
     size_t watchers;
-    size_t bytes; // of all of them
+    size_t bytes; // of all its watchers
 };
 
-enum { ENTRY_BYTES = 32 }; // what each of them takes besides: in its table, and of the allocator
+enum { ENTRY_BYTES = 32 }; // overhead of each path and watch, in its table and in the allocator
 
 void zk_watches_init(struct zk_watches *watches, size_t limit)
 {
@@ -60,13 +60,13 @@ static size_t place_bytes(const struct zk_place *place)
     return sizeof *place + ENTRY_BYTES + place->length;
 }
 
-// Of its watcher, as if nobody else watched the path.
+// Returns the bytes charged to the watcher, as if no other client watched the path.
 static size_t own_bytes(const struct zk_watch *watch)
 {
     return sizeof *watch + ENTRY_BYTES + place_bytes(watch->place);
 }
 
-// ---- Who takes how much ------------------------------------------------------------------------
+// ---- Memory accounting -------------------------------------------------------------------------
 
 static void stop_charging(struct zk_watches *watches, struct zk_watcher *watcher)
 {
@@ -105,7 +105,8 @@ static size_t least(size_t a, size_t b)
     return a < b ? a : b;
 }
 
-// A path that several of his connections watch counts for each of them, and takes its room once.
+// A path that several connections of a user watch is charged to each of them but stored once, so
+// the user's bytes can exceed the table's.
 bool zk_watches_have_room(const struct zk_watches *watches, const struct zk_watcher *watcher)
 {
     size_t left = watches->limit - least(watches->bytes, watches->limit);
@@ -115,7 +116,7 @@ bool zk_watches_have_room(const struct zk_watches *watches, const struct zk_watc
     return watcher->bytes < left;
 }
 
-// ---- Places ------------------------------------------------------------------------------------
+// ---- Watched paths -----------------------------------------------------------------------------
 
 static struct zk_place *find_hash(const struct zk_watches *watches, const char *path, size_t length,
                                   uint64_t hash)
@@ -203,7 +204,7 @@ void zk_watches_add(struct zk_watches *watches, struct zk_watcher *watcher, cons
     watch->kinds |= kinds;
 }
 
-// The place goes with its last watch.
+// Also frees the path if this was its last watch.
 static void remove_watch(struct zk_watches *watches, struct zk_watch *watch)
 {
     struct zk_place *place = watch->place;
@@ -222,7 +223,7 @@ static void remove_watch(struct zk_watches *watches, struct zk_watch *watch)
         remove_place(watches, place);
 }
 
-// The watch goes with its last kind.
+// Also frees the watch if it has no kind left.
 static void drop_kinds(struct zk_watches *watches, struct zk_watch *watch, unsigned kinds)
 {
     watches->recursive -= (watch->kinds & kinds & ZK_WATCH_RECURSIVE) != 0;
@@ -267,16 +268,17 @@ void zk_watches_leave(struct zk_watches *watches, struct zk_watcher *watcher)
 
 // ---- Changes -----------------------------------------------------------------------------------
 
-// What is told, to whom, and what for.
+// An event being delivered, and its callback.
 struct shot {
     struct zk_watches *watches;
     struct zk_news news;
-    unsigned kinds; // that are meant
+    unsigned kinds; // kinds of watches that it fires
     zk_watch_fired fired;
     void *context;
 };
 
-// Those at a place, which is NULL where nobody watches. Whoever was told of this event already is not told again.
+// Fires the watches of `kinds` on one path; `place` is NULL if the path has none. A watcher gets
+// each event only once.
 static void shoot_at(const struct shot *shot, struct zk_place *place, unsigned kinds)
 {
     struct zk_watch *watch = place != NULL ? LIST_FIRST(&place->watches) : NULL;
@@ -341,7 +343,7 @@ void zk_watches_match(struct zk_watches *watches, const struct change *change, z
     shoot(&shot);
 }
 
-// ---- Who was away ------------------------------------------------------------------------------
+// ---- Missed changes ----------------------------------------------------------------------------
 
 enum error zk_watch_missed(struct view *view, const char *path, size_t length, unsigned kind,
                            uint64_t zxid, int *event)
@@ -365,7 +367,7 @@ enum error zk_watch_missed(struct view *view, const char *path, size_t length, u
     return ERROR_OK;
 }
 
-// Each kind by itself, but one event where they agree.
+// Checks each kind separately, but sends one event if they agree.
 static enum error review(struct zk_watches *watches, struct zk_watch *watch, struct view *view,
                          uint64_t zxid, zk_watch_fired fired, void *context)
 {

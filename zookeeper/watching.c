@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A watch that is renewed after a lost connection is compared with the state, and not with its history: that costs a look for each
-// path, however much has happened, when thousands come back at once.
+// A watch that is restored after a lost connection is compared with the current state, not with the
+// history. That costs one lookup per path, however much has changed, which matters when thousands
+// of clients reconnect together.
 #include "zookeeper/watching.h"
 
 #include "base/clock.h"
 #include "storage/state/path.h"
 
-enum { LOOK_AFTER = 64 }; // paths, at the clock
+enum { LOOK_AFTER = 64 }; // paths between two checks of the clock
 
 static bool is_path(struct jute_bytes path)
 {
@@ -27,7 +28,7 @@ enum zk_error zk_watching_admit(struct zk_client *client, const struct zk_call *
     if (!adds)
         return ZK_OK;
     if (zk_identity_is_guest(&client->identity))
-        return ZK_NO_AUTH; // he would be told nothing, and take the room of others
+        return ZK_NO_AUTH; // it would get no events, and use up memory that others need
     zk_watches_charge(client->ports->watches, &client->watcher,
                       client->identity.principal.who.user);
     return zk_watches_have_room(client->ports->watches, &client->watcher) ? ZK_OK
@@ -99,10 +100,11 @@ enum zk_error zk_watching_change(struct zk_client *client, const struct zk_call 
     return call->type == ZK_ADD_WATCH ? add_watch(client, call) : check_or_remove(client, call);
 }
 
-// ---- Those of an earlier connection ------------------------------------------------------------
+// ---- Watches of an earlier connection ----------------------------------------------------------
 
-// What has happened to the path meanwhile is told; if nothing has, it is watched on. Of a path that he may not read nothing
-// is kept, since CHECK_WATCHES would tell whether it was.
+// Sends the event that the watch has missed, or restores the watch if there is none. A one-time
+// watch on a path that the client may not read is dropped, because CHECK_WATCHES would reveal
+// whether it had fired.
 static enum error renew_one(struct zk_client *client, struct jute_bytes path, unsigned kind,
                             struct view *view, uint64_t since)
 {
@@ -127,8 +129,8 @@ struct renewal {
     struct zk_client *client;
     struct view *view;
     uint64_t since;
-    uint64_t until_ns; // when this turn's part of them ends
-    size_t passed;     // paths, those of earlier turns included
+    uint64_t until_ns; // when this iteration's share ends
+    size_t passed;     // paths, including those of earlier iterations
 };
 
 static enum zk_progress renew_list(struct renewal *renewal, struct reader *list, unsigned kind)
@@ -149,7 +151,8 @@ static enum zk_progress renew_list(struct renewal *renewal, struct reader *list,
     return ZK_GOES_ON;
 }
 
-// In the order of their lists. When there is no room for one, some are watched and it cannot be told which.
+// `kinds` is in the order of the request's lists. If memory runs out, only some watches are set,
+// and the reply cannot say which.
 enum zk_progress zk_watching_renew(struct zk_client *client, struct zk_call *call,
                                    struct view *view)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers of ZooKeeper's protocol: kinds of requests, errors, flags, events. Names are those of its documentation.
+// Constants of ZooKeeper's protocol: request types, errors, flags, events. The names follow its
+// documentation.
 #pragma once
 
 enum zk_op {
@@ -31,9 +32,9 @@ enum zk_op {
     ZK_SET_WATCHES2 = 105,
     ZK_ADD_WATCH = 106,
     ZK_WHO_AM_I = 107,
-    ZK_CREATE_SESSION = -10, // here: the request that begins a connection
+    ZK_CREATE_SESSION = -10, // used here for the connect request
     ZK_CLOSE_SESSION = -11,
-    ZK_ERROR = -1, // of an operation in the reply to a multi
+    ZK_ERROR = -1, // type of a failed operation in the reply to a multi
 };
 
 enum zk_error {
@@ -56,7 +57,7 @@ enum zk_error {
     ZK_RECONFIG_DISABLED = -123,
 };
 
-// What a create asks for: a number, not a set of bits.
+// The mode of a create: a number, not a set of bits.
 enum zk_create_mode {
     ZK_PERSISTENT = 0,
     ZK_EPHEMERAL = 1,
@@ -69,7 +70,7 @@ enum zk_create_mode {
 
 enum zk_add_watch_mode { ZK_ADD_PERSISTENT = 0, ZK_ADD_PERSISTENT_RECURSIVE = 1 };
 
-// Which watches of a path are meant.
+// Which watches of a path to check or remove.
 enum zk_watcher_type {
     ZK_WATCHER_CHILDREN = 1,
     ZK_WATCHER_DATA = 2,
@@ -91,5 +92,5 @@ enum {
     ZK_PERMISSIONS_ALL = 31,
     ZK_PERMISSIONS_READ = 1,
     ZK_PASSWORD_BYTES = 16,
-    ZK_FRAME_MAX = 0xfffff, // bytes of a request behind its length, as jute.maxbuffer
+    ZK_FRAME_MAX = 0xfffff, // bytes of a request after its length, like jute.maxbuffer
 };

@@ -9,7 +9,8 @@
 
 typedef void (*word_answer)(struct buffer *text, const struct monitor *monitor);
 
-// Only says that the process lives, as in ZooKeeper: liveness probes restart a node that does not answer.
+// As in ZooKeeper, it only says that the process is alive, because liveness probes restart a node
+// that does not answer.
 static void answer_ruok(struct buffer *text, const struct monitor *monitor)
 {
     (void)monitor;
@@ -47,7 +48,7 @@ static void answer_srvr(struct buffer *text, const struct monitor *monitor)
     write_server(text, monitor);
 }
 
-// The list of clients stays empty, because anybody may ask.
+// The list of clients stays empty, because the command needs no authentication.
 static void answer_stat(struct buffer *text, const struct monitor *monitor)
 {
     buffer_printf(text, "Zookeeper version: %s\nClients:\n\n", monitor->version);
@@ -81,7 +82,7 @@ static void answer_conf(struct buffer *text, const struct monitor *monitor)
 
 static const struct word {
     char letters[ZK_WORD_BYTES + 1];
-    bool any_time;      // also while the node does not serve
+    bool any_time;      // answered even while the node does not serve
     word_answer answer; // NULL: refused, like a command that is not in ZooKeeper's whitelist
 } words[] = {
     {"ruok", true, answer_ruok},  {"isro", true, answer_isro},  {"srvr", false, answer_srvr},

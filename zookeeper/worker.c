@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// A client must not see a change before the event that tells of it, nor an event of a later change than its own before the
-// reply to that. So results are taken in the order of their zxids, and before the reply of each, and before what is
-// read from a view, the watches are brought up to that position by the history of the state.
+// A client must get a change's event before it can read that change. It must also get the reply to
+// its own change before the event of any later one. So results are handled in zxid order. Before
+// each reply, and before each read from a view, watches are fired from the history up to that
+// position.
 //
-// A view can be ahead of the results that are being handed out. Then nothing is read from it: the apply thread says when
-// it is through (zookeeper_applied), a moment later.
+// A view can be ahead of the results delivered so far. It is then not used, and the worker waits
+// for the apply thread to call zookeeper_applied, a moment later.
 #include "zookeeper/worker.h"
 
 #include <errno.h>
@@ -26,16 +27,16 @@
 #include "zookeeper/queue.h"
 
 enum {
-    EVENTS = 4096,             // in a turn; what clients say keeps their sessions
-    RECEIVED_MAX = 64 << 10,   // bytes of one connection at once
-    RECEIVED_ENOUGH = 4 << 20, // of all in a turn; the rest stays in their sockets
-    KEPT_BYTES = 1024,         // of an output buffer that is empty
-    PIECE_NS = 10000000,       // of a request that takes several turns
+    EVENTS = 4096,             // per iteration; many, since input keeps sessions alive
+    RECEIVED_MAX = 64 << 10,   // bytes per read from one connection
+    RECEIVED_ENOUGH = 4 << 20, // bytes per iteration; the rest stays in the sockets
+    KEPT_BYTES = 1024,         // capacity that an empty output buffer may keep
+    PIECE_NS = 10000000,       // per iteration, for a request that takes several
     TICK_MS = 500,
-    GREETING_MS = 10000,   // for the first frame, and for a guest to say who he is
-    PARTING_MS = 1000,     // for the client to take what was said
-    ENDING_MS = 3000,      // for all of them, when the node ends
-    TOLD_BYTES = 64 << 10, // of events for one connection, behind which they are sent and counted
+    GREETING_MS = 10000,   // for the first frame, and then to authenticate
+    PARTING_MS = 1000,     // for a closing client to read its output
+    ENDING_MS = 3000,      // for all clients, when the node stops
+    TOLD_BYTES = 64 << 10, // new output above which events are sent right away
 };
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -52,39 +53,39 @@ struct zk_worker {
     struct turn *turn;
     pthread_t thread;
     int epoll;
-    int wake;              // eventfd, readable when something came into the inbox
-    atomic_bool listening; // zookeeper_applied is to wake it
+    int wake;              // eventfd, readable when the inbox has new items
+    atomic_bool listening; // zookeeper_applied must wake the thread
     struct session_changes changes;
-    pthread_mutex_t lock; // of the inbox, which is all up to `stopping`
+    pthread_mutex_t lock; // protects the inbox: the members up to `stopping`
     struct fifo guests;
     struct fifo results; // struct zk_pending
     struct fifo passed;  // struct zk_client
     bool stopping;
-    // The thread's own:
+    // Used only by the worker's thread:
     struct zk_watches watches;
     struct zk_long_read long_read;
-    size_t counted;      // watches that the service knows of
-    uint64_t seen;       // the watches were told of all changes up to here
-    struct fifo arrived; // results that were not settled yet
-    struct fifo due;     // clients that may go on
+    size_t counted;      // its share of `service->watches`
+    uint64_t seen;       // watches were fired for all changes up to here
+    struct fifo arrived; // results that were not handled yet
+    struct fifo due;     // clients that have work to do
     size_t due_count;
-    struct fifo touched;   // clients whose sockets are to be seen to
-    struct fifo submitted; // in this turn, and not handed over yet
+    struct fifo touched;   // clients whose sockets need attention
+    struct fifo submitted; // in this iteration, and not yet passed to the backend
     struct map sessions;   // id -> struct zk_client
-    size_t doubted;        // clients whose sessions may be over
+    size_t doubted;        // clients whose sessions may have ended
     LIST_HEAD(, zk_client) clients;
-    size_t away; // closed ones that are not free yet
+    size_t away; // closed clients that are not freed yet
     struct deadlines deadlines;
     uint64_t last_id;
     uint64_t next_tick_ns;
-    uint64_t access_zxid; // of users and tokens as the clients' identities have them
-    uint64_t noted;       // service->answered has to rise above this before there is something new
-    bool behind;          // the newest view was ahead of what was answered
-    bool checks;          // users and tokens are to be looked at, though nobody asks for anything
+    uint64_t access_zxid; // the clients' identities reflect access changes up to here
+    uint64_t noted;       // there is new work once `service->answered` exceeds this
+    bool behind;          // the newest view was ahead of `service->answered`
+    bool checks;          // check users and tokens even without a request
     bool ends;
-    uint64_t ends_ns;    // then it waits for no client any longer; 0: it does not end
-    uint8_t *received;   // RECEIVED_MAX
-    size_t received_now; // bytes, in this turn
+    uint64_t ends_ns;    // when a stop closes the remaining clients; 0: not stopping
+    uint8_t *received;   // buffer of RECEIVED_MAX bytes
+    size_t received_now; // bytes in this iteration
 };
 
 // ---- The inbox ---------------------------------------------------------------------------------
@@ -100,8 +101,8 @@ static void post(struct zk_worker *worker, struct fifo *queue, struct fifo_link 
         eventfd_write(worker->wake, 1);
 }
 
-// The results of a commit are handed out one by one, and then zookeeper_applied is called: the thread wakes once for all of
-// them. What was not executed comes alone.
+// The results of a commit arrive one by one, and then zookeeper_applied wakes the thread once for
+// all. A submission that was not executed must wake the thread itself.
 static void completed(void *context, struct zk_pending *pending)
 {
     struct zk_worker *worker = context;
@@ -180,7 +181,7 @@ static void touch(struct zk_worker *worker, struct zk_client *client)
     fifo_push(&worker->touched, &client->touched);
 }
 
-// The connection is closed at the end of this turn.
+// Marks the connection to be closed at the end of this iteration.
 static void lose(struct zk_worker *worker, struct zk_client *client)
 {
     client->phase = ZK_LOST;
@@ -215,7 +216,7 @@ static void add_client(struct zk_worker *worker, const struct guest *guest)
         lose(worker, client);
 }
 
-// Frees a closed one when nobody points at it any more.
+// Frees a closed client once nothing refers to it.
 static void release(struct zk_worker *worker, struct zk_client *client)
 {
     if (client->fd >= 0 || client->under_way > 0 || client->is_due || client->is_touched)
@@ -225,7 +226,7 @@ static void release(struct zk_worker *worker, struct zk_client *client)
     free(client);
 }
 
-// The session lives on. What is under way comes back to a client without a socket.
+// The session usually stays. Submissions in flight return to a client without a socket.
 static void close_client(struct zk_worker *worker, struct zk_client *client)
 {
     zk_conversation_leave(client);
@@ -246,7 +247,7 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     release(worker, client);
 }
 
-// Something of it has come back.
+// Called after a submission or barrier of the client has completed.
 static void meet(struct zk_worker *worker, struct zk_client *client)
 {
     make_due(worker, client);
@@ -260,7 +261,7 @@ static void doubt(struct zk_worker *worker, struct zk_client *client)
     client->is_doubted = true;
 }
 
-// Another connection of the session may have been here: it is over for that one.
+// If this worker has an earlier connection of the session, checks whether that one has lost it.
 static void joined(void *context, struct zk_client *client)
 {
     struct zk_worker *worker = context;
@@ -293,8 +294,8 @@ static void receive(struct zk_worker *worker, struct zk_client *client)
     }
 }
 
-// Who always has more to read would else hold all that he was told since he last had read everything. No more is moved than
-// was sent.
+// Discards sent bytes, or the buffer of a client that never reads everything would keep growing. To
+// stay cheap, it never moves more bytes than were sent.
 static void drop_sent(struct zk_client *client)
 {
     size_t left = client->out.length - client->sent;
@@ -343,7 +344,7 @@ static void poll_for(struct zk_worker *worker, struct zk_client *client)
     epoll_ctl(worker->epoll, EPOLL_CTL_MOD, client->fd, &event);
 }
 
-// Sends what there is to say, and sees how the connection goes on.
+// Sends the pending output, then closes the connection or updates its epoll events.
 static void see_to(struct zk_worker *worker, struct zk_client *client)
 {
     size_t unsent = client->out.length - client->sent;
@@ -359,8 +360,8 @@ static void see_to(struct zk_worker *worker, struct zk_client *client)
         close_client(worker, client);
         return;
     }
-    // A request may have waited for this room. Do not wait until all output is sent: with a steady
-    // flow of events it never is. No test: it needs a link that is always full.
+    // A request may have waited for the output to shrink. Do not wait until all is sent: with a
+    // steady flow of events it never is. Untested: it needs a link that is always full.
     if (client->out.length - client->sent < unsent && client->in.length > 0)
         make_due(worker, client);
     poll_for(worker, client);
@@ -383,7 +384,7 @@ static void see_to_all(struct zk_worker *worker)
 
 // ---- Results and changes -----------------------------------------------------------------------
 
-// A barrier may have passed after an open view began, so it waits for the next turn.
+// A barrier may have passed after an open view began, so it waits for the next iteration.
 static void take_inbox(struct zk_worker *worker, bool view_is_open)
 {
     struct fifo_link *link;
@@ -407,7 +408,7 @@ static void take_inbox(struct zk_worker *worker, bool view_is_open)
     }
 }
 
-// Those of changes up to this zxid, and those without one.
+// Handles the results of changes up to `zxid`, and results without a zxid.
 static void settle_until(struct zk_worker *worker, uint64_t zxid)
 {
     while (!fifo_empty(&worker->arrived)) {
@@ -421,7 +422,8 @@ static void settle_until(struct zk_worker *worker, uint64_t zxid)
     }
 }
 
-// One transaction can have megabytes to tell to each of thousands who watch a tree: too much to wait for the end of the turn.
+// Sends large output early. One transaction can cause megabytes of events for each of thousands of
+// clients, too much to keep until the end of the iteration.
 static void fire(void *context, struct zk_watcher *watcher, const struct zk_news *news)
 {
     struct zk_client *client = CONTAINER_OF(watcher, struct zk_client, watcher);
@@ -431,7 +433,7 @@ static void fire(void *context, struct zk_watcher *watcher, const struct zk_news
     if (client->phase != ZK_SERVED || client->out.length - client->sent < client->held + TOLD_BYTES)
         return;
     transmit(client);
-    make_due(context, client); // its requests may have waited for that
+    make_due(context, client); // its requests may have waited for the output to shrink
     if (!zk_client_account(client))
         client->phase = ZK_LOST;
 }
@@ -445,8 +447,8 @@ static bool follow(void *context, const struct change *change)
     return true;
 }
 
-// The history may not reach back to what was seen: a checkpoint of another node was installed, or too much has changed
-// at once.
+// Used when the history does not reach back to `seen`: a checkpoint of another node was installed,
+// or too much has changed in a short time.
 static void review_all(struct zk_worker *worker, struct view *view)
 {
     struct zk_client *client;
@@ -491,7 +493,7 @@ static void take_changes(struct zk_worker *worker)
         doubt(worker, client);
 }
 
-// Behind the results: the last changes of a session are answered before it is over for its client.
+// Runs after the results, so that a session's last changes are answered before its client closes.
 static void check_sessions(struct zk_worker *worker, struct view *view)
 {
     for (struct zk_client *client = LIST_FIRST(&worker->clients);
@@ -505,13 +507,13 @@ static void check_sessions(struct zk_worker *worker, struct view *view)
     }
 }
 
-// Who was somebody without a token, and is nobody any more: then there is no user `anonymous` now.
+// Returns whether the client acted as the user `anonymous`, and that user has been deleted.
 static bool is_forgotten(const struct zk_client *client)
 {
     return !client->is_guest && zk_identity_is_guest(&client->identity);
 }
 
-// Users or tokens have changed: whose token is gone has to leave, before he is told anything more.
+// After users or tokens change, closes clients whose token is gone before they get more events.
 static void renew_identities(struct zk_worker *worker, struct view *view)
 {
     uint64_t changed = view_position(view)->access_zxid;
@@ -528,9 +530,9 @@ static void renew_identities(struct zk_worker *worker, struct view *view)
     }
 }
 
-// ---- Turns -------------------------------------------------------------------------------------
+// ---- Iterations --------------------------------------------------------------------------------
 
-// Nothing more is asked for: what is under way is answered, and then there is an end.
+// During a stop: handles no new requests, and closes the connection once all others are answered.
 static enum zk_progress part(struct zk_client *client)
 {
     bool quiet = fifo_empty(&client->waiting) && !client->asks;
@@ -540,7 +542,7 @@ static enum zk_progress part(struct zk_client *client)
     return ZK_WAITS;
 }
 
-// At least the first one: those that need no view must not hold up the others for ever.
+// Always runs at least one client, or those that need no view could block the others for ever.
 static void run_due(struct zk_worker *worker, struct view *view)
 {
     size_t count = worker->due_count;
@@ -568,7 +570,7 @@ static void look(struct zk_worker *worker)
 
     if (live == NULL || live_acquire(live, &view) != ERROR_OK)
         return;
-    view_read_all(view.view); // until it is read for one of them
+    view_read_all(view.view); // until a client's request narrows it
     uint64_t zxid = view_position(view.view)->zxid;
     uint64_t answered = atomic_load(&service->answered);
     worker->behind = zxid > answered;
@@ -587,8 +589,8 @@ static void look(struct zk_worker *worker)
 }
 
 // Changes matter only if there are watches, or after a view that was too new (its client may have
-// left since). Otherwise a thread without clients would spin. No test: the last client has to leave
-// within a fraction of a millisecond.
+// left since). Otherwise a thread without clients would spin. Untested: the last client has to
+// leave within a fraction of a millisecond.
 static bool has_news(const struct zk_worker *worker)
 {
     bool listens = worker->watches.count > 0 || worker->behind;
@@ -608,7 +610,7 @@ static void take_turn(struct zk_worker *worker)
         look(worker);
     hand_over(worker); // before the sockets, which take longer
     see_to_all(worker);
-    hand_over(worker); // what connections that end have left
+    hand_over(worker); // commands of the connections just closed
     if (worker->counted == worker->watches.count)
         return;
     atomic_fetch_add(&worker->service->watches, worker->watches.count - worker->counted);
@@ -624,20 +626,20 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
     while ((first = deadlines_first(&worker->deadlines)) != NULL && first->at_ns <= now_ns) {
         struct zk_client *client = CONTAINER_OF(first, struct zk_client, deadline);
         if ((client->polled & EPOLLIN) != 0)
-            receive(worker, client); // what came while this thread stood still
+            receive(worker, client); // input that arrived while this thread was stalled
         uint64_t silent_ns = client->heard_ns + client->timeout_ms * NS_PER_MS;
         if (client->phase == ZK_SERVED && silent_ns > now_ns && !client->is_guest) {
             set_deadline(worker, client, silent_ns);
             continue;
         }
-        client->is_new |= client->phase == ZK_SERVED; // if a guest: see zk_conversation_leave
+        client->is_new |= client->phase == ZK_SERVED; // if anonymous: see zk_conversation_leave
         lose(worker, client);
         set_deadline(worker, client, UINT64_MAX);
     }
 }
 
-// A node with an old state could tell a client that it holds a lock that the others have given away.
-// So the client must leave in time. If the node is cut off, it leaves earlier: it may have to try several others.
+// A stale node could confirm a lock that the others have given away, so its clients must leave in
+// time. If the node is cut off they leave earlier, because they may have to try several nodes.
 static void tick(struct zk_worker *worker, uint64_t now_ns)
 {
     const struct backend *backend = &worker->service->backend;
@@ -652,7 +654,7 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
             lose(worker, client);
         if (client->phase != ZK_SERVED)
             continue;
-        if ((client->polled & EPOLLIN) == 0) // it may be talking: nobody listens
+        if ((client->polled & EPOLLIN) == 0) // its socket is not read, but it may be sending
             zk_client_hear(client, now_ns);
         if (age_ms > client->timeout_ms * thirds / 3 ||
             zk_identity_is_over(&client->identity, worker->service))

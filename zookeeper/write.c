@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Errors that need no look at the tree are found here, in ZooKeeper's order: mode, time to live, path, access list.
+// Errors that do not depend on the tree are found here, in ZooKeeper's order: mode, time to live,
+// path, access list.
 #include "zookeeper/write.h"
 
 #include <string.h>
@@ -19,11 +20,11 @@ void zk_written_deinit(struct zk_written *written)
 enum zk_error zk_error_of(enum error error)
 {
     switch (error) {
-    case ERROR_DISK_FULL: // clients try that one again
+    case ERROR_DISK_FULL: // clients retry after OPERATION_TIMEOUT
         return ZK_OPERATION_TIMEOUT;
     case ERROR_TOO_MANY_NODES:
         return ZK_BAD_ARGUMENTS;
-    case ERROR_UNAUTHENTICATED: // they take the number of that for the end of the connection
+    case ERROR_UNAUTHENTICATED: // clients treat AUTH_FAILED as the end of the connection
         return ZK_NO_AUTH;
     default:
         break;
@@ -66,7 +67,7 @@ static void take_data(const struct zk_call *call, struct op *op)
         op->flags |= OP_NULL_DATA;
 }
 
-// The request must be that of its mode: a time to live in another one would be lost.
+// The request type must match the mode, because only CREATE_TTL carries a time to live.
 static bool take_mode(const struct zk_call *call, const struct zk_writer *writer, struct op *op)
 {
     bool has_ttl =
@@ -91,7 +92,7 @@ static bool take_mode(const struct zk_call *call, const struct zk_writer *writer
     return !has_ttl || (call->ttl_ms >= 1 && (uint64_t)call->ttl_ms <= TTL_MAX_MS);
 }
 
-// The list that is kept lies in `list`.
+// `op->acl` points into `list` afterwards.
 static enum zk_error take_acl(const struct zk_call *call, const struct zk_writer *writer,
                               struct buffer *list, struct op *op)
 {
@@ -102,7 +103,7 @@ static enum zk_error take_acl(const struct zk_call *call, const struct zk_writer
 
     buffer_clear(list);
     size_t left = zk_acl_begin(&rest);
-    if (left > ACL_BYTES_MAX) // also if all of them are the same
+    if (left > ACL_BYTES_MAX) // even if all entries are the same
         return ZK_INVALID_ACL;
     for (; left > 0 && error == ERROR_OK; left--) {
         zk_acl_next(&rest, &entry);
@@ -175,7 +176,7 @@ void zk_write_op(const struct zk_writer *writer, const struct op *op, struct buf
     command_encode_op(command, op);
 }
 
-// Nothing can delete the root.
+// Deleting the root always fails.
 static void write_failing_op(struct buffer *into)
 {
     struct op op = {.type = OP_DELETE,
@@ -186,8 +187,8 @@ static void write_failing_op(struct buffer *into)
     command_encode_op(into, &op);
 }
 
-// The type of an operation's reply in a multi. As in ZooKeeper 3.9, the reply has a stat for create2,
-// for a container and for a znode with a TTL.
+// Returns the type of an operation's result in a multi. As in ZooKeeper 3.9, the result has a stat
+// for create2, for a container and for a znode with a TTL.
 static int32_t answered_type(const struct zk_call *call)
 {
     if (!is_create(call->type))
@@ -298,7 +299,7 @@ enum zk_error zk_write_reply(const struct zk_written *written, struct result *re
         return result->error == ERROR_NOT_FOUND ? ZK_NO_NODE : zk_error_of(result->error);
     }
     if (result->error != ERROR_OK && result->op_count == 0)
-        return zk_error_of(result->error); // before the first of them
+        return zk_error_of(result->error); // it failed before its first operation
     if (written->type == ZK_MULTI) {
         write_multi_reply(written, result, body);
         return ZK_OK;

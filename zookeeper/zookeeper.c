@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connections are dealt out to the workers in turn; what the state does is told to all of them.
+// Connections are assigned to the workers round robin. Changes of the state are reported to all
+// workers.
 #include "zookeeper/zookeeper.h"
 
 #include <stdlib.h>
@@ -12,13 +13,13 @@
 
 enum {
     FIRST_ZOOKEEPER = FIRST_UNKNOWN + 1,
-    GUESTS_MAX = 1000, // each has a session, and nobody knows who he is
+    GUESTS_MAX = 1000, // anonymous clients; each holds a session without being authenticated
 };
 
 struct zookeeper {
     struct zk_service service;
     struct zk_worker **workers; // owned, settings.workers of them
-    unsigned adopted;           // sockets so far, to spread them. Door's thread only
+    unsigned adopted;           // sockets so far, for the round robin; only the door uses it
 };
 
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
@@ -36,7 +37,7 @@ struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
     return zookeeper;
 }
 
-// The length of a first frame is small, so its first byte is 0, which begins nothing else.
+// A first frame is short, so the first byte of its length is 0. No other protocol starts with that.
 static int judge(const char *bytes, size_t length)
 {
     if (length > 0 && bytes[0] == '\0')
@@ -55,7 +56,8 @@ static void adopt(void *context, int fd, const struct client_address *address, i
     zk_worker_adopt(zookeeper->workers[number % zookeeper->service.settings.workers], fd, address);
 }
 
-// There are no words for it; a client that is cut off tries another node.
+// The protocol has no message for a refusal. A client whose connection is closed tries another
+// node.
 static void refuse(void *context, int fd, int first, enum error error)
 {
     struct zookeeper *zookeeper = context;
@@ -84,7 +86,7 @@ void zookeeper_session_changed(struct zookeeper *zookeeper, uint64_t session)
         zk_worker_session_changed(zookeeper->workers[i], session);
 }
 
-// zookeeper_open may come late with what was so before.
+// Keeps the maximum, because zookeeper_open may call this late, with an older zxid.
 void zookeeper_applied(struct zookeeper *zookeeper, uint64_t zxid)
 {
     struct zk_service *service = &zookeeper->service;
