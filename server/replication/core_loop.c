@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// An event wakes the loop only if it cannot wait for the next turn.
+// An event wakes the loop only if it cannot wait for the next iteration.
 //
-// uv_async is not used: its receiver spins until the sender has returned from the system call that
-// woke it, and where both share a processor the sender cannot.
+// This file avoids uv_async: its receiver spins until the sender has returned from the system call
+// that woke it, which the sender cannot do while both share a processor.
 #include "server/replication/core_loop.h"
 
 #include <pthread.h>
@@ -16,27 +16,27 @@
 #include "base/clock.h"
 #include "base/memory.h"
 
-enum { APPLIED_BURST = 64 }; // executed slots that are worth a turn of their own
+enum { APPLIED_BURST = 64 }; // this many executed slots always wake the loop
 
 struct core_loop {
     int wake_fd;
     atomic_bool serving;
     atomic_uint_fast64_t fresh_us;
-    pthread_mutex_t lock; // of all that follows
-    pthread_cond_t news;  // the node serves, or a change of the voters was answered
+    pthread_mutex_t lock; // protects all that follows
+    pthread_cond_t news;  // signals that the node serves, or that a voter change was answered
     struct inbox inbox;
     struct core_loop_status status;
     bool signalled; // the thread that set this writes to wake_fd; taking the inbox clears it
-    bool waits_for_applied; // the replica cannot go on before more is executed
-    size_t submitted;       // in the inbox
-    size_t awaited;         // fewer can wait for the next event: see replica_awaited
-    bool asking;            // an answer will come soon, and new reads must wait for it anyway
-    paxos_slot applied;     // highest slot that the loop has taken
-    bool changing;          // a change of the voters is not answered yet
-    bool change_taken;      // the answer
+    bool waits_for_applied; // the replica is blocked until more slots are executed
+    size_t submitted;       // submissions in the inbox
+    size_t awaited;         // fewer submissions do not wake the loop: see replica_awaited
+    bool asking; // the leader's answer to reads is pending; new reads must wait for it anyway
+    paxos_slot applied; // highest slot that the loop has taken
+    bool changing;      // a voter change is not answered yet
+    bool change_taken;  // the answer to the voter change
 };
 
-// Whether the caller is the one to write to wake_fd. Requires the lock.
+// Returns whether the caller must write to `wake_fd`. Requires the lock.
 static bool claim_wake(struct core_loop *loop)
 {
     bool first = !loop->signalled;
@@ -79,7 +79,7 @@ void core_loop_free(struct core_loop *loop)
     free(loop);
 }
 
-// ---- Events --------------------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 void core_loop_submit(struct core_loop *loop, struct submission *submission)
 {
@@ -185,7 +185,7 @@ void core_loop_stop(struct core_loop *loop)
     unlock_and_wake(loop, true);
 }
 
-// ---- Status --------------------------------------------------------------------------------------
+// ---- Status -------------------------------------------------------------------------------------
 
 void core_loop_status(struct core_loop *loop, struct core_loop_status *status)
 {
@@ -214,7 +214,7 @@ void core_loop_wait_serving(struct core_loop *loop)
     pthread_mutex_unlock(&loop->lock);
 }
 
-// ---- For the loop's own thread -------------------------------------------------------------------
+// ---- For the loop's own thread ------------------------------------------------------------------
 
 int core_loop_wake_fd(const struct core_loop *loop)
 {
@@ -243,9 +243,9 @@ void core_loop_answer_change(struct core_loop *loop, bool taken)
     pthread_mutex_unlock(&loop->lock);
 }
 
-// Three kinds of events can wait: executed slots, unless the replica needs them; submissions while their
-// batch waits; and reads while the leader is asked. Those that came during this turn went by how the turn
-// before had ended.
+// Three kinds of events do not always wake the loop: executed slots, submissions and reads. Those
+// that arrived during this iteration were judged by the state after the previous one. Returns
+// whether any of them is urgent by the new state.
 static bool missed_something(const struct core_loop *loop)
 {
     return (loop->waits_for_applied && loop->inbox.applied != 0) ||

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What other threads know of the core loop: the inbox through which they hand it events, and the
-// status that it publishes. The thread itself calls most parts of a node, so it is above them, in
-// server/node_loop.c.
+// The interface between the core loop and other threads: an inbox for their events, and the status
+// that the loop publishes. The loop itself is in server/node_loop.c, because it calls most parts of
+// a node.
 #pragma once
 
 #include "paxos/net/peers.h"
@@ -10,7 +10,7 @@
 
 struct core_loop;
 
-// The first status is that of the replica, because other threads may ask before the first turn.
+// Publishes the status of `replica`, because other threads may ask before the first iteration.
 struct core_loop *core_loop_new(const struct replica *replica);
 // Completes the reads that are still in the inbox with DRAINING.
 void core_loop_free(struct core_loop *loop);
@@ -18,38 +18,39 @@ void core_loop_free(struct core_loop *loop);
 // ---- Events. Thread: any -----------------------------------------------------------------------
 
 void core_loop_submit(struct core_loop *loop, struct submission *submission);
-// All in the queue, which is empty then.
+// Submits everything in `submissions`, and leaves that queue empty.
 void core_loop_submit_all(struct core_loop *loop, struct fifo *submissions);
 void core_loop_read(struct core_loop *loop, struct read_wait *read);
-// The session keeper or the departures have work.
+// Wakes the loop because session expiry or the departures have work for it.
 void core_loop_wake_sessions(struct core_loop *loop);
 void core_loop_persisted(struct core_loop *loop, uint64_t persist_sequence);
 void core_loop_applied(struct core_loop *loop, paxos_slot slot);
 void core_loop_install(struct core_loop *loop, const struct paxos_install *install);
-// The registrar may know other members than before.
+// Notifies the loop that the members known to member registration may have changed.
 void core_loop_members_changed(struct core_loop *loop);
-// Others are to vote: see replica_change_members, whose answer this waits for. Not after core_loop_stop.
+// Has the loop call replica_change_members, and waits for its result. Must not be called after
+// core_loop_stop.
 bool core_loop_change_members(struct core_loop *loop, const struct paxos_change *change);
 // Sends a frame to a peer on the bulk channel. The bytes are copied.
 void core_loop_send_bulk(struct core_loop *loop, uint16_t to, const void *data, size_t length);
-// The node is about to end; see replica_drain. What still waits after DRAIN_MS is answered.
+// Starts the shutdown: see replica_drain. Requests that still wait after DRAIN_MS get an error.
 void core_loop_drain(struct core_loop *loop);
-// The loop ends once nothing is outstanding. Requires that no more submissions come.
+// Ends the loop once no submission is outstanding. The caller must not submit any more.
 void core_loop_stop(struct core_loop *loop);
 
-// ---- Status. Thread: any -------------------------------------------------------------------------
+// ---- Status. Thread: any ------------------------------------------------------------------------
 
-// What the loop knows of the node and of its peers, as of the end of its last turn.
+// The loop's knowledge of this node and its peers, as of the end of its last iteration.
 struct core_loop_peer {
     uint16_t node;
-    size_t place; // below PAXOS_NODES_MAX, its own while it is a member
+    size_t place; // index below PAXOS_NODES_MAX; fixed while the peer is a member
     struct peer_state connection;
     struct report report;
     struct comparison comparison;
-    uint64_t heard_ns;      // when that came; 0: never
-    uint64_t busy_ns;       // since when all its reports have said that it is busy; 0: it is not
-    uint64_t round_trip_us; // the last that was measured; 0: none
-    uint64_t given_bytes;   // handed to its control and bulk connections so far
+    uint64_t heard_ns;      // when `report` arrived; 0: never
+    uint64_t busy_ns;       // since when all its reports have said "busy"; 0: not busy
+    uint64_t round_trip_us; // the latest measurement; 0: none
+    uint64_t given_bytes;   // total handed to its control and bulk connections
 };
 struct core_loop_status {
     struct paxos_status paxos;
@@ -58,14 +59,16 @@ struct core_loop_status {
     struct core_loop_peer peers[PAXOS_NODES_MAX];
 };
 void core_loop_status(struct core_loop *loop, struct core_loop_status *status);
-// Whether this node leads and serves. Costs one atomic load.
+// Returns whether this node leads and serves. Costs one atomic load.
 bool core_loop_serving(struct core_loop *loop);
-// How old a local read that begins now may be; UINT64_MAX: unknown. Costs one atomic load.
+// Returns how stale a local read that begins now can be, or UINT64_MAX if that is unknown. Costs
+// one atomic load.
 uint64_t core_loop_age_us(struct core_loop *loop);
-// Waits until core_loop_serving. Only for a cluster of one, which needs nobody else for it.
+// Waits until core_loop_serving is true. Only for a cluster of one, which needs no other node to
+// get there.
 void core_loop_wait_serving(struct core_loop *loop);
 
-// ---- For the loop's own thread -------------------------------------------------------------------
+// ---- For the loop's own thread ------------------------------------------------------------------
 
 // A frame for the bulk channel.
 struct parcel {
@@ -75,11 +78,11 @@ struct parcel {
     uint8_t data[];
 };
 
-// What other threads have handed over since the last turn.
+// The events that other threads have posted since the last iteration.
 struct inbox {
     struct fifo submissions;
     struct fifo reads;
-    struct fifo parcels; // the taker frees them
+    struct fifo parcels; // the caller of core_loop_take frees them
     uint64_t persisted;  // highest sequence; 0: nothing new
     paxos_slot applied;  // highest slot; 0: nothing new
     struct paxos_install install;
@@ -88,14 +91,14 @@ struct inbox {
     bool sessions_due;
     const struct paxos_change *change; // needs core_loop_answer_change; NULL: none
     bool drain;
-    bool stopping; // in this inbox and all later ones
+    bool stopping; // once set, also set in all later inboxes
 };
 
-// An eventfd that is written to when the inbox needs a turn.
+// Returns an eventfd that is written to when the inbox has events that cannot wait.
 int core_loop_wake_fd(const struct core_loop *loop);
 struct inbox core_loop_take(struct core_loop *loop);
 void core_loop_answer_change(struct core_loop *loop, bool taken);
-// Ends a turn. fresh_us: of struct freshness.
+// Publishes the status at the end of an iteration. `fresh_us` comes from struct freshness.
 void core_loop_publish(struct core_loop *loop, const struct replica *replica, uint64_t fresh_us);
 void core_loop_publish_peers(struct core_loop *loop, const struct core_loop_peer *peers,
                              size_t count);

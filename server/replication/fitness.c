@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A queue is measured by what leaves it: while something is left, the next thing begins when one is done.
+// Durations are measured between completions: while jobs are queued, the next one begins when the
+// previous one ends.
 #include "server/replication/fitness.h"
 
 #include "base/assert.h"
@@ -16,7 +17,7 @@ void fitness_issue(struct fitness_part *part, uint64_t number, uint64_t now_ns)
     part->issued = number;
 }
 
-// The first that is done takes its place.
+// The first measurement overwrites this estimate.
 void fitness_expect(struct fitness_part *part, uint64_t duration_ns)
 {
     part->took_ns[0] = duration_ns;
@@ -24,7 +25,7 @@ void fitness_expect(struct fitness_part *part, uint64_t duration_ns)
 
 void fitness_done(struct fitness_part *part, uint64_t number, uint64_t now_ns)
 {
-    ASSERT(number >= part->done); // in the order in which it was handed over
+    ASSERT(number >= part->done); // jobs complete in the order of issue
     part->took_ns[part->took_count++ % FITNESS_KEPT] = now_ns - part->since_ns + 1;
     part->done = number;
     part->since_ns = now_ns;

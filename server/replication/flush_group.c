@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The values are never copied: whoever has proposed them, the log and the group share them.
+// Values are never copied: the proposer, the log and the group share them by reference.
 #include "server/replication/flush_group.h"
 
 #include <stdlib.h>
@@ -46,8 +46,9 @@ void flush_jobs_free(struct fifo *jobs)
     }
 }
 
-// A start goes on from the scalars with the records, so they are those from before the first job; but the decided
-// mark is the newest one: more is executed then without a leader.
+// Recovery applies the records on top of the scalars, so the group takes the scalars from before
+// its first job. Only the decided mark comes from the newest job, so that recovery can execute more
+// slots without a leader.
 static void add(struct flush_group *group, struct flush_job *job)
 {
     ASSERT(job->persist_sequence > group->persist_sequence);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is written and flushed at once: the records of one or more steps of the core. Without a thread, so that the
-// daemon and the simulator form groups by the same rules.
+// A flush group holds the records of one or more steps of the core, which are written and flushed
+// together. This code has no thread, so that the daemon and the simulator form groups by the same
+// rules.
 #pragma once
 
 #include "base/fifo.h"
@@ -16,25 +17,26 @@ struct flush_job {
     struct paxos_record records[];
 };
 
-// The output must have records.
+// Copies the records of `output`, which must have at least one.
 struct flush_job *flush_job_new(const struct paxos_output *output);
-// Frees all that are in the queue.
+// Frees all jobs in the queue.
 void flush_jobs_free(struct fifo *jobs);
 
-// Zeroed: nothing is in it.
+// A zeroed group is empty.
 struct flush_group {
-    struct fifo jobs;             // that it was made of
-    struct paxos_record *records; // as they go into the journal; owned, values are the jobs'
+    struct fifo jobs;             // the jobs that the records come from
+    struct paxos_record *records; // in journal order; owned, but the values belong to the jobs
     size_t capacity;
     size_t count;
-    struct paxos_scalars scalars; // ... and what goes before them
-    uint64_t persist_sequence;    // what is durable when all of it is
+    struct paxos_scalars scalars; // written before the records
+    uint64_t persist_sequence;    // the sequence that is durable once the group is
 };
 
-// Takes as many jobs off the front as have no more records and bytes of values than that, at least one. Requires
-// that there is one, and that the group is empty.
+// Moves jobs from the front of `jobs` into the group: always one, and more as long as the records
+// and the bytes of their values stay within the limits. The group must be empty, and `jobs` must
+// not be.
 void flush_group_take(struct flush_group *group, struct fifo *jobs, size_t records_max,
                       size_t bytes_max);
-// Empties it; the room for records stays for the next.
+// Empties the group, but keeps the `records` array for reuse.
 void flush_group_clear(struct flush_group *group);
 void flush_group_deinit(struct flush_group *group);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each repetition that brings nothing doubles the patience.
+// Each resend without progress doubles the timeout, up to REPEATS_COUNTED times.
 #include "server/replication/flying.h"
 
 #include "base/assert.h"
 
 enum {
-    BYTES_MAX = 4 << 20,   // the leader has room for this much of each node
-    SILENT_HEARTBEATS = 5, // without any progress of the log
-    LOG_MOVES = 10,        // so many times longer while the log goes on without ours
+    BYTES_MAX = 4 << 20,   // the leader has room for this much from each node
+    SILENT_HEARTBEATS = 5, // the timeout while the log does not advance
+    LOG_MOVES = 10,        // factor on the timeout while the log advances without our batches
     REPEATS_COUNTED = 5,
 };
 

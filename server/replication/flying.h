@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What this node has forwarded to the leader and not seen executed: how much more may be sent, and when it is
-// taken for lost.
+// Tracks the batches in flight: those that this node has forwarded to the leader and not yet
+// executed. Decides how much more may be sent, and when the batches count as lost.
 //
-// It seldom is: a connection that ends is told of. So patience follows the log. While that goes on, the leader
-// works through what it has, and to repeat it would only fill the links.
+// Silent loss is rare, because a closed connection is reported. So the timeout is longer while the
+// log advances: the leader is then working through its queue, and resending would only fill the
+// links.
 #pragma once
 
 #include <stdbool.h>
@@ -13,27 +14,30 @@
 
 enum { FLYING_MAX = 16 };
 
-// All zero: nothing is under way.
+// A zeroed struct has nothing in flight.
 struct flying {
     struct {
-        uint64_t end; // sequence behind the batch
+        uint64_t end; // first sequence after the batch
         size_t bytes;
     } batches[FLYING_MAX]; // oldest first
     size_t first, count;
     size_t bytes;
-    paxos_slot decided;  // when last looked
-    uint64_t decided_ns; // when that last moved, or ours began to wait
-    uint64_t ours_ns;    // when one of ours was last executed, or began to wait
-    unsigned repeats;    // since then
+    paxos_slot decided;  // as of the last flying_look
+    uint64_t decided_ns; // when `decided` last changed, or the wait began
+    uint64_t ours_ns;    // when one of our batches was last executed, or the wait began
+    unsigned repeats;    // resends since one of our batches was last executed
 };
 
-// Whether the leader has room for another batch: what is more would be dropped there.
+// Returns whether the leader has room for another batch. It would drop the excess.
 bool flying_has_room(const struct flying *flying);
-// A batch that ends before this sequence was sent. Requires room.
+// Records that a batch with the sequences up to, but not including, `end` was sent. Requires
+// flying_has_room.
 void flying_add(struct flying *flying, uint64_t end, size_t bytes, uint64_t now_ns);
-// Of this node everything below `oldest` was executed, and so much of the log is decided.
+// Records progress: this node's sequences below `oldest` are executed, and the log is decided up to
+// `decided`.
 void flying_look(struct flying *flying, uint64_t oldest, paxos_slot decided, uint64_t now_ns);
-// Whether what is under way is most likely lost. heartbeat_ns: the length of a round.
+// Returns whether the batches in flight are probably lost. `heartbeat_ns` is the heartbeat
+// interval.
 bool flying_is_lost(const struct flying *flying, uint64_t heartbeat_ns, uint64_t now_ns);
-// It is lost, and will be sent again.
+// Forgets the batches in flight, which the caller will resend, and lengthens the timeout.
 void flying_repeat(struct flying *flying);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A forwarded batch is checked by the leader before it is proposed: what stands in the log must decode
-// on every replica.
+// The leader checks a forwarded batch before it proposes it, because every replica must be able to
+// decode what is in the log.
 #include "server/replication/forward.h"
 
 #include "base/hash_bytes.h"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A plain bounded queue: order within a node is the order of its frames.
+// A plain bounded queue, which keeps each node's commands in the order of its frames.
 //
-// A command counts as known only if it was taken behind all of its run. Execution skips what comes behind a gap,
-// and then the node sends again from before the run, which begins it anew.
+// A command counts as a duplicate only if it is in its node's run, which has no gaps. Execution
+// skips commands after a gap. The node then resends from before the run, which starts a new run.
 #include "server/replication/forwarded.h"
 
 #include <stdlib.h>
@@ -13,7 +13,8 @@
 
 enum {
     BATCHES_MAX = 256,
-    BYTES_MAX = 80 << 20, // more than all others forward at a time: see server/replication/flying.c
+    // More than all other nodes have in flight: see server/replication/flying.c.
+    BYTES_MAX = 80 << 20,
 };
 
 struct batch {
@@ -36,8 +37,8 @@ void forwarded_begin(struct forwarded *forwarded, struct ballot ballot)
     *forwarded = (struct forwarded){.ballot = ballot};
 }
 
-// Members come and go, and a ballot may last for months: where all places are taken another node's run is forgotten.
-// What that node sends again is proposed again then, and execution skips it.
+// Members come and go, and a ballot may last for months. So if the table is full, another node's
+// run is forgotten. That node's duplicates are then proposed again, and execution skips them.
 static struct forwarded_run *run_of(struct forwarded *forwarded, uint16_t node)
 {
     size_t at = 0;
@@ -53,7 +54,7 @@ static struct forwarded_run *run_of(struct forwarded *forwarded, uint16_t node)
     return &forwarded->runs[at];
 }
 
-// How many commands at the front of the part are known. All of it is from now on.
+// Returns how many commands at the front of `part` are duplicates, and adds the rest to the run.
 static uint32_t take_known(struct forwarded *forwarded, const struct batch_part *part)
 {
     const struct origin *origin = &part->origin;

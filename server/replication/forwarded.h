@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Batches that other nodes have forwarded to this one, the leader of a ballot, until they are proposed. Bounded:
-// what finds no room is dropped, and its origin sends it again.
+// The leader's queue of batches that other nodes have forwarded and that are not proposed yet. It
+// is bounded: a batch that does not fit is dropped, and its origin resends it.
 //
-// What comes again is dropped: it waits here, or stands in the log already.
+// Duplicate commands are dropped, because they are already in this queue or in the log.
 #pragma once
 
 #include "base/bytes.h"
 #include "base/fifo.h"
 #include "paxos/types.h"
 
-// Commands of a node that were taken in this ballot, one behind the other.
+// A run of consecutive commands from one node that were accepted in this ballot.
 struct forwarded_run {
     uint16_t node; // 0: none
     uint64_t boot;
@@ -25,11 +25,13 @@ struct forwarded {
     struct forwarded_run runs[PAXOS_NODES_MAX];
 };
 
-// What is taken from now on is for this ballot. If that is another one, everything else is dropped and forgotten.
+// Sets the ballot that later batches are for. If it changes, drops all batches and forgets the
+// runs.
 void forwarded_begin(struct forwarded *forwarded, struct ballot ballot);
-// Keeps a copy of what is new in the batch, which forward_open has checked, if there is room.
+// Queues a copy of the commands in `batch` that are not duplicates. Drops the batch if the queue is
+// full or the batch has more than `longest` bytes. forward_open must have checked it.
 void forwarded_add(struct forwarded *forwarded, const struct reader *batch, size_t longest);
-// Bytes of the oldest batch; 0 when there is none.
+// Returns the size of the oldest batch in bytes, or 0 if there is none.
 size_t forwarded_next(const struct forwarded *forwarded);
 // Moves the parts of the oldest batches into `into` as long as it stays within `most` bytes.
 void forwarded_move(struct forwarded *forwarded, struct buffer *into, size_t most);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Group commit. The queue is bounded by the window of the core, which stops proposing when it is
-// full.
+// Group commit. The queue is bounded because the core stops proposing when its window is full.
 #include "server/replication/journal_writer.h"
 
 #include <pthread.h>
@@ -20,7 +19,7 @@ struct journal_writer {
     struct summary *flush_us;
     pthread_t thread;
     struct mailbox jobs;
-    struct flush_group group; // that is written
+    struct flush_group group; // the group being written
 };
 
 void journal_writer_persist(struct journal_writer *writer, const struct paxos_output *output)

@@ -1,26 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// One decision for each window; the last one without a limit is what later ones are compared with.
+// The limit is decided once per window. Later windows are compared with the last one that had no
+// limit.
 #include "server/replication/pace.h"
 
 #include "paxos/types.h"
 
 enum {
     WINDOW_MS = 1000,
-    WAITING_SHARE = 4, // of the looks in a window: so many times fewer may have seen nothing wait
-    FAR_PERCENT = 33, // of what a member gets that is far behind, that may be written meanwhile ...
-    NEAR_PERCENT = 80, // ... and of one that is nearly level
-    LEAST_SHARE = 4,   // of what was written before: the limit is never below that
-    // After which a limit must have helped. What was proposed before leaves first: a window for each member.
+    WAITING_SHARE = 4, // a limit needs queued bytes in at least 1/4 of a window's samples
+    // The limit, in percent of the rate at which a member receives, if it is far behind.
+    FAR_PERCENT = 33,
+    NEAR_PERCENT = 80, // the same if it has nearly caught up
+    LEAST_SHARE = 4,   // the limit is at least 1/4 of the earlier write rate
+    // A limit must have helped after this time. It is long because earlier proposals are sent
+    // first: up to one window of the core for each member.
     TRIAL_MS = 15000,
-    HELPS_PERCENT = 105, // of what it got before, that it gets since
-    PAUSE_MS = 180000,   // after one that did not
+    // A limit helps if the member gets more than this share of its earlier rate.
+    HELPS_PERCENT = 105,
+    PAUSE_MS = 180000, // time without a limit after one that did not help
 };
 
-// What a member may lack that is level, and how little it must lack for a limit to end.
+// The backlog up to which a member counts as caught up, and the smaller one at which a limit ends.
 #define LEVEL_BYTES  (2 * (uint64_t)PAXOS_WINDOW_BYTES_MAX)
 #define SMALL_BYTES  ((uint64_t)PAXOS_WINDOW_BYTES_MAX / 2)
 #define NS_PER_MS    UINT64_C(1000000)
-// Nor is a limit below a quarter of what every link carries: clients that were idle before may write now.
+// A limit is also at least a quarter of the rate that any link is assumed to carry, because clients
+// that were idle may start to write.
 #define LEAST_PER_MS ((uint64_t)PAXOS_BYTES_PER_US * 1000 / 4)
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -34,7 +39,8 @@ static bool is_behind(const struct pace *pace, const struct pace_sample *sample,
            pace->waiting * WAITING_SHARE >= pace->looks && now_ns >= pace->paused_until_ns;
 }
 
-// What is written goes to each of the others. Proposals tell less: they come in lumps, and wait.
+// Estimates the write rate from the bytes sent to the other members, since each gets every write.
+// Proposals are a worse measure: they come in bursts and wait in queues.
 static uint64_t written_per_ms(const struct pace *pace, const struct pace_sample *sample,
                                uint64_t passed_ms)
 {
@@ -54,8 +60,8 @@ static void begin_limit(struct pace *pace, const struct pace_sample *sample, uin
     pace->limited_given = sample->given;
 }
 
-// More, and not as much: a member that only small packets reach got nothing before and gets nothing now, and
-// would hold the clients up for ever.
+// The member's rate must have grown, not just held. Otherwise a member that only small packets
+// reach, with a rate of 0 before and after, would slow the clients down for ever.
 static bool has_helped(const struct pace *pace, const struct pace_sample *sample, uint64_t now_ns)
 {
     uint64_t passed_ms = (now_ns - pace->limited_ns) / NS_PER_MS;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A ring indexed by sequence. Sequences are consecutive and executed in order, so the ring has room as
-// long as the oldest one that is not executed lies less than a ring's length back.
+// A ring indexed by sequence. Sequences are consecutive and executed in order, so the ring has room
+// while `next` is less than PENDING_CAPACITY ahead of `oldest`.
 #include "server/replication/pending.h"
 
 #include <pthread.h>
@@ -17,7 +17,7 @@ struct item {
 struct pending {
     pthread_mutex_t lock;
     uint64_t next;   // sequence of the next submission
-    uint64_t oldest; // every sequence below is executed
+    uint64_t oldest; // all lower sequences are executed
     struct item ring[PENDING_CAPACITY];
 };
 

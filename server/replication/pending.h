@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The submissions of this node that have a sequence and are not executed yet. The core loop puts them
-// in; the apply thread takes them out as their results come; whoever takes a submission out answers
-// it, so each is answered exactly once.
+// This node's submissions that have a sequence and are not executed yet. The core loop adds them,
+// and the apply thread removes them as their results arrive. The thread that removes a submission
+// answers it, so each is answered exactly once.
 //
-// A command stays until it was executed, also when its submission was answered meanwhile because it
-// waited for too long: it may have to be sent again, since execution skips nothing of an origin.
+// A command stays until it is executed, even if its submission has timed out. It may have to be
+// resent, because execution allows no gaps in a node's sequences.
 #pragma once
 
 #include "edge/submission.h"
@@ -14,24 +14,25 @@ struct pending;
 enum { PENDING_CAPACITY = 16384 };
 
 struct pending *pending_new(void);
-// Requires that no submission is in it.
+// Requires that all submissions have been removed.
 void pending_free(struct pending *pending);
-// The sequence that the next submission put in will get.
+// Returns the sequence that the next submission will get.
 uint64_t pending_next(struct pending *pending);
-// The lowest sequence that was not executed: pending_next when all were.
+// Returns the lowest sequence that is not executed, or pending_next if all are.
 uint64_t pending_oldest(struct pending *pending);
-// Whether `count` more submissions fit. Only the core loop asks and puts, so the answer holds.
+// Returns whether `count` more submissions fit. Only the core loop adds any, so true stays true for
+// it.
 bool pending_has_room(struct pending *pending, size_t count);
-// Puts the submission in under the next sequence. Requires room.
+// Adds the submission under the next sequence. Requires pending_has_room.
 void pending_put(struct pending *pending, struct submission *submission);
-// Length of a sequence's command; 0 when it was executed.
+// Returns the length of the command with this sequence, or 0 if it was executed.
 size_t pending_command_length(struct pending *pending, uint64_t sequence);
-// The commands [*first, end), a reference to each, into `commands`; *first moves to the oldest that was
-// not executed. Returns how many.
+// Stores a new reference to each command of [*first, end) in `commands`, and returns their number.
+// First advances *first past the commands that were executed.
 uint32_t pending_commands(struct pending *pending, uint64_t *first, uint64_t end,
                           struct blob **commands);
-// The command of this sequence was executed. Returns its submission, NULL when that was answered
-// before, or is none of ours.
+// Records that the command with this sequence was executed. Returns its submission, or NULL if that
+// was already answered or the sequence is not pending.
 struct submission *pending_execute(struct pending *pending, uint64_t sequence);
-// Takes out the submissions whose deadline has passed.
+// Removes and returns the submissions whose deadline has passed.
 struct fifo pending_take_expired(struct pending *pending, uint64_t now_ns);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A read keeps the number of the first question that was asked after it came.
+// A read keeps the number of the first request that was sent after it arrived.
 #include "server/replication/read_queue.h"
 
 #include "base/assert.h"
@@ -23,7 +23,7 @@ void read_queue_asked(struct read_queue *queue, uint64_t number, uint64_t now_ns
 {
     struct fifo_link *link;
 
-    // Answers are compared with the oldest question alone.
+    // Numbers must grow, because answers are compared only with the head of the queue.
     ASSERT(number == 0 || fifo_empty(&queue->asked) || read_of(queue->asked.tail)->number < number);
     queue->number = number;
     queue->asked_ns = now_ns;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Linearizable reads on their way: not asked yet, asked of the leader, or waiting until the slot that the
-// leader named is executed here.
+// Linearizable reads in progress. A read is `fresh` until the leader is asked, `asked` until the
+// leader names a slot, and then `ready` until this node has executed that slot.
 //
-// One question serves all that wait when it is asked, and its answer all that were asked with it or with an
-// earlier one. So a question may be repeated whenever its answer may be lost: an answer that was only late
-// still counts.
+// One numbered request to the leader covers all reads that wait at that time, and its answer also
+// covers those of earlier requests. So a request may be repeated whenever its answer may be lost: a
+// late answer still counts.
 #pragma once
 
 #include "paxos/paxos.h"
@@ -12,24 +12,24 @@
 
 struct read_queue {
     struct fifo fresh;
-    struct fifo asked; // by number
+    struct fifo asked; // ordered by request number
     struct fifo ready;
-    uint64_t number; // of the newest question, while its answer is awaited; 0: none is
+    uint64_t number; // of the newest request, while its answer is awaited; otherwise 0
     uint64_t asked_ns;
 };
 
 void read_queue_add(struct read_queue *queue, struct read_wait *read);
-// Whether there is something to ask, and no answer awaited.
+// Returns whether the leader should be asked: reads need an answer, and none is awaited.
 bool read_queue_wants(const struct read_queue *queue);
-// All that wait were asked with this number; 0: there was nobody to ask.
+// Records that request `number` covers all waiting reads; 0: there was no leader to ask.
 void read_queue_asked(struct read_queue *queue, uint64_t number, uint64_t now_ns);
-// Takes the core's answers.
+// Processes the answers to reads in the core's output.
 void read_queue_answer(struct read_queue *queue, const struct paxos_output *output);
-// Completes what is executed up to this slot.
+// Completes the ready reads whose slot is at most `applied`.
 void read_queue_complete(struct read_queue *queue, paxos_slot applied);
-// The answer may be lost: what waits is to be asked again.
+// Stops waiting for an answer that may be lost, so that the leader is asked again.
 void read_queue_ask_again(struct read_queue *queue);
-// Completes what has waited too long.
+// Completes the reads whose deadline has passed with NO_LEADER.
 void read_queue_expire(struct read_queue *queue, uint64_t now_ns);
-// Completes everything with DRAINING.
+// Completes all reads with DRAINING.
 void read_queue_end(struct read_queue *queue);

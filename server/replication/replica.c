@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Submissions wait in a queue until a leader is known. Then they become one batch, which this node proposes or
-// forwards to the leader. The next batch collects during a round (round.h).
+// Submissions wait in a queue until a leader is known. Then they become one batch, which this node
+// proposes or forwards to the leader. The next batch fills during a round (round.h).
 //
-// A submission that was taken has a sequence of this node, and execution runs the sequences of a node
-// in order, each once. So after a change of leader, or when nothing comes back, everything that was
-// not executed is simply sent again: a fail-over is a late answer, never a double write.
+// Each submission in a batch has a sequence number of this node, and execution runs a node's
+// sequences in order, each once. So after a change of leader or a timeout, the driver simply
+// resends all commands that were not executed. A failover delays the answer, but never applies a
+// write twice.
 #include "server/replication/replica.h"
 
 #include <stdatomic.h>
@@ -23,13 +24,13 @@
 enum {
     WAITING_MAX = 16384,           // submissions
     WAITING_BYTES_MAX = 128 << 20, // of their commands
-    BATCH_BYTES = 256 << 10,       // a batch is closed behind the command that passes this
+    BATCH_BYTES = 256 << 10,       // a batch ends after the command that exceeds this
     BATCH_COMMANDS = 2048,
-    BATCH_OVERHEAD = 64,  // bytes of a batch beside its commands
+    BATCH_OVERHEAD = 64,  // bytes of a batch besides its commands
     PACE_BURST = 1 << 20, // bytes that may be proposed ahead of the pace
-    HELD_MS = 50,         // for a change of the voters
+    HELD_MS = 50,         // pause in proposals, so that a voter change can be retried
     COMMAND_OVERHEAD = 4,
-    READ_HEARTBEATS = 3, // after which reads are asked for again
+    READ_HEARTBEATS = 3, // heartbeats after which the leader is asked again about reads
 };
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -48,18 +49,18 @@ struct replica {
     uint64_t heartbeat_ns;
     uint64_t random; // state of the generator of the core's random numbers
     uint64_t deadline_ns;
-    uint64_t drain_ns; // when nothing may wait any more; 0: not ending
+    uint64_t drain_ns; // deadline of the shutdown; 0: not shutting down
 
     struct round round;
-    size_t awaited; // as round_awaits, at the end of the last replica_run
+    size_t awaited; // result of round_awaits at the end of the last replica_run
 
     struct pending *pending;
-    uint64_t sent; // sequences below went to the leader that we know
+    uint64_t sent; // lower sequences were sent to the leader of `sent_ballot`
     struct ballot sent_ballot;
     struct fifo waiting; // submissions without a sequence
     size_t waiting_count;
     size_t waiting_bytes;
-    atomic_size_t outstanding; // waiting or pending
+    atomic_size_t outstanding; // submissions that are waiting or pending
     bool disk_full;
     atomic_bool retired;
     struct fitness fitness;
@@ -67,10 +68,10 @@ struct replica {
     atomic_uint format;   // the active one, as far as this node has executed
     uint32_t next_format; // LEADER: the next batch names it; 0: the active one
 
-    uint64_t bytes_per_ms;      // of proposals; 0: no limit
-    uint64_t paced_ns;          // when what was proposed is in time
-    uint64_t held_until_ns;     // nothing is proposed before
-    struct forwarded forwarded; // LEADER: of other nodes
+    uint64_t bytes_per_ms;      // limit on proposals; 0: none
+    uint64_t paced_ns;          // when the bytes proposed so far are within that limit
+    uint64_t held_until_ns;     // nothing is proposed before this time
+    struct forwarded forwarded; // LEADER: batches from other nodes
     struct flying flying;       // FOLLOWER
     struct read_queue reads;
 
@@ -99,7 +100,7 @@ struct replica *replica_new(struct paxos *paxos, const struct identity *identity
     return replica;
 }
 
-// ---- Submissions ---------------------------------------------------------------------------------
+// ---- Submissions --------------------------------------------------------------------------------
 
 static void answer(struct replica *replica, struct submission *submission, enum error error,
                    struct blob *result)
@@ -127,7 +128,8 @@ static void push_waiting(struct replica *replica, struct submission *submission)
     replica->waiting_bytes += submission->command->length;
 }
 
-// An older node would stop at such a command.
+// Returns whether the command needs a later format than the active one. An older node would stop at
+// it.
 static bool is_too_new(const struct replica *replica, const struct blob *encoded)
 {
     uint32_t format = atomic_load(&replica->format);
@@ -154,7 +156,7 @@ void replica_submit(struct replica *replica, struct submission *submission)
         push_waiting(replica, submission);
 }
 
-// ---- Steps of the core ---------------------------------------------------------------------------
+// ---- Steps of the core --------------------------------------------------------------------------
 
 static uint64_t next_random(struct replica *replica)
 {
@@ -170,8 +172,8 @@ static const struct entry *entry_of(const void *context, paxos_slot slot)
     return paxos_entry(context, slot);
 }
 
-// Small, and of no use behind the values of a full link; what else is sent need not come before them
-// (docs/paxos.md, Reads).
+// Returns whether a message may bypass queued values. These types are small, and useless if a full
+// link delays them. No other message has to arrive before them (docs/paxos.md, Reads).
 static bool overtakes_values(enum paxos_message_type type)
 {
     return type == MESSAGE_HEARTBEAT || type == MESSAGE_HEARTBEAT_REPLY || type == MESSAGE_HEALTH ||
@@ -254,7 +256,7 @@ static void step(struct replica *replica, struct paxos_input *input, struct repl
     carry_out(replica, now);
 }
 
-// ---- Rounds ----------------------------------------------------------------------------------------
+// ---- Rounds -------------------------------------------------------------------------------------
 
 static size_t count_waiting(const struct replica *replica)
 {
@@ -273,10 +275,11 @@ static bool fills_a_batch(const struct replica *replica)
            replica->forwarded.bytes >= BATCH_BYTES;
 }
 
-// ---- Proposing and forwarding ----------------------------------------------------------------------
+// ---- Proposing and forwarding -------------------------------------------------------------------
 
-// Gives sequences to what waits, as far as a batch reaches from `sent` on. Returns the end of the batch
-// and its size.
+// Builds a batch from sequence `sent` on: first from pending commands, then from waiting
+// submissions, which get their sequences here. Returns the sequence after the batch, and its size
+// in *bytes.
 static uint64_t extend_batch(struct replica *replica, uint64_t now_ns, size_t *bytes)
 {
     uint64_t next = pending_next(replica->pending);
@@ -299,8 +302,8 @@ static uint64_t extend_batch(struct replica *replica, uint64_t now_ns, size_t *b
     return end;
 }
 
-// Writes the part [sent, end). Sequences are executed in order, so what was executed meanwhile is a
-// front of the part, which is left out.
+// Appends the commands [sent, end) to the batch as one part. Any that were executed in the meantime
+// are at the front, because execution is in order, and are left out.
 static void write_own_part(struct replica *replica, uint64_t end)
 {
     struct blob *commands[BATCH_COMMANDS];
@@ -324,7 +327,8 @@ static void trim_batch(struct replica *replica)
         buffer_deinit(&replica->batch);
 }
 
-// What was proposed ahead of the old pace is made up for at the new one: by its own it could take minutes.
+// Bytes that were proposed ahead of the old pace are made up for at the new one. At the old pace
+// that could take minutes.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns)
 {
     if (replica->paced_ns > now_ns && bytes_per_ms != 0)
@@ -369,7 +373,7 @@ static bool propose_once(struct replica *replica, struct replica_time now)
         return false;
     uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
     if (bytes + least > PAXOS_VALUE_MAX) {
-        end = replica->sent; // the next batch is for our own commands
+        end = replica->sent; // our own commands go into the next batch
         bytes = BATCH_OVERHEAD;
     }
     if ((end == replica->sent && least == 0 && !switches) || bytes + least > room)
@@ -415,7 +419,7 @@ static bool forward_once(struct replica *replica, struct replica_time now)
     return true;
 }
 
-// Another leader, or nothing came back for too long: what was not executed is sent again.
+// After a change of leader or a timeout, rewinds `sent` so that all unexecuted commands are resent.
 static void rewind_if_needed(struct replica *replica, struct replica_time now)
 {
     const struct paxos_status *status = &replica->status;
@@ -510,7 +514,7 @@ void replica_receive(struct replica *replica, uint16_t from, const void *data, s
     paxos_message_release(&message);
 }
 
-// ---- Events --------------------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 void replica_start(struct replica *replica, struct replica_time now)
 {
@@ -551,7 +555,8 @@ void replica_set_spares(struct replica *replica, const struct paxos_spares *spar
     step(replica, &input, now);
 }
 
-// What went over a connection that is gone did not arrive.
+// Data sent over the old connection may be lost. If the peer is the leader, commands and reads are
+// resent.
 void replica_peer_up(struct replica *replica, uint16_t node, struct replica_time now)
 {
     struct paxos_input input = {.type = PAXOS_PEER_UP, .node = node};
@@ -644,7 +649,7 @@ void replica_read(struct replica *replica, struct read_wait *read)
     read_queue_add(&replica->reads, read);
 }
 
-// Answers those that wait for something that will not come: time, or room on the disk.
+// Fails the waiting submissions whose deadline has passed, and those that a full disk rules out.
 static void sift_waiting(struct replica *replica, uint64_t now_ns)
 {
     size_t count = replica->waiting_count;
@@ -660,7 +665,7 @@ static void sift_waiting(struct replica *replica, uint64_t now_ns)
     }
 }
 
-// What waits may be more than the reserve that is left.
+// Waiting submissions are refused too, because they might not fit into the remaining reserve.
 void replica_set_disk_full(struct replica *replica, bool full)
 {
     bool risen = full && !replica->disk_full;
@@ -670,7 +675,7 @@ void replica_set_disk_full(struct replica *replica, bool full)
         sift_waiting(replica, 0);
 }
 
-// Those that have a sequence.
+// Answers the pending submissions (those with a sequence) whose deadline has passed.
 static void answer_expired(struct replica *replica, uint64_t now_ns, enum error error)
 {
     struct fifo expired = pending_take_expired(replica->pending, now_ns);
@@ -695,7 +700,7 @@ static void answer_all(struct replica *replica)
     read_queue_end(&replica->reads);
 }
 
-// The core decides from numbers as new as the tick.
+// Passes the health measurements first, so that the core handles the tick with current numbers.
 static void tick_core(struct replica *replica, struct replica_time now)
 {
     struct paxos_input health = {.type = PAXOS_HEALTH};

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// THE driver: turns events into inputs of the consensus core and carries out its outputs, through
-// ports. The daemon plugs threads and files into the ports, the simulator a model of them; neither
-// has another way to run the core.
+// The driver. It turns events into inputs of the consensus core, and carries out the core's outputs
+// through ports. The daemon connects the ports to threads and files, the simulator to a model of
+// them. Neither runs the core in any other way.
 //
-// Thread: one; the core loop's, but for what names another.
+// Thread: the core loop's, unless a function names another.
 #pragma once
 
 #include "edge/submission.h"
@@ -21,133 +21,146 @@ struct replica_ports {
     // Execute this entry after all earlier ones, then call replica_applied with its slot or a later
     // one. The value may be kept by reference.
     void (*apply)(void *context, const struct entry *entry);
-    // Replace the state by the checkpoint of this slot (see replica_install), after all earlier entries
-    // and before all later ones; then call replica_installed and replica_applied with the slot.
+    // Replace the state by the checkpoint of this slot (see replica_install), after all earlier
+    // entries and before all later ones; then call replica_installed and replica_applied with the
+    // slot.
     void (*install)(void *context, paxos_slot slot);
     // Send these bytes to a peer's replica_receive. They may be lost, repeated or overtaken.
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
-    // Likewise, but not behind what `send` was given: who waits for a heartbeat calls an election, and who
-    // waits for a read or a renewal gives up.
+    // Like `send`, but must not queue behind its data: a late heartbeat causes an election, and a
+    // late read or renewal times out.
     void (*send_heartbeat)(void *context, uint16_t to, const void *data, size_t length);
-    // The peer needs decided entries from this slot on that the core no longer holds: feed it with
-    // LEARN messages from the journal, or give it a checkpoint (server/catchup/transfer.h). A request that is under way may be
-    // repeated.
+    // Send the peer the decided entries from this slot on, which the core no longer holds: as LEARN
+    // messages from the journal, or as a checkpoint (server/catchup/transfer.h). May be called
+    // again for a request that is still in progress.
     void (*catch_up)(void *context, uint16_t node, paxos_slot from);
-    // Something that no correct node can have caused: this node must stop at once.
+    // Stop this node immediately: the core has seen something that no correct node can cause.
     void (*fault)(void *context, enum paxos_fault fault);
 };
 
-// What the driver needs to know at an event.
+// The time of an event, by both clocks.
 struct replica_time {
     uint64_t monotonic_ns;
     uint64_t wall_ms;
 };
 
 struct replica_settings {
-    uint64_t heartbeat_us; // as the core's
-    uint64_t seed;         // of the random numbers that the core gets
+    uint64_t heartbeat_us; // the same as in the core
+    uint64_t seed;         // for the random numbers that the core gets
     uint64_t round_us;     // the timeout of server/replication/round.h
-    uint64_t flush_us;     // that a flush may take, by what the start took; 0: unknown
+    uint64_t flush_us;     // expected duration of a flush, measured at startup; 0: unknown
 };
 
 // Takes ownership of the recovered core.
 struct replica *replica_new(struct paxos *paxos, const struct identity *identity,
                             const struct replica_settings *settings,
                             const struct replica_ports *ports);
-// Answers what is still waiting with DRAINING, what is pending with OUTCOME_UNKNOWN.
+// Answers waiting submissions and reads with DRAINING, and pending submissions with
+// OUTCOME_UNKNOWN.
 void replica_free(struct replica *replica);
 
 void replica_start(struct replica *replica, struct replica_time now);
-// Queues a submission; replica_run proposes or forwards it. Answers OVERLOADED at once when the queue
-// is full, and UPGRADE_UNFINISHED when the command needs a later format than the active one.
+// Queues a submission; replica_run proposes or forwards it. Answers immediately with OVERLOADED if
+// the queue is full and the submission is not `ordered`, or with UPGRADE_UNFINISHED if the command
+// needs a later format than the active one.
 void replica_submit(struct replica *replica, struct submission *submission);
-// Proposes or forwards what is waiting, as much as there is room for, and asks for the reads that wait.
-// A batch that is not full may wait for more: see server/replication/round.h.
+// Proposes or forwards as many waiting submissions as there is room for, and asks the leader about
+// waiting reads. A batch that is not full may wait for more: see server/replication/round.h.
 void replica_run(struct replica *replica, struct replica_time now);
-// Fewer new submissions than this need no immediate replica_run, because their batch waits anyway.
+// Returns how many new submissions make replica_run necessary. With fewer, their batch waits
+// anyway.
 size_t replica_awaited(const struct replica *replica);
-// While a batch waits: when replica_run is due although nothing has happened. Otherwise UINT64_MAX.
+// Returns when replica_run is due for a waiting batch even without an event, or UINT64_MAX if no
+// batch waits.
 uint64_t replica_round_end_ns(const struct replica *replica);
 void replica_persisted(struct replica *replica, uint64_t persist_sequence, struct replica_time now);
 void replica_applied(struct replica *replica, paxos_slot slot, struct replica_time now);
-// Bytes that a peer's send port was given. Malformed bytes are dropped and counted.
+// Processes bytes that a peer passed to a send port. Malformed bytes are dropped.
 void replica_receive(struct replica *replica, uint16_t from, const void *data, size_t length,
                      struct replica_time now);
-// The connection to a peer was reset or closed.
+// Reports that the connection to a peer was reset or closed.
 void replica_peer_down(struct replica *replica, uint16_t node, struct replica_time now);
-// Whom this node reaches and feeds from now on; see struct paxos_spares.
+// Sets the spares (members that do not vote) that this node sends entries to; see struct
+// paxos_spares.
 void replica_set_spares(struct replica *replica, const struct paxos_spares *spares,
                         struct replica_time now);
-// A peer can be reached again: what was sent to it before may be lost.
+// Reports that a peer can be reached again. Earlier messages to it may be lost.
 void replica_peer_up(struct replica *replica, uint16_t node, struct replica_time now);
-// Some of what the port `send` was given for this peer has not left yet. Said before each replica_tick, or else
-// the same is sent again when the answer takes long.
+// Reports that data given to the `send` port for this peer is still queued. Call it before each
+// replica_tick; otherwise the same data is resent when the answer is slow.
 void replica_peer_busy(struct replica *replica, uint16_t node, struct replica_time now);
-// A checkpoint of another node is complete, verified and durable here. Returns false when it is not
-// needed: the file may be removed. Otherwise the port `install` follows once the core's record of it is
-// durable.
+// Reports that a checkpoint from another node is complete, verified and durable here. Returns false
+// if it is not needed; the file may then be removed. Otherwise the `install` port is called once
+// the core's record of the installation is durable.
 bool replica_install(struct replica *replica, const struct paxos_install *install,
                      struct replica_time now);
-// The state was replaced by one in which this node's sequences below `next` are executed (for this
-// run's boot_count; view_origin): the outcomes of those still pending are not known here.
+// Reports that the state was replaced. In the new state, this node's sequences below `next` are
+// executed (for the current boot_count; see view_origin). Those still pending get OUTCOME_UNKNOWN.
 // Thread: that of replica_result.
 void replica_installed(struct replica *replica, uint64_t next);
-// Time has passed: heartbeats, retransmission, and answers for what has waited for too long: NO_LEADER
-// for what was never proposed or forwarded, OUTCOME_UNKNOWN for what was. Due by
+// Sends heartbeats, retransmits, and answers requests whose deadline has passed: with NO_LEADER if
+// they were never proposed or forwarded, otherwise with OUTCOME_UNKNOWN. Call it by
 // replica_deadline_ns, and at least a few times a second.
 void replica_tick(struct replica *replica, struct replica_time now);
 uint64_t replica_deadline_ns(const struct replica *replica);
-// Proposes no more than so many bytes in a millisecond from now on, but for a burst; 0: as much as there is room
-// for. What waits, waits longer.
+// Limits proposals to `bytes_per_ms`, apart from a short burst; 0: no limit. Submissions wait
+// longer as a result.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns);
-// As paxos_owed_bytes.
+// See paxos_owed_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
-// While the disk is nearly full, only submissions that shrink are taken; the others that wait are answered
-// DISK_FULL.
+// While `full` is set, only submissions with `shrinks` are accepted. All others, even those already
+// waiting, get DISK_FULL.
 void replica_set_disk_full(struct replica *replica, bool full);
-// Ends the epoch: others vote in the next one, whoever they are, as soon as a quorum of the present voters holds that.
-// They must follow from the state as it stands at change->slot: compute them from a view, and name its position.
-// Returns false when this node does not lead, or when something else was proposed since; then nothing is for 50 ms,
-// so that whoever computes them again from a new view finds the log where he left it. Who votes now is in the status.
+// Proposes to end the epoch. The new voters, which may be any nodes, take over as soon as a quorum
+// of the current voters has stored the change. They must be derived from the state at change->slot:
+// compute them from a view, and pass its position. replica_status shows the current voters.
+//
+// Returns false if this node does not lead, or if something else was proposed after that slot. In
+// the second case nothing is proposed for 50 ms, so that a retry from a new view finds the log
+// unchanged.
 bool replica_change_members(struct replica *replica, const struct paxos_change *change,
                             struct replica_time now);
-// Hands leadership to that voter, which is asked to campaign as soon as it is level. Nothing is proposed until then, for a
-// heartbeat at most. Returns false when this node does not lead, or the other one lacks more than what is under way.
+// Hands leadership to the voter `node`, which is asked to campaign as soon as it has caught up.
+// Nothing is proposed until then, for at most one heartbeat. Returns false if this node does not
+// lead, or if the voter lacks more than the entries in flight.
 bool replica_hand_over(struct replica *replica, uint16_t node, struct replica_time now);
-// Proposes a batch that names this format, which switches the cluster (storage/state/format.h). Nothing happens if this node
-// does not lead or cannot propose now. The caller asks again, because its reasons may no longer hold later.
+// Proposes a batch that names this format, which switches the cluster (storage/state/format.h).
+// Does nothing if this node does not lead or cannot propose now. The caller must retry, because its
+// reasons may no longer hold later.
 void replica_switch_format(struct replica *replica, uint32_t format, struct replica_time now);
-// The active format of the state that readers see. Due at the start, and on the thread of replica_result before
-// the results.
+// Sets the active format, that of the state that readers see. Call it at startup, and on the thread
+// of replica_result before passing on the results.
 void replica_note_format(struct replica *replica, uint32_t format);
 // Thread: any.
 uint32_t replica_format(const struct replica *replica);
-// The node is about to end: hands leadership to the follower that is closest, if this node leads, and
-// from `deadline_ns` on answers whatever still waits, DRAINING or OUTCOME_UNKNOWN.
+// Starts the shutdown. If this node leads, hands leadership to the follower that lacks the least.
+// From `deadline_ns` on, answers all remaining requests with DRAINING or OUTCOME_UNKNOWN.
 void replica_drain(struct replica *replica, uint64_t deadline_ns, struct replica_time now);
 
-// A linearizable read, which replica_run asks for: one question serves all that wait then. `complete` is
-// called once, with OK when the live state may be looked at, or with NO_LEADER when the deadline has
-// passed. The driver looks at nothing else in the wait.
+// Queues a linearizable read. replica_run asks the leader once for all waiting reads. `complete` is
+// called once: with OK when the database may be read, with NO_LEADER when the deadline has passed,
+// or with DRAINING at shutdown. The driver ignores the other conditions in `read`.
 void replica_read(struct replica *replica, struct read_wait *read);
 
-// The result of a command that was executed: answers the submission if it is one of this node's.
-// result NULL: skipped. committed_ns: when the port `apply` had its entry; 0: unknown. Thread: apply; only
-// after the results are visible to readers.
+// Reports the result of an executed command, and answers its submission if it is from this node.
+// `result` is NULL if the command was skipped. `committed_ns` is when the `apply` port got the
+// entry, or 0 if unknown. Thread: apply; only after the results are visible to readers.
 void replica_result(struct replica *replica, const struct origin *origin, struct blob *result,
                     uint64_t committed_ns);
 
-// This node has left the cluster, and the results up to there were handed over: what it says from then on has no effect.
-// So whatever waits or comes is answered NO_LEADER by the next tick. Thread: that of replica_result.
+// Reports that this node has left the cluster, and that all results up to that point were passed
+// on. Its later commands have no effect, so all waiting and future requests get NO_LEADER by the
+// next tick. Thread: that of replica_result.
 void replica_retire(struct replica *replica);
 
-// Borrowed from the replica, which updates it at every step of the core.
+// Returns a pointer into the replica, which updates the status at every step of the core.
 const struct paxos_status *replica_status(const struct replica *replica);
-// How long this node takes for what the core hands it.
+// Returns how long this node takes to flush and to execute.
 const struct fitness *replica_fitness(const struct replica *replica);
-// Whether something waits until more is executed.
+// Returns whether the replica is waiting for more slots to be executed.
 bool replica_blocked(const struct replica *replica);
-// Whether reads await an answer of the leader. New reads are asked only after it, or after a tick.
+// Returns whether reads await an answer from the leader. New reads are sent only after that answer,
+// or after a tick.
 bool replica_is_asking(const struct replica *replica);
-// Submissions waiting for a slot or for their result: 0 when nothing is under way.
+// Returns the number of submissions that wait for a slot or for their result.
 size_t replica_outstanding(const struct replica *replica);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The leader's goal is seven eighths of the last round, so rounds shrink again when commands arrive slowly. A higher
-// goal saves a little more, but it delays clients that pause between their writes.
+// The leader's goal is seven eighths of the last round, so rounds shrink again when commands arrive
+// slowly. A higher goal saves a little more, but it delays clients that pause between their writes.
 //
-// A client that sends a burst and waits for all its replies does not fill the next round. Gathering then fails again and
-// again, so the leader pauses it for more and more rounds.
+// A client that sends a burst and waits for all its replies does not fill the next round. Gathering
+// then fails again and again, so the leader pauses it for more and more rounds.
 #include "server/replication/round.h"
 
 static size_t smaller(size_t a, size_t b)
@@ -67,8 +67,9 @@ static size_t leader_awaits(struct round *round, const struct paxos_status *stat
     return round->phase == ROUND_OPEN && now_ns < round->end_ns ? SIZE_MAX : 0;
 }
 
-// A follower's round ends when the log changes. But the leader may be gathering, so the follower does not hold back its
-// usual share. It rounds that up, so that all shares together reach the leader's goal.
+// A follower's round ends when the log changes. But the leader may be gathering, so the follower
+// does not hold back its usual share of the commands. It rounds that share up, so that all shares
+// together reach the leader's goal.
 static size_t follower_awaits(const struct round *round, const struct paxos_status *status,
                               uint64_t now_ns)
 {

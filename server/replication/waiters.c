@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The apply thread completes the waits for a zxid, so they end as soon as it is visible. Wishes are
-// served in order: two clients that want different leaders get both, one after the other.
+// The apply thread completes the waits for a zxid, so they end as soon as it is visible. Requests
+// are served in order: if two clients want different leaders, both get theirs, one after the other.
 #include "server/replication/waiters.h"
 
 #include "base/assert.h"
@@ -22,7 +22,7 @@ void waiters_deinit(struct waiters *waiters)
     pthread_mutex_destroy(&waiters->lock);
 }
 
-// A leader or format of 0 fulfils no wish. Requires the lock.
+// A `leader` or `format` of 0 fulfils no request. Requires the lock.
 static bool is_fulfilled(const struct waiters *waiters, const struct read_wait *wait,
                          uint16_t leader, uint32_t format)
 {
@@ -44,7 +44,7 @@ void waiters_add(struct waiters *waiters, struct read_wait *wait)
         wait->complete(wait, ERROR_OK);
 }
 
-// Takes out the waits that are fulfilled. Requires the lock.
+// Removes and returns the waits that are fulfilled. Requires the lock.
 static struct fifo take_fulfilled(struct waiters *waiters, uint16_t leader, uint32_t format)
 {
     struct fifo all = fifo_take(&waiters->waits);
@@ -61,7 +61,7 @@ static struct fifo take_fulfilled(struct waiters *waiters, uint16_t leader, uint
 void waiters_advance(struct waiters *waiters, uint64_t zxid)
 {
     pthread_mutex_lock(&waiters->lock);
-    ASSERT(zxid >= waiters->zxid); // who was told that this node has reached a zxid relies on it
+    ASSERT(zxid >= waiters->zxid); // clients rely on the zxid never going back
     waiters->zxid = zxid;
     struct fifo done = take_fulfilled(waiters, 0, 0);
     pthread_mutex_unlock(&waiters->lock);
