@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What others hand over waits under the lock until the loop comes round; everything else is the loop's.
+// Other threads add to two queues under the lock, which the core loop empties. The other lists
+// belong to the loop.
 #include "server/sessions/departures.h"
 
 #include <pthread.h>
@@ -20,9 +21,9 @@ struct departure {
     uint64_t session;
     struct session_binding binding;
     // All times are those of heard_time_passed_ns.
-    struct deadline deadline; // when it is to be looked at
-    uint64_t grace_end_ns;    // if all time counts
-    uint64_t heard;           // see heard_time_spared_since
+    struct deadline deadline; // when to check the departure next
+    uint64_t grace_end_ns;    // end of the grace period, without spared time
+    uint64_t heard;           // heard_time_spared_ns when the client left
     uint64_t give_up_ns;      // 0: not proposed yet
     enum error outcome;
 };
@@ -31,10 +32,10 @@ struct departures {
     struct departures_ports ports;
     const struct heard_time *heard;
     atomic_bool draining;
-    atomic_size_t count; // of all that are not forgotten
+    atomic_size_t count; // departures that are not freed yet
 
-    pthread_mutex_t lock; // of these two
-    struct fifo fresh;    // handed over
+    pthread_mutex_t lock; // protects the next two
+    struct fifo fresh;    // from departures_add
     struct fifo answered;
 
     struct deadlines later;
@@ -53,13 +54,14 @@ struct departures *departures_new(const struct departures_ports *ports,
     return departures;
 }
 
-// One step more than the grace has, because the one under way is not whole.
+// Adds one step to a grace period, because part of the current step has already passed.
 static uint64_t grace_ns(uint32_t grace_ms)
 {
     return grace_ms > 0 ? grace_ms * ns_per_ms + SESSION_STEP_NS : 0;
 }
 
-// A client can bind its session and leave as often as it likes, with a grace of a day.
+// The count is limited because a client can bind its session and leave any number of times, each
+// with a grace period of a day.
 void departures_add(struct departures *departures, uint64_t session,
                     const struct session_binding *binding, uint32_t grace_ms)
 {
@@ -85,7 +87,7 @@ void departures_drain(struct departures *departures)
     departures->ports.wake(departures->ports.context);
 }
 
-// ---- The loop ------------------------------------------------------------------------------------
+// ---- The loop -----------------------------------------------------------------------------------
 
 static void forget(struct departure *departure)
 {
@@ -130,7 +132,8 @@ static void take_answered(struct departures *departures, struct fifo *all, uint6
     }
 }
 
-// It waits on for as long as nodes were so busy that its client may have come back unheard.
+// Queues the departure for proposal. But first its grace period is extended by the time during
+// which nodes were too busy to notice the client's return.
 static void look_at(struct departures *departures, struct departure *departure, uint64_t passed_ns)
 {
     uint64_t end_ns =

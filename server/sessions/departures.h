@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients that have left the streams on which their sessions hung: when the grace has passed, the end of
-// each such session is proposed, on any node. The command has no effect once another stream has bound the
-// session, so proposing it late or twice does no harm.
+// A departure is a client that has closed the stream that its session is tied to. After the grace
+// period, the node that had the stream proposes to end the session. The command has no effect once
+// another stream has bound the session, so proposing it late or twice is harmless.
 //
-// Nothing of this is durable: if the node ends first, the session's timeout runs.
+// Departures are not durable: if the node stops first, the session ends by its timeout.
 #pragma once
 
 #include "edge/submission.h"
@@ -20,24 +20,25 @@ struct departures_ports {
 };
 
 enum {
-    DEPARTURES_PROPOSED_MAX = 256,   // at once, so that others do not wait
-    DEPARTURES_WAITING_MAX = 100000, // of more that have a grace the timeout runs
-    DEPARTURES_TRY_FOR_MS = 60000,   // then likewise
-    DEPARTURES_TRY_AGAIN_MS = 200,   // after a proposal that failed
+    DEPARTURES_PROPOSED_MAX = 256,   // proposals in flight, so that other commands are not delayed
+    DEPARTURES_WAITING_MAX = 100000, // further sessions with a grace period end by their timeouts
+    DEPARTURES_TRY_FOR_MS = 60000, // after retrying for this long, leave the session to its timeout
+    DEPARTURES_TRY_AGAIN_MS = 200, // delay after a failed proposal
     DEPARTURES_ANSWER_WITHIN_MS = 2000,
 };
 
-// heard: what of the time does not count; borrowed.
+// `heard` is the clock for grace periods. It is borrowed.
 struct departures *departures_new(const struct departures_ports *ports,
                                   const struct heard_time *heard);
-// Requires that no proposal is under way. NULL is allowed.
+// Requires that no proposal is in flight. NULL is allowed.
 void departures_free(struct departures *departures);
-// The client of this stream of the session has gone. Its grace is measured by
-// server/sessions/heard_time.h, so a client that comes back in time is heard before its grace is
-// over. Thread: any.
+// Reports that the client has closed this stream of the session. The grace period is measured by
+// server/sessions/heard_time.h, so a client that returns in time keeps its session even if nodes
+// are busy. Thread: any.
 void departures_add(struct departures *departures, uint64_t session,
                     const struct session_binding *binding, uint32_t grace_ms);
-// Nothing is proposed any more. Thread: any.
+// Stops all further proposals. Thread: any.
 void departures_drain(struct departures *departures);
-// Due after `wake`, and a few times a second. Thread: that of heard_time_look.
+// Proposes the ends that are due. Call it after `wake`, and a few times a second. Thread: that of
+// heard_time_look.
 void departures_turn(struct departures *departures, uint64_t now_ns);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The step is that of the session clock, which can tell nothing shorter.
+// The step is the resolution of the session clock, so shorter delays do not matter.
 #include "server/sessions/heard_time.h"
 
 #include "server/sessions/session_clock.h"
@@ -11,7 +11,8 @@ bool heard_time_is_busy(uint64_t turn_ns)
     return turn_ns > SESSION_STEP_NS && turn_ns < hangs_ns;
 }
 
-// A turn that is over has lasted for up to a step more than was seen of it.
+// Adds one step to the length, because the iteration may last up to a step longer than was
+// observed.
 static void note_turn(struct heard_time *time, uint64_t turn_ns)
 {
     struct long_turn turn = {.spared_ns = heard_time_spared_ns(time),
@@ -69,7 +70,7 @@ bool busy_word_say(struct busy_word *word, uint64_t now_ns, uint64_t turn_ns)
     return word->since_ns != 0;
 }
 
-// It is seen a step late, and the no between two rows takes one.
+// The flag is seen one step late, and the clear report between two runs takes another step.
 uint64_t busy_word_turn_ns(uint64_t yes_ns)
 {
     return 2 * (yes_ns + SESSION_STEP_NS);

@@ -1,22 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// The time that counts against clients: for sessions that are silent, and for the grace of a stream
-// that has ended. A client that speaks in time must lose nothing because a node was busy.
+// Measures the time that counts against clients: towards the timeout of a silent session, and the
+// grace period of a closed stream. A client that sends in time must lose nothing because a node was
+// busy.
 //
-// - The core loop may come round late. No look counts for more than a step.
-// - A thread that hears clients (edge/turns.h) can be busy with one turn for longer than a step, on
-//   this node or on another one. The words of its clients then lie unread. That time is spared: it
-//   does not count.
+// - The core loop may be late. So each heard_time_look counts for at most one step
+//   (SESSION_STEP_NS).
+// - A thread that reads from clients (edge/turns.h), on any node, can be busy with one iteration
+//   for longer than a step. Its clients' requests then stay unread. That time is *spared*: it does
+//   not count.
 //
-// Not all of it is spared, else a dead client would keep its locks for as long as others keep a
-// node busy. A client waits for about eight turns at most between two words that are heard: the
-// turn that is under way when it speaks, the turn that reads it, the same two for the answer, which
-// it may want to see before it speaks again, and as many in the thread for TLS. A busy HTTP worker
-// leaves some requests for later turns, so twice as much is spared: sixteen times the longest turn
-// since the client was heard. All other time is its own silence. Other nodes report only whether
-// they are busy, so up to four times as much is spared for their turns (busy_word_turn_ns).
+// Spared time is limited, or else a dead client would keep its locks for as long as others keep a
+// node busy. At most about eight iterations pass between reading two requests of a client. Two are
+// the one in progress when it sends, and the one that reads the request. The reply, which the
+// client may wait for, takes two more, and the TLS thread doubles these four. A busy HTTP worker
+// leaves some requests for later iterations, so the limit is twice that: 16 times the longest
+// iteration since the client was last heard from. All other time counts as the client's own
+// silence. Other nodes report only whether they are busy, so up to four times as much is spared for
+// their iterations (busy_word_turn_ns).
 //
-// A turn of a minute is none: that thread hangs, and what the dead hold must become free all the
-// same.
+// An iteration of a minute or more is not spared: that thread hangs, and the locks of dead clients
+// must still be freed.
 #pragma once
 
 #include <stdatomic.h>
@@ -25,44 +28,45 @@
 #include <stdint.h>
 
 enum {
-    HEARD_TURNS = 16,      // that a client may wait for
-    HEARD_LONG_TURNS = 32, // that are remembered; a longer one stands for those behind it
+    HEARD_TURNS = 16,      // iterations that a client may have to wait for
+    HEARD_LONG_TURNS = 32, // long iterations kept; if more occur, a longer one stands in
 };
 
-// A turn of this length was seen last when this much time had been spared.
+// An iteration of `length_ns`, last seen when the total spared time was `spared_ns`.
 struct long_turn {
     uint64_t spared_ns;
     uint64_t length_ns;
 };
 
-// A zeroed one is ready.
+// Zero it before use.
 struct heard_time {
-    uint64_t looked_ns;             // clock_monotonic_ns
-    atomic_uint_fast64_t passed_ns; // so far
-    atomic_uint_fast64_t spared_ns; // of that, while a thread was busy
+    uint64_t looked_ns;             // clock_monotonic_ns of the last heard_time_look
+    atomic_uint_fast64_t passed_ns; // total time that has passed
+    atomic_uint_fast64_t spared_ns; // the part of it during which a thread was busy
     size_t turn_count;
-    struct long_turn turns[HEARD_LONG_TURNS]; // each is longer than the next, which was seen later
+    struct long_turn turns[HEARD_LONG_TURNS]; // oldest first; each is longer than the next
 };
 
-// Whether a turn that has lasted for so long keeps clients from being heard.
+// Returns whether an iteration of this length counts as busy time: longer than a step, but shorter
+// than a minute.
 bool heard_time_is_busy(uint64_t turn_ns);
-// Looks at the clock, a few times a second. turn_ns: how long the longest turn has lasted that
-// keeps clients from being heard, on any node; 0: there is none. Thread: one.
+// Advances the time. Call it a few times a second. `turn_ns` is how long the longest busy iteration
+// on any node has lasted so far, or 0 if no thread is busy. Thread: always the same one.
 void heard_time_look(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns);
-// Nanoseconds that have passed so far, and how many of them were spared. Thread: any.
+// Return the nanoseconds that have passed so far, and how many of them were spared. Thread: any.
 uint64_t heard_time_passed_ns(const struct heard_time *time);
 uint64_t heard_time_spared_ns(const struct heard_time *time);
-// How much of the time does not count against a client that was heard last when
-// heard_time_spared_ns was `heard`. Thread: that of heard_time_look.
+// Returns how much time does not count against a client. `heard` is the value of
+// heard_time_spared_ns when the client was last heard from. Thread: that of heard_time_look.
 uint64_t heard_time_spared_since(const struct heard_time *time, uint64_t heard);
 
-// What a node tells the others of its turns: yes or no, a few times a second. It says no once when
-// all turns have ended that were under way at its first yes. So a turn lies within two rows of yes,
-// and the others know how long it can be.
+// The busy flag that a node reports to the others a few times a second. The node clears it for one
+// report when all iterations have ended that were running when it was set. So an iteration spans at
+// most two runs of "busy" reports, which gives the other nodes a bound on its length.
 struct busy_word {
-    uint64_t since_ns; // of the first yes; 0: none
+    uint64_t since_ns; // when the flag was set; 0: it is clear
 };
-// turn_ns: how long the longest turn has lasted.
+// Updates the flag and returns it. `turn_ns` is how long the longest current iteration has lasted.
 bool busy_word_say(struct busy_word *word, uint64_t now_ns, uint64_t turn_ns);
-// How long a turn can be on a node that has said yes for so long.
+// Returns the longest possible iteration on a node that has reported "busy" for `yes_ns`.
 uint64_t busy_word_turn_ns(uint64_t yes_ns);

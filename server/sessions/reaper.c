@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The time of the log stands still while nothing is written, so what it would be now is reckoned from
-// the last entry and the time since that was first seen: never ahead of what the next entry will say.
+// Log time stands still while nothing is written. So the reaper estimates it from the time of the
+// last entry, plus the time since it first saw that entry. The estimate is never ahead of the next
+// entry's time.
 #include "server/sessions/reaper.h"
 
 #include <errno.h>
@@ -20,18 +21,18 @@
 
 enum {
     PAUSE_MS = 200,
-    PAUSE_OF_MANY_MS = 20,       // where more is due than one burst
-    BURST = 256,                 // proposals at once
-    REAP_WITHIN_NS = 1000000000, // a proposal
+    PAUSE_OF_MANY_MS = 20,       // the pause after a full burst
+    BURST = 256,                 // most proposals in flight
+    REAP_WITHIN_NS = 1000000000, // deadline of a proposal
 };
 
 struct reaper {
     struct core_loop *loop;
     struct live *live;
-    uint64_t log_time_us; // of the last entry that was seen
-    uint64_t seen_ns;     // when it was first seen
+    uint64_t log_time_us; // of the last entry seen
+    uint64_t seen_ns;     // when that entry was first seen
     atomic_size_t under_way;
-    atomic_bool many; // there was a whole burst, and so far it came about
+    atomic_bool many; // the last burst was full, and none of it has failed so far
     struct fifo found;
     size_t found_count;
     pthread_t thread;
@@ -59,7 +60,7 @@ static void answered(struct submission *submission, enum error error, struct blo
     atomic_fetch_sub(&reaper->under_way, 1);
 }
 
-// Whether there is room for more.
+// Queues a proposal. Returns whether the burst has room for more.
 static bool add(struct reaper *reaper, const struct op *op)
 {
     struct reaping *reaping = memory_zalloc(sizeof *reaping);
@@ -93,7 +94,7 @@ static bool found_token(void *context, const struct token *token)
     return add(context, &op);
 }
 
-// One at a time: each looks at thousands of znodes.
+// Proposes at most one count per burst, because each visits thousands of znodes.
 static bool found_quota(void *context, const struct quota *quota)
 {
     const struct op op = {.type = OP_QUOTA_COUNT,
@@ -135,7 +136,7 @@ static void look(struct reaper *reaper)
         fatal_exit("what is due could not be read", error);
 }
 
-// The view is closed by now: nobody waits while one is open.
+// Runs after the view is closed, because a thread must not block while it holds a view.
 static void propose(struct reaper *reaper)
 {
     struct fifo_link *link;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The thread that looks a few times a second, on the leader, which containers, TTL znodes and tokens are
-// due, and proposes to delete them; and which quotas are still being counted. What is proposed in vain is proposed again.
+// The reaper thread. On the leader, it checks a few times a second for expired containers, TTL
+// znodes and tokens, and proposes to delete them. It also proposes to continue the count for quotas
+// that are still being counted. A failed proposal is repeated at a later check.
 #pragma once
 
 #include "server/replication/core_loop.h"
@@ -9,7 +10,7 @@
 struct reaper;
 
 struct reaper *reaper_start(struct core_loop *loop, struct live *live);
-// Ends the thread: nothing more is proposed.
+// Ends the thread, which then proposes nothing more.
 void reaper_stop(struct reaper *reaper);
-// Requires that no proposal is under way any more. NULL is allowed.
+// Requires that no proposal is in flight. NULL is allowed.
 void reaper_free(struct reaper *reaper);

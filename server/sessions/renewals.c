@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queues that are gone through from end to end: each has as many entries as requests wait.
+// The queues are scanned linearly. They have one entry for each waiting request.
 #include "server/sessions/renewals.h"
 
 static struct renewal *take(struct fifo *queue)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Renewals of sessions on their way to the leader: not asked yet, or asked of it in a frame with a number.
-// What is not answered is asked again, with a new number: an answer that is late renews nothing twice.
+// Session renewals on their way to the leader. A renewal is `fresh` until it is sent in a numbered
+// frame, and then `asked`. An unanswered one is resent under a new number, so a late answer cannot
+// complete it twice.
 //
-// Thread: one.
+// Thread: always the same one.
 #pragma once
 
 #include "edge/submission.h"
@@ -10,11 +11,11 @@
 
 struct renewal {
     struct fifo_link link;
-    struct read_wait *wait; // of whoever renews
-    struct ballot ballot;   // of the leader that has taken note
-    uint64_t number;        // of the frame; 0: not asked
+    struct read_wait *wait; // the caller's wait
+    struct ballot ballot;   // of the leader that has recorded the renewal
+    uint64_t number;        // of the frame; 0: not sent yet
     uint64_t asked_ns;
-    struct read_wait read; // the barrier behind it
+    struct read_wait read; // the read barrier that follows the leader's answer
     void *keeper;
 };
 
@@ -22,18 +23,18 @@ struct renewal {
 struct renewals {
     struct fifo fresh;
     struct fifo asked;
-    uint64_t number; // of the last frame
+    uint64_t number; // of the last frame sent
 };
 
-// Moves up to `most` fresh ones to the asked. Their ids go to `ids`; returns how many, and in *number
-// that of the frame.
+// Moves up to `most` renewals from `fresh` to `asked`, and returns their count. Stores their
+// session ids in `ids`, and the number for their frame in *number.
 uint32_t renewals_ask(struct renewals *renewals, uint64_t *ids, uint32_t most, uint64_t now_ns,
                       uint64_t *number);
-// The leader of the ballot has taken note of these, a part of those of frame `number` in their order:
-// they are moved to `noted`.
+// Moves the renewals that the leader of `ballot` has recorded to `noted`. `ids` is a subset of
+// those in frame `number`, in the same order.
 void renewals_noted(struct renewals *renewals, uint64_t number, struct ballot ballot,
                     const uint64_t *ids, uint32_t count, struct fifo *noted);
-// Those that were asked before then are to be asked again.
+// Moves the renewals that were sent before `asked_before_ns` back to `fresh`.
 void renewals_rewind(struct renewals *renewals, uint64_t asked_before_ns);
-// Moves those whose deadline has passed to `expired`.
+// Moves the renewals whose deadline has passed to `expired`.
 void renewals_expire(struct renewals *renewals, uint64_t now_ns, struct fifo *expired);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sessions lie in buckets by the step in which their time runs out, so an advance looks only at those
-// that could have; a touch only notes the new step, and the old bucket passes the session on.
+// A timer wheel: each session is in the bucket of the step in which it may expire, so an advance
+// checks only those sessions. A touch only records the new step. The session moves when its old
+// bucket is checked.
 #include "server/sessions/session_clock.h"
 
 #include <pthread.h>
@@ -12,9 +13,9 @@
 #include "base/map.h"
 #include "base/memory.h"
 
-enum { BUCKETS = 4096, NS_PER_MS = 1000000 }; // a round of buckets lasts 204 s
+enum { BUCKETS = 4096, NS_PER_MS = 1000000 }; // one revolution of the wheel takes 204 s
 
-// A bucket, and the place of a session in it: so one can leave that is not the first.
+// A doubly linked ring: a bucket's head, or a session's link. Any session can be unlinked directly.
 struct ring {
     struct ring *next;
     struct ring *previous;
@@ -24,22 +25,22 @@ struct timed_session {
     struct ring ring;
     uint64_t id;
     uint64_t generation;
-    uint64_t due;   // step in which its time runs out, if all of it counts
-    uint64_t heard; // see heard_time_spared_since
-    uint64_t steps; // that it has from now on when it is touched
+    uint64_t due;   // step in which it expires, without spared time
+    uint64_t heard; // heard_time_spared_ns at the last touch
+    uint64_t steps; // its timeout in steps
     uint8_t proof[SESSION_PROOF_BYTES];
 };
 
 struct session_clock {
     const struct heard_time *heard;
-    pthread_mutex_t lock; // of all that follows
+    pthread_mutex_t lock; // protects all that follows
     struct map sessions;
     struct ring buckets[BUCKETS];
-    struct ring passed; // those whose bucket has had its turn, and that are still to be looked at
-    uint64_t step;      // that is under way
-    uint64_t part_ns;   // of it that has passed
-    uint64_t restarted; // step from which on everybody has had his full time,
-    uint64_t restarted_heard; // and what had been spared then
+    struct ring passed;       // sessions from past buckets that are not checked yet
+    uint64_t step;            // the current step
+    uint64_t part_ns;         // time that has passed of the current step
+    uint64_t restarted;       // step of the last session_clock_restart
+    uint64_t restarted_heard; // heard_time_spared_ns at that time
 };
 
 static void empty(struct ring *bucket)
@@ -84,7 +85,7 @@ static void take_out(struct timed_session *session)
     session->ring.next->previous = session->ring.previous;
 }
 
-// Requires that there is one.
+// The bucket must not be empty.
 static struct timed_session *first_of(const struct ring *bucket)
 {
     return CONTAINER_OF(bucket->next, struct timed_session, ring);
@@ -123,7 +124,7 @@ void session_clock_clear(struct session_clock *clock)
     pthread_mutex_unlock(&clock->lock);
 }
 
-// One step more than the timeout has, because the one under way is not whole.
+// Adds one step to the timeout, because part of the current step has already passed.
 static void give_time(const struct session_clock *clock, struct timed_session *session)
 {
     session->due = clock->step + session->steps + 1;
@@ -139,8 +140,7 @@ static uint64_t end_step(const struct session_clock *clock, const struct timed_s
 
 static void place(struct session_clock *clock, struct timed_session *session, uint64_t step)
 {
-    ASSERT(step >
-           clock->step); // else its bucket has had its turn, and it would live a round longer
+    ASSERT(step > clock->step); // otherwise the session would live a whole revolution longer
     push(&clock->buckets[step % BUCKETS], &session->ring);
 }
 
@@ -171,7 +171,8 @@ void session_clock_set(struct session_clock *clock, const struct session_info *i
     pthread_mutex_unlock(&clock->lock);
 }
 
-// At once: on a follower the clock does not run, and nobody looks at the buckets.
+// Unlinks the session immediately: on a follower the clock does not run, so the buckets are never
+// checked.
 void session_clock_remove(struct session_clock *clock, uint64_t id)
 {
     pthread_mutex_lock(&clock->lock);
@@ -192,7 +193,7 @@ bool session_clock_touch(struct session_clock *clock, uint64_t id)
     return session != NULL;
 }
 
-// What is compared are hashes, so the time that it takes tells nothing of the secret.
+// Proofs are hashes, so the duration of the comparison reveals nothing about the secret.
 bool session_clock_proves(struct session_clock *clock, uint64_t id, const uint8_t *proof)
 {
     pthread_mutex_lock(&clock->lock);
@@ -202,7 +203,8 @@ bool session_clock_proves(struct session_clock *clock, uint64_t id, const uint8_
     return right;
 }
 
-// There can be a million, and the core loop must not stand still: each is told when it is looked at.
+// There can be a million sessions, and the core loop must not stall. So each session gets its new
+// time only when its bucket is checked.
 void session_clock_restart(struct session_clock *clock)
 {
     pthread_mutex_lock(&clock->lock);
@@ -221,10 +223,12 @@ static void give_full_time(const struct session_clock *clock, struct timed_sessi
     session->heard = clock->restarted_heard;
 }
 
-// A session that shares its bucket with this step but is due later stays; one whose bucket is that of an
-// earlier due step is passed on. Who is told of gets another timeout: the proposal to end it may come to nothing.
+// Checks the sessions in the bucket of the current step. One that is due later moves to the bucket
+// of that step, which may be this one again. An expired one is reported and gets another timeout,
+// because the proposal to end it may fail.
 //
-// Where the clock has never run all with one timeout lie in one bucket: a new leader looks at them in several steps.
+// If the clock has never run, all sessions with the same timeout are in one bucket. A new leader
+// then needs several steps to check them.
 static void look_at_bucket(struct session_clock *clock, session_expired expired, void *context)
 {
     struct ring *passed = &clock->passed;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// How long each session may still be silent. Every node keeps one, over the sessions of its state; what it
-// says matters on the leader alone, which proposes the end of those whose time has run out.
+// Tracks how long each session may still be silent. Every node keeps a clock for the sessions in
+// its state, but only the leader's matters: the leader proposes to end sessions whose time has run
+// out.
 //
-// Never early: the clock runs at most STEP_NS per advance, so a process that
-// was stopped or a loop that was late lengthens every session; and a node that becomes leader gives
-// everybody the full time again.
+// A session never expires early. The clock advances by at most SESSION_STEP_NS per call, so a
+// stopped process or a late loop lengthens every session. A new leader gives every session its full
+// timeout again.
 //
-// Thread: any; it has a lock of its own.
+// Thread: any; the clock has its own lock.
 #pragma once
 
 #include "server/sessions/heard_time.h"
@@ -16,26 +17,29 @@ struct session_clock;
 
 enum {
     SESSION_STEP_NS = 50000000,
-    SESSIONS_LOOKED_AT = 20000, // in a step; of more some end later
+    SESSIONS_LOOKED_AT = 20000, // most sessions checked per step; any others expire later
 };
 
-// heard: what of the time does not count; borrowed.
+// `heard` supplies the time that does not count against clients. It is borrowed.
 struct session_clock *session_clock_new(const struct heard_time *heard);
 void session_clock_free(struct session_clock *clock);
 
-// The state has a session, or has bound it again (another generation): it gets its full time.
+// Adds a session, or updates one that was bound again (with a new generation), and gives it its
+// full timeout.
 void session_clock_set(struct session_clock *clock, const struct session_info *session);
 void session_clock_remove(struct session_clock *clock, uint64_t id);
-// Forgets all: another state takes the place of this one.
+// Removes all sessions, for when the state is replaced.
 void session_clock_clear(struct session_clock *clock);
-// Something was heard of the session. Returns whether it is known.
+// Restarts the timeout of a session whose client was heard from. Returns whether the session is
+// known.
 bool session_clock_touch(struct session_clock *clock, uint64_t id);
-// Whether the session is known and the proof (SESSION_PROOF_BYTES) is its own.
+// Returns whether the session is known and `proof` (SESSION_PROOF_BYTES) matches it.
 bool session_clock_proves(struct session_clock *clock, uint64_t id, const uint8_t *proof);
-// This node leads from now on.
+// Gives every session its full timeout. Call it when this node begins to lead.
 void session_clock_restart(struct session_clock *clock);
-// Time has passed; for each session whose time has run out `expired` is called, again after its timeout
-// if it is still there. The callback must not use the clock. Thread: that of heard_time_look.
+// session_clock_advance calls `expired` for each session whose time has run out, and again after
+// another timeout if the session still exists. The callback must not use the clock. Thread: that of
+// heard_time_look.
 typedef void (*session_expired)(void *context, uint64_t id, uint64_t generation);
 void session_clock_advance(struct session_clock *clock, uint64_t elapsed_ns,
                            session_expired expired, void *context);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What others hand over waits under the lock until the loop comes round; everything else is the loop's.
+// Other threads add to three collections under the lock, which the core loop empties. The members
+// after them belong to the loop.
 #include "server/sessions/session_keeper.h"
 
 #include <pthread.h>
@@ -16,16 +17,16 @@
 #include "storage/state/session.h"
 
 enum {
-    HEARD_MAX = 65536,        // sessions that are told of in one tick
-    ASK_AGAIN_NS = 200000000, // after which a renewal is asked again
+    HEARD_MAX = 65536,        // most sessions reported in one tick
+    ASK_AGAIN_NS = 200000000, // an unanswered renewal is resent after this time
 };
 
-// The end of a session, waiting to be proposed or proposed.
+// The end of a session, either proposed or waiting to be proposed.
 struct ending {
     struct fifo_link link;
     struct session_keeper *keeper;
     struct submission submission;
-    struct ballot ballot; // of the leader that asks for it
+    struct ballot ballot; // of the leader that found the session expired
     uint64_t id;
     uint64_t generation;
 };
@@ -34,17 +35,17 @@ struct session_keeper {
     struct session_keeper_settings settings;
     struct session_keeper_ports ports;
     struct session_clock *clock;
-    atomic_bool leading; // the clock runs here
+    atomic_bool leading; // the clock runs on this node
     atomic_bool draining;
     atomic_bool retired;
 
-    pthread_mutex_t lock;    // of these three
-    struct map heard;        // ids for the leader
-    struct fifo renewals_in; // handed over
+    pthread_mutex_t lock;    // protects the next three
+    struct map heard;        // ids of touched sessions, to report to the leader
+    struct fifo renewals_in; // from session_keeper_renew
     struct fifo ended;       // proposals that were answered
 
-    struct ballot ballot; // newest that was seen
-    uint64_t passed_ns;   // when the clock last ran
+    struct ballot ballot; // the newest ballot seen
+    uint64_t passed_ns;   // as of the last session_keeper_advance
     struct renewals renewals;
     struct map endings; // by id
     struct fifo due;    // endings that are not proposed yet
@@ -64,7 +65,7 @@ struct session_keeper *session_keeper_new(const struct session_keeper_settings *
     return keeper;
 }
 
-// ---- The sessions of the state -------------------------------------------------------------------
+// ---- The sessions of the state ------------------------------------------------------------------
 
 static bool load_one(void *context, const struct session_info *info)
 {
@@ -113,7 +114,7 @@ enum error session_keeper_changed(struct session_keeper *keeper, struct live *li
     return error;
 }
 
-// ---- Clients -------------------------------------------------------------------------------------
+// ---- Clients ------------------------------------------------------------------------------------
 
 static void note_heard(struct session_keeper *keeper, uint64_t id)
 {
@@ -174,10 +175,10 @@ void session_keeper_retire(struct session_keeper *keeper)
     atomic_store(&keeper->retired, true);
 }
 
-// ---- Renewals ------------------------------------------------------------------------------------
+// ---- Renewals -----------------------------------------------------------------------------------
 
-// Under another leader than the one that took note nothing is proven: that one may have begun to count
-// before the touch.
+// If the ballot has changed since the renewal was recorded, the barrier proves nothing: the new
+// leader may have started its clock before the renewal. So the renewal is sent again.
 static void barrier_passed(struct read_wait *read, enum error error)
 {
     struct renewal *renewal = CONTAINER_OF(read, struct renewal, read);
@@ -212,9 +213,9 @@ static void begin_barriers(struct session_keeper *keeper, struct fifo *noted)
         begin_barrier(keeper, CONTAINER_OF(link, struct renewal, link));
 }
 
-// The leader takes note of a session, unless its end is under way: whether that comes to pass must be
-// known first. What was asked for in an earlier ballot is known behind the first entry of this one, and
-// so behind every barrier.
+// Records a touch on the leader. Returns false if this leader is ending the session, because that
+// outcome must be known first. An ending from an earlier ballot does not matter: its outcome is
+// known after this ballot's first entry, and so after every barrier.
 static bool take_note(struct session_keeper *keeper, uint64_t id)
 {
     const struct ending *ending = map_get(&keeper->endings, id);
@@ -268,7 +269,7 @@ static void ask_leader(struct session_keeper *keeper, const struct paxos_status 
     }
 }
 
-// ---- The end of silent sessions ------------------------------------------------------------------
+// ---- The end of silent sessions -----------------------------------------------------------------
 
 static bool has_effect(const struct blob *encoded)
 {
@@ -286,7 +287,7 @@ static void ending_answered(struct submission *submission, enum error error, str
     struct ending *ending = CONTAINER_OF(submission, struct ending, submission);
     struct session_keeper *keeper = ending->keeper;
 
-    // What did not come about is due again after another timeout.
+    // If the proposal failed, the session expires again after another timeout.
     if (error == ERROR_OK && keeper->ports.expired != NULL && has_effect(result))
         keeper->ports.expired(keeper->ports.context);
     blob_unref(result);
@@ -325,8 +326,8 @@ static void take_ended(struct session_keeper *keeper)
     }
 }
 
-// The ballot is part of the command: as long as this leader leads it knows of whom something was heard,
-// so a proposal that outlives its leadership must have no effect.
+// The command contains the ballot. A leader knows which sessions were heard from only while it
+// leads, so a proposal that outlives its leadership must have no effect.
 static struct blob *encode_ending(const struct ending *ending, struct ballot ballot)
 {
     struct op op = {
@@ -336,14 +337,16 @@ static struct blob *encode_ending(const struct ending *ending, struct ballot bal
     return submission_encode(&op);
 }
 
-// Without a deadline: as long as it may still be decided no renewal may be answered.
+// The proposals have no deadline: while one may still be decided, no renewal of its session may
+// succeed.
 static void propose_endings(struct session_keeper *keeper, struct ballot ballot, uint64_t now_ns)
 {
     struct fifo_link *link;
 
     while (keeper->proposed < SESSION_ENDS_MAX && (link = fifo_pop(&keeper->due)) != NULL) {
         struct ending *ending = CONTAINER_OF(link, struct ending, link);
-        // Whose time ran out under an earlier leader may have been heard of since, by another.
+        // A session that expired under an earlier ballot may have been renewed by another leader
+        // since.
         ASSERT(ballot_compare(ending->ballot, ballot) == 0);
         ending->submission = (struct submission){.command = encode_ending(ending, ballot),
                                                  .deadline_ns = UINT64_MAX,
@@ -371,7 +374,7 @@ static void silent(void *context, uint64_t id, uint64_t generation)
     fifo_push(&keeper->due, &ending->link);
 }
 
-// ---- The loop ------------------------------------------------------------------------------------
+// ---- The loop -----------------------------------------------------------------------------------
 
 static bool in_contact(const struct session_keeper *keeper, const struct paxos_status *status,
                        uint64_t now_ns)
@@ -381,7 +384,7 @@ static bool in_contact(const struct session_keeper *keeper, const struct paxos_s
     return status->confirmed_us != 0 && age_us < keeper->settings.contact_ns / 1000;
 }
 
-// Begins or ends to let the clock run, as the node's role demands.
+// Starts or stops the clock according to the node's role.
 static void follow_role(struct session_keeper *keeper, const struct paxos_status *status,
                         uint64_t now_ns)
 {
@@ -389,8 +392,8 @@ static void follow_role(struct session_keeper *keeper, const struct paxos_status
     bool leads = status->serving && in_contact(keeper, status, now_ns);
     bool led = atomic_load(&keeper->leading) && !other;
 
-    // Another leader has not heard what this one or that one had: everybody gets the full time, what was to be
-    // ended is forgotten, and renewals are asked of him anew.
+    // A new leader does not know which sessions the old one heard from. So every session gets its
+    // full timeout, unproposed endings are dropped, and renewals are resent.
     keeper->ballot = status->ballot;
     if (other)
         renewals_rewind(&keeper->renewals, UINT64_MAX);
@@ -433,7 +436,8 @@ void session_keeper_turn(struct session_keeper *keeper, uint64_t now_ns)
     }
 }
 
-// Takes what was heard since the last tick: for the leader's own clock, or to be sent.
+// Takes the sessions touched since the last tick. A leader applies them to its clock; a follower
+// sends them to the leader.
 static void pass_on_heard(struct session_keeper *keeper, const struct paxos_status *status)
 {
     uint64_t ids[TOUCH_IDS_MAX], id;
@@ -477,7 +481,7 @@ void session_keeper_tick(struct session_keeper *keeper, uint64_t now_ns)
 
 void session_keeper_advance(struct session_keeper *keeper, uint64_t passed_ns, uint64_t now_ns)
 {
-    ASSERT(passed_ns >= keeper->passed_ns); // else everybody's time would be up
+    ASSERT(passed_ns >= keeper->passed_ns); // otherwise the difference below would wrap around
     uint64_t elapsed_ns = keeper->passed_ns > 0 ? passed_ns - keeper->passed_ns : 0;
 
     keeper->passed_ns = passed_ns;
@@ -487,7 +491,7 @@ void session_keeper_advance(struct session_keeper *keeper, uint64_t passed_ns, u
     propose_endings(keeper, keeper->ballot, now_ns);
 }
 
-// ---- Frames --------------------------------------------------------------------------------------
+// ---- Frames -------------------------------------------------------------------------------------
 
 static void take_touches(struct session_keeper *keeper, uint16_t from, struct touch_frame *frame,
                          uint64_t *ids)
@@ -520,7 +524,7 @@ void session_keeper_receive(struct session_keeper *keeper, uint16_t from, const 
         return;
     keeper->ports.look(keeper->ports.context, &status);
     if (ballot_compare(status.ballot, keeper->ballot) != 0)
-        return; // the next turn sees to that; what is lost is asked again
+        return; // session_keeper_turn adopts the new ballot; renewals are resent
     if (frame.kind == FRAME_TOUCH) {
         take_touches(keeper, from, &frame, ids);
     } else if (from == status.leader && ballot_compare(frame.ballot, status.ballot) == 0) {

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The driver of sessions: keeps a clock of them on every node, tells the leader of which ones something
-// was heard, and proposes the end of those that were silent for too long, on the leader alone.
+// Session expiry. Every node keeps a session clock, and reports to the leader which sessions it has
+// heard from. Only the leader proposes to end sessions that were silent for too long.
 //
-// Only a leader whom a quorum followed lately lets the clock run: one that is cut off hears nothing of
-// the sessions that live elsewhere. Whoever begins to let it run gives everybody the full time.
+// The clock runs only on a leader that a quorum has followed recently, because a leader that is cut
+// off does not hear from the clients of other nodes. Whenever the clock starts to run, every
+// session gets its full timeout.
 //
 // The command that ends a silent session names the leader's ballot, and has no effect in an entry
-// of another ballot: a leader that was cut off may forward it later, without having heard clients.
+// of another ballot. Otherwise a leader that was cut off could forward it later, and end a live
+// session.
 #pragma once
 
 #include "edge/submission.h"
@@ -18,63 +20,66 @@
 struct session_keeper;
 
 struct session_keeper_settings {
-    uint64_t contact_ns;            // since a quorum followed, after which the clock stands still
+    uint64_t contact_ns;            // the clock stops after this long without a quorum
     const struct heard_time *heard; // borrowed
 };
 
 struct session_keeper_ports {
     void *context;
-    // Thread: the core loop's for all but `wake`, which any thread may call.
+    // Thread: the core loop's, except for `wake`, which any thread may call.
     void (*look)(void *context, struct paxos_status *status);
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
     void (*submit)(void *context, struct submission *submission);
     void (*barrier)(void *context, struct read_wait *read);
     // Makes the loop call session_keeper_turn soon.
     void (*wake)(void *context);
-    // A proposal to end a silent session was executed, and it ended. Thread: any. NULL: never mind.
+    // Reports that a proposal has ended a silent session. Thread: any. May be NULL.
     void (*expired)(void *context);
 };
 
-enum { SESSION_ENDS_MAX = 256 }; // proposals under way at once, so that others do not wait
+enum { SESSION_ENDS_MAX = 256 }; // most proposals in flight, so that other commands are not delayed
 
 struct session_keeper *session_keeper_new(const struct session_keeper_settings *settings,
                                           const struct session_keeper_ports *ports);
-// Requires that neither renewals nor submissions are under way. NULL is allowed.
+// Requires that no renewals or submissions are in flight. NULL is allowed.
 void session_keeper_free(struct session_keeper *keeper);
 
-// ---- Of the state: thread apply, or before the loop runs -----------------------------------------
+// ---- State changes. Thread: apply, or any before the loop runs ----------------------------------
 
-// Another state is the live one: its sessions take the place of all known. Errors: those of views.
+// Replaces all known sessions with those in the database. Errors: those of views.
 enum error session_keeper_load(struct session_keeper *keeper, struct live *live);
-// Sessions were opened, bound or closed (state_changed_sessions), and the live state shows it. Errors:
-// those of views.
+// Reloads the sessions that were opened, bound or closed (state_changed_sessions). The database
+// must already show the changes. Errors: those of views.
 enum error session_keeper_changed(struct session_keeper *keeper, struct live *live,
                                   const struct state *changed);
 
-// ---- Of clients: thread any ----------------------------------------------------------------------
+// ---- Calls for clients. Thread: any -------------------------------------------------------------
 
-// Something was heard of a session: it lives on, if the proof (SESSION_PROOF_BYTES) is its own. Best
-// effort. Returns whether the session is known here and the proof is right.
+// Restarts the timeout of a session, if `proof` (SESSION_PROOF_BYTES) matches it. Best effort.
+// Returns whether the session is known here and the proof is right.
 bool session_keeper_touch(struct session_keeper *keeper, uint64_t id, const uint8_t *proof);
-// Completes the wait with OK once the leader has taken note that wait->renew was heard of, and a barrier
-// that began after that has passed under the same leader: if the state has the session then, it has its
-// full time from the call on. Else NO_LEADER, DRAINING.
+// Renews the session wait->renew. Completes the wait with OK once the leader has recorded the
+// renewal, and a later read barrier has passed under the same leader. If the session still exists
+// then, it has its full timeout, counted from this call. Errors, through the wait: NO_LEADER,
+// DRAINING.
 void session_keeper_renew(struct session_keeper *keeper, struct read_wait *wait);
-// The node is about to end: nothing is proposed any more, renewals are answered.
+// Starts the shutdown: stops proposing, and answers renewals with DRAINING.
 void session_keeper_drain(struct session_keeper *keeper);
 // The node has left the cluster. Each tick answers all renewals with NO_LEADER, so that their
 // clients still have time to renew at another node.
 void session_keeper_retire(struct session_keeper *keeper);
 
-// ---- Of the core loop ----------------------------------------------------------------------------
+// ---- Calls from the core loop -------------------------------------------------------------------
 
-// Due after `wake`, a tick, a frame, and a change of the leader or of its state.
+// Processes renewals and changes of role. Call it after `wake`, a tick, a frame, or a change of the
+// leader or its state.
 void session_keeper_turn(struct session_keeper *keeper, uint64_t now_ns);
-// A few times a second: sends what was heard, asks again, gives up what has waited too long.
+// Sends touches to the leader, resends unanswered renewals, and fails those past their deadline.
+// Call it a few times a second.
 void session_keeper_tick(struct session_keeper *keeper, uint64_t now_ns);
-// A few times a second, when the frames that had come in by then were taken: lets the clock run by what has
-// passed of passed_ns (server/sessions/heard_time.h) since the last time.
+// Advances the clock by the growth of `passed_ns` (server/sessions/heard_time.h) since the last
+// call. Call it a few times a second, after processing the frames that had arrived by then.
 void session_keeper_advance(struct session_keeper *keeper, uint64_t passed_ns, uint64_t now_ns);
-// A frame of server/sessions/touch_frame.h. Malformed ones are dropped.
+// Processes a frame of server/sessions/touch_frame.h. Malformed frames are dropped.
 void session_keeper_receive(struct session_keeper *keeper, uint16_t from, const void *data,
                             size_t length);
