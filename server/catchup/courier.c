@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The lock is held for a moment only: the core loop must not wait for a file.
+// The lock is held only briefly, because the core loop must not wait for file I/O.
 #include "server/catchup/courier.h"
 
 #include <pthread.h>
@@ -13,13 +13,13 @@
 
 struct courier {
     struct errands *errands;
-    pthread_mutex_t lock; // what waits
+    pthread_mutex_t lock; // protects the queue and `stopping`
     pthread_cond_t wake;
     bool stopping;
     pthread_t thread;
 };
 
-// Waits for it; NULL: there is no more, and there will be none.
+// Waits for the next task. Returns NULL if the queue is empty and the thread must stop.
 static struct errand *next(struct courier *courier)
 {
     struct errand *errand;

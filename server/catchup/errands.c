@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The queue is short: what is dropped is asked for again.
+// The queue can be short, because dropped tasks are requested again.
 //
-// A peer that catches up takes processor time of the core loop, which sends, and of the disk. So what it is given
-// is paced: it still gains on a journal that grows, and the clients of this node hardly notice.
+// A peer that catches up costs disk time, and CPU time in the core loop, which sends the data. So
+// sending is paced: the peer still gains on a growing journal, and this node's clients hardly
+// notice.
 #include "server/catchup/errands.h"
 
 #include <stdlib.h>
@@ -14,23 +15,23 @@
 
 enum {
     WAITING_MAX = 64,
-    PACE_BYTES_PER_MS = 64 << 10, // about 64 MB/s, on top of twice what the journal grows by
-    GROWTH_MS = 500,              // over which that is measured
+    PACE_BYTES_PER_MS = 64 << 10, // about 64 MB/s, on top of twice the journal's growth rate
+    GROWTH_MS = 500,              // interval for measuring that rate
 };
 
 // How fast the journal grows.
 struct growth {
     uint64_t since_ns;
-    uint64_t bytes; // of the journal then
+    uint64_t bytes; // bytes appended up to `since_ns`
     uint64_t bytes_per_ms;
 };
 
 struct errands {
     struct fifo waiting;
     size_t count;
-    bool ticking;                      // a TICK waits
-    bool offered;                      // an offer of a checkpoint waits
-    uint16_t lagging[PAXOS_NODES_MAX]; // peers for whom a LAGGING waits; 0: free
+    bool ticking;                      // a TICK is queued
+    bool offered;                      // an offer of a checkpoint is queued
+    uint16_t lagging[PAXOS_NODES_MAX]; // peers with a queued LAGGING; 0: unused
     struct transfer *transfer;
     struct journal *journal;
     struct growth growth;
@@ -58,7 +59,7 @@ void errands_free(struct errands *errands)
     free(errands);
 }
 
-// Replaces the first `before` in the set by `after`. Returns whether there was one.
+// Replaces the first `before` in `lagging` with `after`. Returns whether it found one.
 static bool replace(struct errands *errands, uint16_t before, uint16_t after)
 {
     bool found = false;
@@ -76,7 +77,7 @@ static bool is_offer(const struct errand *errand, const uint8_t *frame)
     return errand->kind == ERRAND_RECEIVE && errand->length > 0 && frame[0] == FRAME_OFFER;
 }
 
-// Whether the same does not wait already; then it does.
+// Marks the task as queued. Returns false if an equivalent task is queued already.
 static bool claim(struct errands *errands, const struct errand *errand, const void *data)
 {
     bool waits = errands->ticking;
@@ -152,7 +153,7 @@ static void measure_growth(struct errands *errands, uint64_t now_ns)
     growth->since_ns = now_ns;
 }
 
-// As long as these bytes should take.
+// Returns how long to pause after sending `bytes`.
 static uint64_t rest_ns_for(const struct errands *errands, uint64_t bytes)
 {
     uint64_t bytes_per_ms = PACE_BYTES_PER_MS + 2 * errands->growth.bytes_per_ms;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The courier without its thread: what he is asked for, in which order he does it, and how long he rests behind it.
-// So the simulator runs it as well.
+// The logic of the catch-up thread: its queue of tasks, and the pause after each task. It contains
+// no thread, so the simulator can run it too.
 //
-// Sending is limited to about 64 MB/s plus twice the rate at which the journal grows. The peer
-// then catches up, and clients hardly notice. For full links see server/replication/pace.h.
+// Sending is limited to about 64 MB/s plus twice the rate at which the journal grows. The peer then
+// catches up, and clients hardly notice. For saturated links see server/replication/pace.h.
 #pragma once
 
 #include "base/fifo.h"
@@ -12,9 +12,9 @@
 struct errands;
 
 enum errand_kind {
-    ERRAND_LAGGING, // as transfer_lagging
-    ERRAND_RECEIVE, // as transfer_receive
-    ERRAND_TICK     // as transfer_tick
+    ERRAND_LAGGING, // calls transfer_lagging
+    ERRAND_RECEIVE, // calls transfer_receive
+    ERRAND_TICK     // calls transfer_tick
 };
 
 struct errand {
@@ -24,7 +24,7 @@ struct errand {
     paxos_slot from;      // LAGGING
     struct ballot ballot; // LAGGING
     paxos_slot executed;  // LAGGING, RECEIVE
-    size_t length;        // RECEIVE: of the frame
+    size_t length;        // RECEIVE: length of the frame in `data`
     uint8_t data[];
 };
 
@@ -32,19 +32,23 @@ struct errands *errands_new(const struct transfer_settings *settings,
                             const struct transfer_ports *ports);
 void errands_free(struct errands *errands);
 
-// ---- What waits. Whoever has threads guards these two with a lock --------------------------------
+// ---- The queue. With threads, the caller protects these two functions with a lock ---------------
 
-// Copies the errand and the bytes of its frame. Returns false when it is dropped: when too many wait, and while the same
-// waits already: LAGGING for the same peer, TICK, or an offer of a checkpoint, from whomever. Each answer makes a peer
-// ask again, so every repeated question would start another circle; ticks go on while a disk is slow; and what was asked
-// for would come too late behind what everybody offers. What is dropped is asked for again.
+// Queues a copy of the task and its frame. Returns false and drops it if the queue is full or an
+// equivalent task is queued. A dropped task is requested again later. Duplicates are dropped for
+// these reasons:
+// - LAGGING for the same peer: each reply makes the peer ask again, so each duplicate would start
+//   another cycle of requests.
+// - TICK: ticks keep arriving while the disk is slow.
+// - An offer of a checkpoint, from any peer: requested ranges would arrive too late if they were
+//   queued after many offers.
 bool errands_add(struct errands *errands, const struct errand *errand, const void *data);
-// The one that has waited for longest, for errands_run; NULL: none does.
+// Removes and returns the oldest task, for errands_run. Returns NULL if the queue is empty.
 struct errand *errands_next(struct errands *errands);
 
-// ---- Doing it. One at a time ---------------------------------------------------------------------
+// ---- Running tasks, one at a time ---------------------------------------------------------------
 
-// Frees the errand. *rest_ns gets the time for which nothing else should be done. Errors: those that this node cannot
-// survive.
+// Runs and frees the task. Sets `*rest_ns` to the time to pause before the next one. Errors: only
+// fatal ones.
 enum error errands_run(struct errands *errands, struct errand *errand, uint64_t now_ns,
                        uint64_t *rest_ns);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tree may take half of what its disk has above the reserve. The other half is for the journal, which grows
-// until a later checkpoint succeeds. That one begins with the pages that this one has left free in the tree.
+// The database may take half of its disk's free space above the reserve. The other half is for the
+// journal, which grows until a later checkpoint succeeds. That checkpoint starts with the database
+// pages that this one has left free.
 #include "server/catchup/growth.h"
 
 struct growth growth_begin(const struct growth_start *start)
@@ -9,7 +10,8 @@ struct growth growth_begin(const struct growth_start *start)
                             .disk_bytes = start->disk_bytes / 2,
                             .least_bytes = start->reserve_bytes};
 
-    // Writes of other nodes still come. The tree must not fill up, because that ends the process.
+    // Writes from other nodes still arrive. The database must not fill up, because that ends the
+    // process.
     if (start->is_last_resort) {
         growth.disk_bytes = UINT64_MAX;
         growth.least_bytes = start->reserve_bytes / 2;
@@ -18,7 +20,7 @@ struct growth growth_begin(const struct growth_start *start)
     return growth;
 }
 
-// Whether the tree has too little room, and enough as soon as the view closes.
+// Returns whether the database is short of space, but would have enough if the view were closed.
 static bool is_strangled(const struct growth *growth, const struct state_room *room)
 {
     return room->free_bytes < growth->least_bytes &&
@@ -27,7 +29,7 @@ static bool is_strangled(const struct growth *growth, const struct state_room *r
 
 enum growth_advice growth_look(const struct growth *growth, const struct state_room *room)
 {
-    // A tree that was received from another node may be smaller.
+    // A database that was installed from another node may be smaller.
     uint64_t grown =
         room->used_bytes > growth->used_bytes ? room->used_bytes - growth->used_bytes : 0;
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The directories are used in turn, so that readers finish with an old tree in peace.
+// The directories are used in rotation, so that readers can finish with an old database.
 #include "server/catchup/installer.h"
 
 #include <stdlib.h>
@@ -64,8 +64,8 @@ enum error installer_room(const struct installer *installer, uint64_t *bytes)
     return ERROR_OK;
 }
 
-// The others may still be read: by a request for a moment, one of them by a checkpoint that is being
-// written for longer.
+// Opens a database in one of the other directories, and retries while they are locked. They may
+// still have readers: requests briefly, and in one of them a checkpoint writer for longer.
 static enum error open_other(const struct installer *installer, unsigned *place,
                              struct state **state, struct failure *failure)
 {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The journal is kept back to the older of two checkpoints, so that damage to the newest one loses
-// nothing. While space is short, one checkpoint that was just verified must do. The reserve holds
-// what will be needed to get out of a full disk: the missing spare segments and the next checkpoint.
+// nothing. While space is short, only the newest is kept, after it has been verified. The reserve
+// covers what is needed to recover from a full disk: the missing spare segments and the next
+// checkpoint.
 #include "server/catchup/keeper.h"
 
 #include <errno.h>
@@ -24,52 +25,53 @@
 
 enum {
     CHECK_MS = 200,
-    CHECK_NEAR_MS =
-        10, // when a burst of writes could fill what is left within CHECK_MS, and while the tree
-            // cannot use its free pages
-    NEAR_RESERVES = 8,       // that is: when less than so many reserves are left
-    NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that the disk had no room for
+    // Used if a burst of writes could fill the remaining space within CHECK_MS, and while the
+    // database cannot reuse its free pages.
+    CHECK_NEAR_MS = 10,
+    NEAR_RESERVES = 8,       // space is "near" with fewer reserves left than this
+    NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that did not fit on the disk
     GIVEN_UP_PAUSE_MS = 1000,
-    // A start loads this many bytes of a checkpoint in the time that it executes one change.
+    // Recovery loads this many bytes of a checkpoint in the time that it takes to execute one
+    // change.
     CHANGE_BYTES = 1024,
-    OVERDUE_TIMES = 4, // the journal without a checkpoint, beside that which makes one due
+    OVERDUE_TIMES = 4, // a checkpoint is overdue at this multiple of journal_limit
     LOAN_MAX_S = 3600,
     WRITE_BACK_S = 40,      // by default, Linux writes a changed page back within 35 s
-    RELIEF_BYTES = 1 << 20, // less is not worth a checkpoint
+    RELIEF_BYTES = 1 << 20, // freeing less is not worth losing the older checkpoint
 };
 
 struct keeper {
     struct keeper_settings settings;
     struct keeper_ports ports;
-    struct checkpoint_info installed; // by another thread, to be taken over; under the lock
-    pthread_mutex_t files;            // held while checkpoints are removed, which takes its time
-    pthread_mutex_t kept;             // for a moment; taken behind `files`
-    struct retention retention; // under that lock, but for the own ones, which are the thread's
-    atomic_uint_fast64_t newest_slot;  // for other threads
-    bool full;                         // the disk
-    bool journal_full;                 // that of the journal, which may be one of its own
-    bool cramped;                      // the live tree
-    bool near;                         // not full yet, but close to it
-    uint64_t available;                // free bytes of the disk at the last check
-    uint64_t journal_available;        // likewise
-    uint64_t checked_ns;               // time of the last check
-    uint64_t no_room_ns;               // until then no checkpoint is tried
-    atomic_uint_fast64_t renewed;      // as keeper_renew says; 0: nothing
-    atomic_bool damaged;               // something was
-    atomic_uint_fast64_t disk_reserve; // at the last check
+    struct checkpoint_info installed; // handed over by another thread; under `lock`
+    pthread_mutex_t files;            // held while checkpoints are removed, which is slow
+    pthread_mutex_t kept;             // held briefly; taken after `files`
+    struct retention retention;       // under `kept`, but `newest` and `older` belong to the thread
+    atomic_uint_fast64_t newest_slot; // for other threads
+    bool full;                        // the disk is nearly full
+    bool journal_full;                // so is the journal's disk, which may be a separate one
+    bool cramped;                     // the database is nearly full
+    bool near;                        // not full yet, but close to it
+    uint64_t available;               // free bytes of the disk at the last check
+    uint64_t journal_available;       // the same for the journal's disk
+    uint64_t checked_ns;              // time of the last check
+    uint64_t no_room_ns;              // no checkpoint is tried before this time
+    atomic_uint_fast64_t renewed;     // slot passed to keeper_renew; 0: none
+    atomic_bool damaged;              // a damaged file was found
+    atomic_uint_fast64_t disk_reserve; // as of the last check
     uint64_t disk_spare;               // free bytes of the disk above its reserve
     uint64_t period_ns;                // start of this period of WRITE_BACK_S; 0: none yet
-    uint64_t period_bytes;             // size of the database then
+    uint64_t period_bytes;             // size of the database at that time
     uint64_t counted_bytes;            // its size one period earlier
-    uint64_t live_reserve;             // that of the live tree
+    uint64_t live_reserve;             // reserve of the database
     struct checkpoint_pace pace;       // of the checkpoint that is being written
-    struct growth growth;              // of the live tree meanwhile
-    bool is_reading;                   // its view is open
-    bool given_up;                     // the last one, because the tree grew too much
-    struct loan *lent;                 // NULL: none
+    struct growth growth;              // of the database during that checkpoint
+    bool is_reading;                   // that checkpoint's view is open
+    bool given_up;     // the last one was cancelled because the database grew too much
+    struct loan *lent; // the file open for downloads; NULL: none
     uint64_t lent_until_ns;
-    struct fifo borrowers;   // struct loan_wait; under the lock
-    struct fifo patient;     // borrowers that wait for the end of another loan
+    struct fifo borrowers;   // struct loan_wait; under `lock`
+    struct fifo patient;     // requests that wait for another download to end
     atomic_bool has_lagging; // see keeper_note_lagging
     atomic_bool draining;
     pthread_t thread;
@@ -78,10 +80,11 @@ struct keeper {
     atomic_bool stopping;
 };
 
-// Removes what the two checkpoints make superfluous.
+// Removes the checkpoints and journal segments that the two newest checkpoints make unnecessary.
 //
-// The core asks for a checkpoint while files are being removed: its loop must not wait for that, since a node that
-// says nothing meanwhile is taken for dead. It finds the one that was kept before this began, and that one stays.
+// The core loop may call keeper_ask during the removal. It must not wait, because peers consider a
+// silent node dead. It sees the checkpoint that was protected before the removal began, and that
+// one stays.
 static void trim(struct keeper *keeper)
 {
     paxos_slot slots[RETAINED_MAX];
@@ -115,7 +118,7 @@ static struct state_position read_position(struct keeper *keeper)
     return position;
 }
 
-// The size of a checkpoint of the state as it is now.
+// Estimates the size of a checkpoint of the current state.
 static uint64_t estimate_checkpoint(struct keeper *keeper)
 {
     uint64_t bytes = read_position(keeper).data_bytes;
@@ -123,7 +126,8 @@ static uint64_t estimate_checkpoint(struct keeper *keeper)
     return bytes + bytes / 8;
 }
 
-// What is kept only in case the newest checkpoint is damaged: the older one, and the journal between them.
+// Returns the bytes that are kept only in case the newest checkpoint is damaged: the older one, and
+// the journal between the two.
 static uint64_t superfluous_bytes(struct keeper *keeper)
 {
     paxos_slot slot = keeper_newest(keeper);
@@ -137,16 +141,17 @@ static uint64_t superfluous_bytes(struct keeper *keeper)
            journal_bytes_since(keeper->ports.journal, slot);
 }
 
-// Bytes of the journal after the newest checkpoint. With more, the next one is always due.
+// Returns the journal size after the newest checkpoint above which the next one is always due.
 static uint64_t journal_limit(const struct keeper *keeper)
 {
     return larger(keeper->settings.checkpoint_journal_bytes, keeper->retention.newest.bytes);
 }
 
-// Many small changes make a start slow long before the journal is as large as the checkpoint. A zxid stands for a
-// transaction, and an id for each znode that it creates. The position has no count of other operations.
+// Many small changes make startup slow long before the journal is as large as the checkpoint. Zxids
+// count transactions, and ids count created znodes. The position has no count of other operations.
 //
-// A member that downloads a checkpoint needs the journal after it, and two newer checkpoints would remove that.
+// Returns false while a member catches up: it needs the journal after the checkpoint that it
+// downloads, and two newer checkpoints would remove that.
 static bool slows_a_start(struct keeper *keeper)
 {
     const struct checkpoint_info *newest = &keeper->retention.newest;
@@ -173,7 +178,7 @@ static bool checkpoint_due(struct keeper *keeper)
            (since > keeper->settings.checkpoint_journal_bytes && slows_a_start(keeper));
 }
 
-// Gives up the older checkpoint and the journal before the newest one, if that frees much.
+// Removes the older checkpoint and the journal before the newest one, if that frees enough.
 static void relieve(struct keeper *keeper)
 {
     paxos_slot slot = keeper_newest(keeper);
@@ -201,8 +206,8 @@ static uint64_t missing_spares(struct keeper *keeper)
     return statistics.spares < JOURNAL_SPARES ? JOURNAL_SPARES - statistics.spares : 0;
 }
 
-// The room of the live tree runs out on its own where it lies on another file system, or where its
-// address space is used up.
+// The database can run out of space before the disk does: if it is on another file system, or
+// reaches --map-size.
 static void check_live(struct keeper *keeper)
 {
     struct state_room room;
@@ -245,7 +250,7 @@ static uint64_t uncounted_bytes(struct keeper *keeper)
     return larger(room.used_bytes, keeper->counted_bytes) - keeper->counted_bytes;
 }
 
-// `written`: how much of the next checkpoint lies on the disk already.
+// `written`: the bytes of the next checkpoint that are on the disk already.
 static void check_disk(struct keeper *keeper, uint64_t written)
 {
     struct disk *disk = keeper->ports.disk;
@@ -258,7 +263,7 @@ static void check_disk(struct keeper *keeper, uint64_t written)
         fatal_exit("the free space could not be read", ERROR_IO);
     uint64_t uncounted = uncounted_bytes(keeper);
     keeper->available = larger(keeper->available, uncounted) - uncounted;
-    atomic_store(&keeper->disk_reserve, reserve + uncounted); // for callers that ask the disk
+    atomic_store(&keeper->disk_reserve, reserve + uncounted); // for keeper_has_room
     keeper->disk_spare = keeper->available > reserve ? keeper->available - reserve : 0;
     bool full = keeper->available < (keeper->full ? reserve + reserve / 16 : reserve);
     if (full != keeper->full)
@@ -271,8 +276,8 @@ static void check_disk(struct keeper *keeper, uint64_t written)
         keeper->near |= !full;
 }
 
-// On a disk of its own the journal needs room for the segments that are written while a checkpoint is, and
-// spares are such room. On the disk of the rest this is less than the reserve.
+// On a separate disk, the journal needs space for the segments that fill up during a checkpoint;
+// spare segments count as such space. On a shared disk this is less than the reserve.
 static void check_journal(struct keeper *keeper)
 {
     struct disk *disk = keeper->ports.disk;
@@ -313,8 +318,8 @@ static void check_space(struct keeper *keeper, uint64_t written)
 
 static void make_spares(struct keeper *keeper)
 {
-    // A full disk needs its room for the checkpoint that frees more; the journal makes a segment itself when
-    // it has none.
+    // A full disk needs its space for the checkpoint that will free more. Without spares, the
+    // journal creates a segment itself.
     if (missing_spares(keeper) == 0 || keeper->full ||
         keeper->journal_available < JOURNAL_SEGMENT_BYTES)
         return;
@@ -323,13 +328,14 @@ static void make_spares(struct keeper *keeper)
         fatal_exit("a journal segment could not be made", error);
 }
 
-// Writes are refused until there is a checkpoint, or will be: the journal has no room to grow as much again.
+// Returns whether writes are refused until the next checkpoint, or soon will be because the journal
+// has no space to grow by another journal_limit.
 static bool is_short_of_room(const struct keeper *keeper)
 {
     return refuses_writes(keeper) || keeper->disk_spare / 2 < journal_limit(keeper);
 }
 
-// After some attempts that were given up, the journal would grow for ever.
+// Without this limit, the journal would grow for ever if checkpoints kept being cancelled.
 static bool is_overdue(const struct keeper *keeper)
 {
     return journal_bytes_since(keeper->ports.journal, keeper->retention.newest.position.applied) /
@@ -352,7 +358,7 @@ static void begin_growth(struct keeper *keeper)
     keeper->given_up = false;
 }
 
-// Whether the view of the checkpoint can stay open.
+// Returns whether the checkpoint's view can stay open.
 static bool check_growth(struct keeper *keeper)
 {
     struct state_room room;
@@ -365,8 +371,8 @@ static bool check_growth(struct keeper *keeper)
     return !keeper->given_up;
 }
 
-// A checkpoint can take minutes, and writes go on meanwhile: the space is watched as before. A checkpoint that
-// takes the room of writes is given up before they are refused.
+// A checkpoint can take minutes while writes continue, so the space checks must continue too. A
+// checkpoint that takes space from writes is cancelled before they are refused.
 static bool pace_checkpoint(void *context, uint64_t bytes)
 {
     struct keeper *keeper = context;
@@ -407,7 +413,7 @@ static void take_installed(struct keeper *keeper)
     trim(keeper);
 }
 
-// The view is open for as long as rows are copied, and no longer.
+// The view is open only while rows are copied.
 static enum error copy_state(struct keeper *keeper, struct checkpoint_draft **draft)
 {
     struct live_view live;
@@ -417,7 +423,7 @@ static enum error copy_state(struct keeper *keeper, struct checkpoint_draft **dr
     if (live_acquire(keeper->ports.live, &live) != ERROR_OK)
         fatal_exit("the live state could not be read", ERROR_IO);
     keeper->is_reading = true;
-    enum error error = ERROR_DRAINING; // nothing was executed: later
+    enum error error = ERROR_DRAINING; // if nothing is executed yet, try later
     if (view_position(live.view)->applied > 0)
         error = checkpoint_draft(keeper->ports.disk, &keeper->ports.identity, live.view,
                                  &keeper->pace, draft);
@@ -432,7 +438,7 @@ static void pause_checkpoints(struct keeper *keeper, unsigned pause_ms, const ch
     keeper->no_room_ns = clock_monotonic_ns() + pause_ms * 1000000ull;
 }
 
-// Returns whether the newest checkpoint is one that was written or received just now.
+// Returns whether a checkpoint was written, or a newer one was installed in the meantime.
 static bool write_checkpoint(struct keeper *keeper)
 {
     struct checkpoint_draft *draft;
@@ -452,7 +458,7 @@ static bool write_checkpoint(struct keeper *keeper)
     if (error != ERROR_OK)
         fatal_exit("a checkpoint could not be written", error);
     if (info.position.applied < keeper_newest(keeper))
-        return true; // another node's was installed meanwhile
+        return true; // a received checkpoint was installed in the meantime
     if (info.position.applied > keeper_newest(keeper))
         retention_written(&keeper->retention, &info);
     tell_newest(keeper);
@@ -468,7 +474,8 @@ static bool write_checkpoint(struct keeper *keeper)
 
 // ---- Damage ------------------------------------------------------------------------------------
 
-// A file can go bad after it was written, and those who receive it cannot repair it.
+// Verifies the newest checkpoint. A file can be damaged after it was written, and its receivers
+// cannot repair it.
 static enum error look_at_newest(struct keeper *keeper)
 {
     struct failure failure = {{0}};
@@ -493,10 +500,10 @@ static void renew(struct keeper *keeper)
     paxos_slot none = 0;
     if ((slot > keeper_newest(keeper) || (slot > 0 && look_at_newest(keeper) == ERROR_CORRUPT)) &&
         !write_checkpoint(keeper))
-        atomic_compare_exchange_strong(&keeper->renewed, &none, slot); // and once more later
+        atomic_compare_exchange_strong(&keeper->renewed, &none, slot); // retry later
 }
 
-// The margin is for others that ask at the same time.
+// The margin is for other callers that ask at the same time.
 bool keeper_has_room(const struct keeper *keeper, uint64_t bytes)
 {
     struct disk *disk = keeper->ports.disk;
@@ -513,12 +520,12 @@ bool keeper_has_seen_damage(const struct keeper *keeper)
 
 void keeper_renew(struct keeper *keeper, paxos_slot slot)
 {
-    if (slot > keeper_newest(keeper)) // what stood for it before is damaged
+    if (slot > keeper_newest(keeper)) // the file that held this slot is damaged
         atomic_store(&keeper->damaged, true);
     atomic_store(&keeper->renewed, slot);
 }
 
-// ---- Loans -------------------------------------------------------------------------------------
+// ---- Downloads ---------------------------------------------------------------------------------
 
 static void call_back(struct keeper *keeper)
 {
@@ -528,7 +535,8 @@ static void call_back(struct keeper *keeper)
     keeper->lent = NULL;
 }
 
-// A file that is held open takes its room, whether it has a name or not; the newest one takes it anyway.
+// Returns whether the download takes extra space. An open file keeps its space even if it is
+// unlinked; the newest checkpoint is kept anyway.
 static bool takes_room(struct keeper *keeper, const struct loan *loan)
 {
     return loan_file(loan)->slot < keeper_newest(keeper);
@@ -549,7 +557,8 @@ static bool is_wanted(const struct loan_wait *wait, const struct loan *loan)
     return file->slot >= wait->applied || file->tag == wait->tag;
 }
 
-// NULL: the newest checkpoint is not what is wanted.
+// Sets `*loan` to NULL if there is no checkpoint, or the newest one is too old for `wait` or
+// damaged.
 static enum error open_newest(struct keeper *keeper, const struct loan_wait *wait,
                               struct loan **loan)
 {
@@ -568,7 +577,7 @@ static enum error open_newest(struct keeper *keeper, const struct loan_wait *wai
     return error == ERROR_CORRUPT ? ERROR_OK : error;
 }
 
-// The newest checkpoint, or one that is written now.
+// Opens the newest checkpoint for a download, writing a new one first if necessary.
 static enum error lend_newest(struct keeper *keeper, const struct loan_wait *wait)
 {
     struct loan *loan;
@@ -693,8 +702,8 @@ struct keeper *keeper_start(const struct keeper_settings *settings,
     return keeper;
 }
 
-// Waits for a removal that is under way, which does not know of the slot yet: whoever finds the file afterwards
-// has it for good.
+// Waits for any removal in progress, which does not know of `slot` yet. If the caller finds the
+// file afterwards, it will not be removed.
 void keeper_keep(struct keeper *keeper, paxos_slot slot)
 {
     pthread_mutex_lock(&keeper->files);

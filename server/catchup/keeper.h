@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bulk thread: keeps spare journal segments ready, writes checkpoints when they are due, trims
-// the journal behind them, and watches the room of the disk and of the live tree. Nothing urgent waits for it.
+// The storage maintenance thread (named "bulk"): keeps spare journal segments ready, writes
+// checkpoints when they are due, trims the journal before them, and watches the free space of the
+// disk and the database. Nothing urgent waits for it.
 #pragma once
 
 #include "base/metrics.h"
@@ -12,13 +13,14 @@
 struct keeper;
 
 struct keeper_settings {
-    uint64_t checkpoint_journal_bytes; // journal since the last checkpoint that makes one due
-    uint64_t checkpoint_changes;       // fewer changes never bring a checkpoint forward
-    uint64_t disk_reserve_bytes;       // free space that is never used, beside what is known to be
-                                       // needed; for the live tree at most a quarter of its room
-    bool tree_on_disk;                 // the live tree lies on the file system of the checkpoints
-    // Nothing has verified the live tree or the newest checkpoint. Another checkpoint is written soon,
-    // which checks the rows.
+    uint64_t checkpoint_journal_bytes; // journal growth that makes a checkpoint due
+    uint64_t checkpoint_changes;       // fewer changes never cause an early checkpoint
+    // Space to keep free, in addition to what is known to be needed. For the database, at most a
+    // quarter of its total space.
+    uint64_t disk_reserve_bytes;
+    bool tree_on_disk; // the database and the checkpoints share a file system
+    // Neither the database nor the newest checkpoint has been verified. Another checkpoint is
+    // written soon, which checks the rows.
     bool unverified;
 };
 
@@ -27,45 +29,51 @@ struct keeper_ports {
     struct identity identity;
     struct journal *journal;
     struct live *live;
-    struct summary *checkpoint_us; // gets the duration of each one that is written; may be NULL
+    struct summary *checkpoint_us; // receives the duration of each checkpoint; may be NULL
     void *context;
-    // Called at every check.
+    // Called after every check of the free space. `full`: writes must be refused.
     void (*room)(void *context, bool full, uint64_t disk_free_bytes);
 };
 
 enum { JOURNAL_SPARES = 2 };
 
-// newest: the checkpoint that recovery loaded, slot 0 if none; older: the one before it.
+// Starts the thread. `newest`: the checkpoint that recovery loaded, with slot 0 if there is none.
+// `older`: the slot of the one before it.
 struct keeper *keeper_start(const struct keeper_settings *settings,
                             const struct keeper_ports *ports, const struct checkpoint_info *newest,
                             paxos_slot older);
-// A checkpoint of another node has been received: it is not removed from now on, until a later one is
-// kept or both own ones are later. Waits for files that are being removed. Thread: any but the core loop.
+// Protects a checkpoint received from another node against removal, until a later one is protected
+// or both of this node's own are later. Waits for any removal in progress. Thread: any except the
+// core loop.
 void keeper_keep(struct keeper *keeper, paxos_slot slot);
-// The core is about to be asked to go on from a checkpoint that was received. Returns whether it is still the
-// one that is kept; then keeper_answer must follow. One that the core goes on from is not removed before
-// keeper_installed, whatever is received meanwhile. Neither waits for a file. Thread: any, the same for both.
+// Call keeper_ask before asking the core to install a received checkpoint. It returns whether that
+// checkpoint is still the protected one; if so, keeper_answer must follow. A checkpoint that the
+// core accepts is not removed before keeper_installed, even if others arrive. Neither function
+// waits for file I/O. Thread: any, the same for both.
 bool keeper_ask(struct keeper *keeper, paxos_slot slot);
 void keeper_answer(struct keeper *keeper, bool accepted);
-// A checkpoint of another node took the place of the state: older ones and the journal before it are of no
-// use any more. Thread: any.
+// Reports that a received checkpoint has replaced the state, so older checkpoints and the journal
+// before it can be removed. Thread: any.
 void keeper_installed(struct keeper *keeper, const struct checkpoint_info *info);
-// Whether another member is catching up from this node. No checkpoint is brought forward then. Thread: any.
+// Sets whether another member is catching up from this node. While it is, no checkpoint is written
+// early. Thread: any.
 void keeper_note_lagging(struct keeper *keeper, bool has_lagging);
-// Slot of the newest checkpoint; 0: none. Thread: any.
+// Returns the slot of the newest checkpoint, or 0 if there is none. Thread: any.
 paxos_slot keeper_newest(struct keeper *keeper);
-// Something is damaged that a checkpoint stands for: the newest one is looked at, and another one written unless it is
-// whole and holds the slot. Thread: any.
+// Reports damage that a checkpoint at `slot` or later would cover. The thread writes a new
+// checkpoint unless the newest one covers `slot` and verifies. Thread: any.
 void keeper_renew(struct keeper *keeper, paxos_slot slot);
-// Whether a file of this disk has turned out to be damaged. Thread: any.
+// Returns whether a damaged file was found on this disk. Thread: any.
 bool keeper_has_seen_damage(const struct keeper *keeper);
-// Whether so many bytes can be written to the data directory now, well above its reserve. Thread: any.
+// Returns whether `bytes` fit into the data directory with a good margin above its reserve. Thread:
+// any.
 bool keeper_has_room(const struct keeper *keeper, uint64_t bytes);
-// Lends a checkpoint that is as new as the wait says, and writes one if there is none. One file at most is lent
-// at a time. It is called back when the disk is full and there is a newer one, or after an hour. Takes the wait
-// until it is completed. Thread: any.
+// Opens a checkpoint for a download, and first writes one if none is as new as `wait` requires. At
+// most one file is open for downloads at a time. It is revoked after an hour, or when the disk is
+// full and a newer checkpoint exists. Owns `wait` until it is completed. Thread: any.
 void keeper_lend(struct keeper *keeper, struct loan_wait *wait);
-// Gives up a checkpoint that is being written and lends nothing any more: who waits is told DRAINING. Thread: any.
+// Cancels a checkpoint in progress and starts no more downloads: waiting requests get DRAINING.
+// Thread: any.
 void keeper_drain(struct keeper *keeper);
-// Ends the thread and frees. NULL is allowed.
+// Stops the thread and frees everything. NULL is allowed.
 void keeper_stop(struct keeper *keeper);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The journal's records go through the core, which says what may be executed; that is executed here
-// in large transactions.
+// The journal's records are replayed through the core, which says which entries may be executed.
+// This file executes them in large transactions.
 #include "server/catchup/recovery.h"
 
 #include <inttypes.h>
@@ -23,8 +23,8 @@ struct replay {
     struct state *state;
     const struct checkpoint_info *checkpoint;
     bool writing;         // a transaction is open
-    bool executed;        // something behind the checkpoint was
-    uint64_t value_bytes; // executed in it
+    bool executed;        // an entry after the checkpoint was executed
+    uint64_t value_bytes; // bytes of values in the open transaction
 };
 
 static enum error replay_start(void *context, const struct paxos_scalars *scalars,
@@ -38,7 +38,7 @@ static enum error replay_start(void *context, const struct paxos_scalars *scalar
                                       .wall_ms = state->wall_ms,
                                       .members = state->members};
 
-    // Behind damage it is called again, before anything was executed.
+    // This is called again after damage is skipped, before anything was executed.
     paxos_free(*replay->paxos);
     *replay->paxos = paxos_new(replay->config);
     return paxos_recover_start(*replay->paxos, scalars, &position, failure);
@@ -51,7 +51,8 @@ static bool is_covered(void *context, paxos_slot slot)
     return slot <= replay->checkpoint->position.applied && !replay->executed;
 }
 
-// Said before anything of it is executed: what is not decided yet would be met in the middle of the work.
+// Checks the format of each entry as it is read. Otherwise an undecided entry in an unknown format
+// would be found only later, while the node runs.
 static enum error check_version(const struct entry *entry, struct failure *failure)
 {
     struct reader parts;
@@ -77,7 +78,7 @@ static enum error replay_record(void *context, const struct paxos_record *record
     return error != ERROR_OK ? error : paxos_recover_record(*replay->paxos, record, failure);
 }
 
-// The title of DISK_FULL is meant for clients of a node that runs.
+// The title of DISK_FULL is written for clients of a running node, so use another text.
 static const char *reason_of(enum error error)
 {
     return error == ERROR_DISK_FULL
@@ -140,7 +141,8 @@ static enum error execute_decided(struct replay *replay, paxos_slot decided,
     return error;
 }
 
-// What is settled is executed before more is taken in, as it was when the group was made.
+// Executes the settled entries before reading the group, in the same order as when the group was
+// written.
 static enum error replay_group_begin(void *context, paxos_slot settled, struct failure *failure)
 {
     struct replay *replay = context;
@@ -155,8 +157,8 @@ static enum error replay_group_end(void *context, paxos_slot decided, struct fai
     return execute_decided(context, decided, failure);
 }
 
-// Loads the newest checkpoint below `below` that is whole. When none is, the journal must reach back to
-// slot 1, which paxos_recover_start checks.
+// Loads the newest intact checkpoint with a slot below `below`. If there is none, the journal must
+// reach back to slot 1, which paxos_recover_start checks.
 static enum error load_checkpoint(struct disk *disk, struct identity *identity, paxos_slot below,
                                   struct state *state, struct recovery_result *result,
                                   struct failure *failure)
@@ -191,7 +193,7 @@ static enum error load_checkpoint(struct disk *disk, struct identity *identity, 
                              : failure_set(failure, error, "the live tree could not be emptied");
 }
 
-// As if the journal began and ended with the checkpoint.
+// Recovers from the checkpoint alone, as if the journal were empty.
 static enum error go_without_journal(struct replay *replay, struct failure *failure)
 {
     const struct state_position *position = &replay->checkpoint->position;
@@ -266,10 +268,10 @@ static enum error try_below(struct disk *disk, struct identity *identity,
     return error;
 }
 
-// A checkpoint of another node becomes durable before the journal knows of it. If this process died in
-// between, the journal ends before it, or holds something undecided in its place: then the start goes on
-// from what there was before, which may be another such checkpoint. A journal that knows of it leads nowhere
-// without it, so what is wrong is what was found with it.
+// A received checkpoint becomes durable before the journal records it. If the process died in
+// between, the journal ends before the checkpoint, or has an undecided entry at its slot. Recovery
+// then uses the previous checkpoint, which may be a received one too. If the journal does record
+// the checkpoint, recovery without it fails as well, and the first error is the one to report.
 static enum error try_without_received(struct disk *disk, struct identity *identity,
                                        const struct recovery_settings *settings,
                                        struct state *state, struct recovery_result *result,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keeper removes files, and locks: here are only the rules, which the simulator follows as well.
+// Only the rules are here, so that the simulator can use them too. keeper.c does the locking and
+// removes the files.
 #include "server/catchup/retention.h"
 
 #include "base/assert.h"
@@ -20,7 +21,7 @@ bool retention_ask(struct retention *retention, paxos_slot slot)
 {
     bool there = retention->received == slot;
 
-    ASSERT(retention->asked == 0); // the answer to the last question has come
+    ASSERT(retention->asked == 0); // the previous call has had its retention_answer
     retention->asked = there ? slot : 0;
     return there;
 }
@@ -35,26 +36,26 @@ void retention_answer(struct retention *retention, bool accepted)
     retention->asked = 0;
 }
 
-// The journal has a gap before an installed checkpoint, so nothing older can be started from.
+// The journal has a gap before an installed checkpoint, so no older checkpoint is usable.
 void retention_installed(struct retention *retention, const struct checkpoint_info *info)
 {
     paxos_slot slot = info->position.applied;
 
     if (retention->accepted <= slot)
-        retention->accepted = 0; // else the core goes on from a later one already
+        retention->accepted = 0; // otherwise the core has accepted a later one
     retention->before = 0;
     if (slot > retention->newest.position.applied)
         retention->newest = *info;
     if (slot > retention->older)
-        retention->older = slot; // an own one may have been written behind it meanwhile
+        retention->older = slot; // this node may have written a later one since
 }
 
 void retention_slots(struct retention *retention, paxos_slot slots[RETAINED_MAX])
 {
-    ASSERT(retention->newest.position.applied > 0); // else nothing would be left
+    ASSERT(retention->newest.position.applied > 0); // otherwise all checkpoints would be removed
     ASSERT(retention->older <= retention->newest.position.applied);
     if (retention->received < retention->older)
-        retention->received = 0; // the core has executed more than that holds
+        retention->received = 0; // the node has executed past it
     slots[0] = retention->newest.position.applied;
     slots[1] = retention->older;
     slots[2] = retention->received;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which checkpoints must not go: two that this node can start from, and those of another node that its core goes
-// on from or may be asked to.
+// Tracks which checkpoints must be kept: two that this node can start from, and received ones that
+// the core is installing or may be asked to install.
 #pragma once
 
 #include "storage/durable/checkpoint.h"
@@ -9,21 +9,21 @@ enum { RETAINED_MAX = 6 };
 
 struct retention {
     struct checkpoint_info newest; // slot 0: none
-    paxos_slot older;              // the one before it; the journal is needed from there
-    paxos_slot received;           // from another node
-    paxos_slot asked;              // one that the core is asked to go on from
-    paxos_slot accepted;           // one that it goes on from, until it is installed
-    paxos_slot before; // accepted before that: needed until the journal names the later one
+    paxos_slot older;              // the one before `newest`; the journal is needed from here
+    paxos_slot received;           // the last one received from another node
+    paxos_slot asked;              // the core is being asked to install this one
+    paxos_slot accepted;           // the core has accepted this one; kept until it is installed
+    paxos_slot before; // the previous `accepted`; needed until the journal names the later one
 };
 
-// This node has written one, later than the newest.
+// Records a checkpoint that this node has written. It must be later than `newest`.
 void retention_written(struct retention *retention, const struct checkpoint_info *info);
-// One of another node is complete: see keeper_keep.
+// Records a completely received checkpoint. See keeper_keep.
 void retention_received(struct retention *retention, paxos_slot slot);
 // See keeper_ask and keeper_answer.
 bool retention_ask(struct retention *retention, paxos_slot slot);
 void retention_answer(struct retention *retention, bool accepted);
-// One of another node took the place of the state.
+// Records that a received checkpoint has replaced the state.
 void retention_installed(struct retention *retention, const struct checkpoint_info *info);
-// The slots of those that must stay; 0 is none.
+// Lists the slots of the checkpoints to keep. Unused elements are 0.
 void retention_slots(struct retention *retention, paxos_slot slots[RETAINED_MAX]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkpoint is named by slot and tag in every frame, so what is left of an earlier transfer, of a
-// restarted peer or of another one is told apart and ignored.
+// Every frame names its checkpoint by slot and tag. So stale frames from an earlier transfer, a
+// restarted peer or another peer are recognised and ignored.
 #include "server/catchup/transfer.h"
 
 #include <inttypes.h>
@@ -13,25 +13,27 @@
 
 enum {
     PEERS_MAX = PAXOS_VOTERS_MAX + PAXOS_LEARNERS_MAX,
-    LEARN_BYTES = 6 << 20, // values of one LEARN, but for the first
-    IDLE_SECONDS = 5,      // after which what is kept for a peer is given back
-    REPEATS_MAX = 3,       // of a question for a range, before the giving peer is given up
-    PAUSE_SILENCES = 16,   // without taking an offer after a checkpoint was installed or refused
-    SETTLE_SILENCES = 4,   // for a checkpoint to be executed, before a later one is taken
-    TREE_RATE = 2,         // a loaded tree takes at most so many times the bytes of its checkpoint
+    LEARN_BYTES = 6 << 20, // limit on the values in one LEARN; the first may exceed it
+    IDLE_SECONDS = 5,      // a peer's reader and entries are freed after this
+    REPEATS_MAX = 3,       // retries of a range request before the sender is abandoned
+    // Offers are ignored for this many silence_ns after a checkpoint was installed or refused.
+    PAUSE_SILENCES = 16,
+    // Time in silence_ns to install a checkpoint before a later one is accepted.
+    SETTLE_SILENCES = 4,
+    TREE_RATE = 2, // a loaded database is at most this many times the size of its checkpoint
 };
 
 #define IDLE_NS (IDLE_SECONDS * UINT64_C(1000000000))
 
-// What is kept for a peer that is behind.
+// The sender's state for one lagging peer.
 struct outgoing {
-    uint16_t node; // 0: free
+    uint16_t node; // 0: unused
     uint64_t used_ns;
     struct journal_reader *reader; // NULL: none is open
-    struct entry *entries; // owned: of the last LEARN, for a peer that had no room for all of them
+    struct entry *entries; // owned; the last LEARN's, in case the peer could not take them all
     size_t count;
-    paxos_slot offered; // checkpoint that was offered last
-    paxos_slot gone;    // checkpoint that it wanted and that is no longer there, 0 = none
+    paxos_slot offered; // the checkpoint that was offered last
+    paxos_slot gone;    // a requested checkpoint that no longer exists; 0: none
 };
 
 // The checkpoint that is being received.
@@ -40,28 +42,31 @@ struct incoming {
     uint16_t from;
     struct checkpoint_file file;
     struct ballot ballot;
-    uint64_t offset;      // how much of it is there
-    uint64_t asked_ns;    // when the next range was last asked for
-    uint64_t heard_ns;    // when the last one came
-    uint64_t patience_ns; // before it is asked for again: more on a slow link
-    unsigned repeats;     // of that question
+    uint64_t offset;      // bytes received so far
+    uint64_t asked_ns;    // when the next range was last requested
+    uint64_t heard_ns;    // when the last range arrived
+    uint64_t patience_ns; // timeout of that request; longer on a slow link
+    unsigned repeats;     // retries of that request
 };
 
 struct transfer {
     struct transfer_settings settings;
     struct transfer_ports ports;
-    uint64_t now_ns; // as last heard
+    uint64_t now_ns; // as passed in the last call
     struct outgoing outgoing[PEERS_MAX];
     struct incoming incoming;
-    struct checkpoint_info received; // handed to the port last, slot 0 = none
+    struct checkpoint_info received; // last passed to ports.install; slot 0: none
     struct ballot received_ballot;
-    uint64_t settled_ns;     // no later one is taken before, unless it was executed
-    uint64_t pause_until_ns; // no offer up to paused_slot is taken before
+    // Until then no later checkpoint is accepted, unless `received` is installed.
+    uint64_t settled_ns;
+    uint64_t pause_until_ns; // until then offers up to `paused_slot` are ignored
     paxos_slot paused_slot;
-    paxos_slot
-        given; // checkpoint whose last range was sent, 0 = none: a peer that asks again could not use it
-    paxos_slot
-        damaged; // the journal could not be read from here on: a peer that needs it or an earlier one gets a checkpoint
+    // The checkpoint whose last range was sent; 0: none. If a peer asks for it again, it could not
+    // use the file.
+    paxos_slot given;
+    // The journal was unreadable at this slot. A peer that needs it or an earlier one gets a
+    // checkpoint.
+    paxos_slot damaged;
     uint64_t malformed;
     uint64_t sent_bytes;
     struct buffer frame; // scratch
@@ -78,7 +83,7 @@ struct transfer *transfer_new(const struct transfer_settings *settings,
     return transfer;
 }
 
-// What lies in transfer->frame.
+// Sends the contents of transfer->frame.
 static void send_scratch(struct transfer *transfer, uint16_t to)
 {
     transfer->sent_bytes += transfer->frame.length;
@@ -91,7 +96,7 @@ static void send_frame(struct transfer *transfer, uint16_t to, const struct tran
     send_scratch(transfer, to);
 }
 
-// ---- Peers that are behind -----------------------------------------------------------------------
+// ---- Sending to lagging peers -------------------------------------------------------------------
 
 static void drop_entries(struct outgoing *outgoing)
 {
@@ -113,12 +118,12 @@ static void forget_outgoing(struct outgoing *outgoing)
     *outgoing = (struct outgoing){0};
 }
 
-// The place of a peer; the one that was not used for longest goes when there is none left.
+// Returns the state for a peer. If the table is full, reuses the least recently used element.
 static struct outgoing *outgoing_of(struct transfer *transfer, uint16_t node)
 {
     struct outgoing *oldest = &transfer->outgoing[0];
 
-    ASSERT(node != 0); // that marks a free place
+    ASSERT(node != 0); // 0 marks an unused element
     for (size_t i = 0; i < PEERS_MAX; i++) {
         struct outgoing *outgoing = &transfer->outgoing[i];
         if (outgoing->node == node) {
@@ -134,7 +139,8 @@ static struct outgoing *outgoing_of(struct transfer *transfer, uint16_t node)
     return oldest;
 }
 
-// Has the entries from `from` on, of which *index is the first, in outgoing->entries.
+// Ensures that outgoing->entries holds entries starting at `from`. Sets `*index` to the position of
+// `from`.
 static enum error load_entries(struct transfer *transfer, struct outgoing *outgoing,
                                paxos_slot from, paxos_slot executed, size_t *index)
 {
@@ -169,7 +175,7 @@ static const struct entry *entry_of(const void *context, paxos_slot slot)
     return &entries[slot - entries[0].slot];
 }
 
-// What a LEARN may hold of them: it ends with an epoch.
+// Returns how many of the entries one LEARN may hold: it must not go past the end of an epoch.
 static size_t within_epoch(const struct entry *entries, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -198,19 +204,19 @@ static void send_learn(struct transfer *transfer, uint16_t to, const struct entr
     send_scratch(transfer, to);
 }
 
-// A checkpoint that was made since the core asked may hold what was decided in a later ballot than the
-// one that the offer names.
+// Offers the newest checkpoint, unless it is later than `executed`. A checkpoint written since the
+// core asked may hold entries decided in a later ballot than the one that the offer names.
 static void send_offer(struct transfer *transfer, struct outgoing *outgoing, paxos_slot from,
                        struct ballot ballot, paxos_slot executed)
 {
     struct transfer_frame frame = {.kind = FRAME_OFFER, .ballot = ballot, .gone = outgoing->gone};
     paxos_slot slot = transfer->ports.newest_checkpoint(transfer->ports.context);
 
-    if (slot < from || slot > executed) // none, or no newer than what the peer has
+    if (slot < from || slot > executed) // none, no use to the peer, or too new
         return;
     enum error error = checkpoint_find(transfer->settings.disk, slot, &frame.file);
     if (error == ERROR_MISSING)
-        return; // a newer one has just taken its place
+        return; // a newer one has just replaced it
     if (error != ERROR_OK || transfer->given == slot)
         transfer->ports.renew(transfer->ports.context, slot);
     transfer->given = 0;
@@ -224,7 +230,7 @@ static void send_offer(struct transfer *transfer, struct outgoing *outgoing, pax
     send_frame(transfer, outgoing->node, &frame);
 }
 
-// Replaying very many entries takes longer than loading the state that they have made.
+// Replaying very many entries takes longer than loading the resulting state.
 static bool is_far_behind(const struct transfer *transfer, paxos_slot from)
 {
     uint64_t most = transfer->settings.entries_max;
@@ -257,8 +263,9 @@ void transfer_lagging(struct transfer *transfer, uint16_t to, paxos_slot from, s
     send_learn(transfer, to, outgoing->entries + index, outgoing->count - index, ballot);
 }
 
-// A range that a peer wants. If the file is gone or cannot be read, the next offer says that it is gone: only with the
-// next demand of the core there is a ballot in which this node leads, for the offer to name.
+// Sends the range that a peer requests. If the file is missing or unreadable, the next offer
+// reports it as gone. That offer waits for the core's next request, because it must name a ballot
+// in which this node leads.
 static void on_want(struct transfer *transfer, uint16_t from, const struct transfer_frame *want)
 {
     struct disk *disk = transfer->settings.disk;
@@ -290,7 +297,7 @@ static void on_want(struct transfer *transfer, uint16_t from, const struct trans
         transfer->given = want->file.slot;
 }
 
-// ---- Receiving -----------------------------------------------------------------------------------
+// ---- Receiving a checkpoint ---------------------------------------------------------------------
 
 static uint32_t wanted_length(const struct incoming *incoming)
 {
@@ -311,23 +318,25 @@ static void ask(struct transfer *transfer)
     incoming->asked_ns = transfer->now_ns;
 }
 
-// Ends the transfer. The part's file stays if `part` was not taken away before.
+// Ends the transfer. The partial file stays on disk unless the caller has dropped or finished
+// `part`.
 static void end_incoming(struct transfer *transfer)
 {
     checkpoint_part_close(transfer->incoming.part);
     transfer->incoming = (struct incoming){0};
 }
 
-// Of checkpoints up to this slot: a later one may be what is needed next.
+// Ignores offers up to `slot` for a while. Later checkpoints are still accepted, because one may be
+// needed next.
 static void pause_offers(struct transfer *transfer, paxos_slot slot)
 {
     transfer->paused_slot = slot;
     transfer->pause_until_ns = transfer->now_ns + PAUSE_SILENCES * transfer->settings.silence_ns;
 }
 
-// Room for what is missing of a checkpoint's file, and for the tree that it is loaded into. The journal
-// begins behind a checkpoint that was gone on from, so a node whose disk fills up while it loads that would
-// never start again. Says so if there is none.
+// Checks for space for the rest of the checkpoint file and for the database that it is loaded into,
+// and logs a warning if there is not enough. Once a checkpoint is accepted the journal continues
+// after it, so a node whose disk filled up while loading it could never start again.
 static enum error has_room(const struct transfer *transfer, paxos_slot slot, uint64_t bytes,
                            uint64_t missing, bool *enough)
 {
@@ -377,8 +386,8 @@ static enum error install(struct transfer *transfer, paxos_slot executed)
     return error;
 }
 
-// A checkpoint that is offered though it is here: the core had no use for it when it was handed over, or
-// is still loading it.
+// Handles an offer of a checkpoint that is here already. The core either refused it earlier or is
+// still loading it.
 static enum error install_again(struct transfer *transfer, paxos_slot executed)
 {
     struct checkpoint_file file;
@@ -388,7 +397,7 @@ static enum error install_again(struct transfer *transfer, paxos_slot executed)
     if (error == ERROR_OK)
         return install(transfer, executed);
     transfer->received =
-        (struct checkpoint_info){0}; // pruned or damaged: the next offer brings it again
+        (struct checkpoint_info){0}; // removed or damaged: fetch it again on the next offer
     return ERROR_OK;
 }
 
@@ -405,7 +414,7 @@ static enum error finish(struct transfer *transfer, paxos_slot executed)
     incoming->part = NULL;
     end_incoming(transfer);
     if (error == ERROR_MISSING)
-        return ERROR_OK; // a checkpoint of our own has overtaken it
+        return ERROR_OK; // a newer checkpoint of this node has superseded it
     if (error == ERROR_CORRUPT || error == ERROR_FOREIGN) {
         log_write(LOG_WARNING, "the checkpoint of a peer is not taken", "reason=%s",
                   log_quote(quoted, failure.text));
@@ -427,7 +436,7 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-// Asks for the next range, or ends when there is none.
+// Requests the next range, or finishes the transfer if the file is complete.
 static enum error go_on(struct transfer *transfer, paxos_slot executed)
 {
     struct incoming *incoming = &transfer->incoming;
@@ -458,7 +467,7 @@ static enum error start(struct transfer *transfer, uint16_t from,
         return give_back_room(transfer);
     if (error != ERROR_OK) {
         end_incoming(transfer);
-        // Pruned in between: the next offer does it.
+        // The file was removed in the meantime. The next offer starts again.
         return error == ERROR_MISSING ? ERROR_OK : error;
     }
     log_write(LOG_INFO, "receiving a checkpoint",
@@ -467,8 +476,8 @@ static enum error start(struct transfer *transfer, uint16_t from,
     return go_on(transfer, executed);
 }
 
-// Another offer is taken only when the giver of the one that is being received does not answer, or says that
-// it is gone.
+// During a transfer, another offer is accepted only if the current sender does not answer or
+// reports its checkpoint as gone.
 static enum error on_offer(struct transfer *transfer, uint16_t from,
                            const struct transfer_frame *offer, paxos_slot executed)
 {
@@ -487,7 +496,7 @@ static enum error on_offer(struct transfer *transfer, uint16_t from,
     if (offer->file.slot <= transfer->received.position.applied)
         return install_again(transfer, executed);
     if (executed < transfer->received.position.applied && transfer->now_ns < transfer->settled_ns)
-        return ERROR_OK; // the journal may reach back to what was received
+        return ERROR_OK; // the sender's journal may reach back to `received`
     return start(transfer, from, offer, executed);
 }
 
@@ -531,9 +540,9 @@ enum error transfer_receive(struct transfer *transfer, uint16_t from, const void
     }
 }
 
-// ---- Time ----------------------------------------------------------------------------------------
+// ---- Timeouts -----------------------------------------------------------------------------------
 
-// Nothing came for too long.
+// Repeats a range request that has timed out, or abandons the transfer after REPEATS_MAX retries.
 static void ask_again(struct transfer *transfer)
 {
     struct incoming *incoming = &transfer->incoming;

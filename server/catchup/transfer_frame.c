@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nothing in a frame is believed before its checksum and its bounds were checked.
+// No field of a frame is used before its checksum and bounds are checked.
 #include "server/catchup/transfer_frame.h"
 
 #include "base/hash_bytes.h"
