@@ -15,7 +15,7 @@ void digests_deinit(struct digests *digests)
     pthread_mutex_destroy(&digests->lock);
 }
 
-// The digest of the rows, and the parts of the position that no row shows.
+// Combines the digest of the rows with the fields of the position that no row contains.
 static uint64_t digest_of(const struct state_position *position)
 {
     uint8_t bytes[36];
@@ -58,7 +58,8 @@ static void compare_one(const struct digests *digests, struct slot_digest theirs
     comparison->likeness = same ? LIKENESS_SAME : LIKENESS_DIFFERENT;
 }
 
-// A newer digest does not replace one that waits. Otherwise a node that is always a little behind would never compare.
+// A newer digest does not replace the one that waits in `ahead`. Otherwise a node that always lags
+// a little would never compare.
 void digests_compare(struct digests *digests, struct slot_digest theirs,
                      struct comparison *comparison)
 {

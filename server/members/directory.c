@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A number that was given must agree with the directory; one found by the host's name tells when the
-// volumes of two containers were swapped.
+// The number from --id must match the directory. A number derived from the host name detects that
+// the volumes of two containers were swapped.
 #include "server/members/directory.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "server/backup/new_cluster.h"
 #include "storage/durable/disk_posix.h"
 
-// The number of a node whose directory has none: given, or found by the host's name.
+// Chooses the number for a directory that has none: from --id, or by the host name.
 static enum error choose_id(const struct directory_owner *owner, uint16_t *id,
                             struct failure *failure)
 {
@@ -43,8 +43,8 @@ static enum error format(const struct directory_owner *owner, struct disk *disk,
     return identity_boot(disk, id, identity, failure);
 }
 
-// In containers the volumes may have been swapped: the host's name then says another number. Who was let in later has a
-// number that is nobody's in the list.
+// Detects swapped container volumes: the host name then maps to a different number. A node that
+// joined later is not checked, because its number is not in the list.
 static enum error check_host(const struct directory_owner *owner, const struct identity *identity,
                              struct failure *failure)
 {
@@ -81,7 +81,8 @@ enum error directory_open(const struct directory_owner *owner, struct disk **dis
         error = identity_boot(*disk, owner->id, identity, failure);
     if (error == ERROR_MISSING)
         error = format(owner, *disk, identity, failure);
-    else if (error == ERROR_OK && identity->node == 0) // it waited to be let in, perhaps elsewhere
+    // It was waiting to join, perhaps another cluster.
+    else if (error == ERROR_OK && identity->node == 0)
         error = choose_id(owner, &identity->node, failure);
     return error == ERROR_OK ? check_host(owner, identity, failure) : error;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The data directory of a node and whose it is: a blank one gets the number of this node, any other must
-// have it.
+// Opens a node's data directory and checks that it belongs to this node. An empty directory gets
+// this node's number; any other must have it already.
 #pragma once
 
 #include "server/members/peer_list.h"
@@ -9,12 +9,13 @@
 
 struct directory_owner {
     const char *path;
-    uint16_t id; // as given; 0: by the host's name, and 1 in a cluster of one
-    // May be empty: a cluster of one. Who is none of it gets its number when it is let in.
+    uint16_t id; // from --id; 0: derive it from the host name, or 1 without a list
+    // Empty for a cluster of one. A node that is not in the list gets its number when it joins.
     const struct peer_list *list;
 };
 
-// Opens the directory, formats it if it is blank, and counts this boot. Errors: USAGE, FOREIGN, IO,
-// CORRUPT, ... with a sentence. Ownership: disk_posix_close, also after an error if *disk is set.
+// Opens the directory, formats it if it is empty, and increments its boot count. Errors: USAGE,
+// FOREIGN, IO, CORRUPT, ..., with a message. Ownership: call disk_posix_close, even after an error
+// if `*disk` is set.
 enum error directory_open(const struct directory_owner *owner, struct disk **disk,
                           struct identity *identity, struct failure *failure);

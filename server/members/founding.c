@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whoever has the lowest id makes the cluster; the others wait to be given it. Where there is one already whoever is blank
-// asks to be let in: a node that is not in the list, or one whose disk was lost.
+// The node with the lowest id creates the cluster; the others wait for its bootstrap record. If a
+// cluster exists already, a new node asks to join it. That applies to a node that is not in the
+// list, and to one whose disk was lost.
 #include "server/members/founding.h"
 
 #include <string.h>
@@ -15,15 +16,15 @@
 enum {
     LOOK_MS = 250,
     REPORT_LOOKS = 20,
-    QUIET_LOOKS = 5, // whoever seeks several nodes reaches one of them in that time
-    ALONE_LOOKS = 8, // and in that time a single one
+    QUIET_LOOKS = 5, // ticks in which an existing cluster reaches one of several nodes
+    ALONE_LOOKS = 8, // ticks in which it reaches a single node
     LINGER_MS = 500,
 };
 
-// Another node of the list.
+// Another node in the list or, once this node is admitted, a member that knows it.
 struct other {
     uint16_t node;
-    struct hello hello; // its newest; node 0: not heard yet
+    struct hello hello; // its latest hello; node 0: none yet
 };
 
 struct founding {
@@ -35,12 +36,12 @@ struct founding {
     uv_timer_t look;
     unsigned looks;
     struct peers *peers;
-    struct hello hello;  // of this node
-    bool belated;        // there is a cluster already
-    bool known;          // and it has let this node in
-    bool astray;         // no member of it was heard that is where the list says
-    struct hello seeker; // one of them
-    struct host_port heard[PAXOS_NODES_MAX]; // where members of the seeker's cluster run
+    struct hello hello;                      // of this node
+    bool belated;                            // a member of an existing cluster has dialed this node
+    bool known;                              // that cluster has admitted this node
+    bool astray;                             // none of those members has an address in the list
+    struct hello seeker;                     // the latest hello from one of those members
+    struct host_port heard[PAXOS_NODES_MAX]; // addresses of those members
     size_t heard_count;
     struct other others[PAXOS_VOTERS_MAX];
     size_t other_count;
@@ -55,7 +56,7 @@ static struct other *other_of(struct founding *founding, uint16_t node)
     return NULL;
 }
 
-// Whether this node founds nothing, but asks to be let in.
+// Returns whether this node asks to join a cluster instead of creating one.
 static bool joins(const struct founding *founding)
 {
     const struct peer_list *list = founding->settings->network.list;
@@ -89,7 +90,7 @@ static enum error store(struct founding *founding, const struct genesis *genesis
     return error;
 }
 
-// ---- The node with the lowest id founds ------------------------------------------------------------
+// ---- Creating the cluster, on the node with the lowest id ---------------------------------------
 
 static bool is_here(const struct founding *founding, const struct other *other)
 {
@@ -109,8 +110,9 @@ static bool all_are_here_and_blank(const struct founding *founding)
     return true;
 }
 
-// An empty cluster beside the data of an older one would be worse than a late one. Who has them may be a member that nobody
-// here knows of, so the only sign of it is that it seeks its voters.
+// Waits before creating a cluster, because a delay is better than an empty cluster next to the data
+// of an older one. That data may be on a member that no listed node knows. The only sign of such a
+// member is that it dials its voters.
 static bool is_quiet(const struct founding *founding)
 {
     return !founding->belated &&
@@ -152,14 +154,14 @@ static void found_if_complete(struct founding *founding)
     finish(founding, error);
 }
 
-// ---- The cluster that seeks this node ---------------------------------------------------------------
+// ---- An existing cluster that dials this node ---------------------------------------------------
 
 static bool is_of_seeker(const struct founding *founding, const uint8_t *cluster)
 {
     return memcmp(cluster, founding->seeker.cluster, sizeof founding->seeker.cluster) == 0;
 }
 
-// Returns heard_count if no member of the seeker's cluster said that it is at this address.
+// Returns the index of `address` in `heard`, or heard_count if it is not there.
 static size_t find_heard(const struct founding *founding, const struct host_port *address)
 {
     size_t at = 0;
@@ -180,7 +182,8 @@ static void note_seeker(struct founding *founding, const struct hello *hello)
         founding->heard[founding->heard_count++] = hello->address;
 }
 
-// This node asks whom its list names, and is sought by whom its cluster has.
+// Records that a cluster exists. This node dials the nodes in its list, but the members that dial
+// it may be different ones.
 static void note_cluster(struct founding *founding, const struct hello *hello)
 {
     bool listed = joining_is_listed(founding->settings->network.list, hello);
@@ -189,12 +192,13 @@ static void note_cluster(struct founding *founding, const struct hello *hello)
     founding->astray = !listed && (founding->astray || !founding->belated);
     founding->belated = true;
     note_seeker(founding, hello);
-    if (was_to_found) // whom it has accepted may be about to found one with it
+    if (was_to_found) // accepted peers may be about to create a cluster with this node
         peers_introduce(founding->peers, &founding->hello);
 }
 
-// A node of another cluster runs at the address of a member that sought this node, so that member has ended: its directory
-// was restored, or lost. When all members that were heard have ended in this way, the other cluster may let this node in.
+// If a node of another cluster appears at the address of a member that dialed this node, that
+// member is gone: its directory was restored or lost. Once all such members are gone, the other
+// cluster may admit this node.
 static void note_successor(struct founding *founding, const struct hello *hello)
 {
     size_t at = find_heard(founding, &hello->address);
@@ -207,7 +211,7 @@ static void note_successor(struct founding *founding, const struct hello *hello)
         note_cluster(founding, hello);
 }
 
-// ---- Ports -----------------------------------------------------------------------------------------
+// ---- Callbacks of the peer connections ----------------------------------------------------------
 
 static void on_hello(void *context, uint64_t token, const struct hello *hello)
 {
@@ -221,14 +225,14 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         return;
     }
     if (founding->belated && hello_is_blank(hello))
-        return; // who is sought by a cluster founds none, so he is not there for those who would
+        return; // a cluster exists, so do not help new nodes to create another
     note_successor(founding, hello);
     other->hello = *hello;
     peers_accept(founding->peers, token);
 }
 
-// This disk was let in under that number. The members of today may be others than the list names, so from now on it speaks
-// with those that know it.
+// The cluster has admitted this data directory under the number `hello->to`. Its current members
+// may differ from the list, so from here on this node dials the members that know it.
 static void take_number(struct founding *founding, const struct hello *hello)
 {
     struct peer_address members[PAXOS_VOTERS_MAX];
@@ -252,8 +256,9 @@ static void take_number(struct founding *founding, const struct hello *hello)
     peers_set(founding->peers, members, founding->other_count);
 }
 
-// A member of a cluster seeks this disk, or the one that was here before. Who was started with the same list and is
-// none of it waits for the cluster, and is not answered before there is one.
+// Handles a hello from an unknown peer. A member of a cluster is looking for this data directory,
+// or for the one that was here before. A new node with the same list that is not in it waits for
+// the cluster, and gets no reply until one exists.
 static void on_stranger(void *context, uint64_t token, const struct hello *hello)
 {
     struct founding *founding = context;
@@ -316,9 +321,10 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     }
 }
 
-// ---- The wait --------------------------------------------------------------------------------------
+// ---- Waiting ------------------------------------------------------------------------------------
 
-// A refusal is more than that somebody is missing.
+// Sets the startup status to a peer's refusal, if there is one, because that says more than a list
+// of missing nodes.
 static bool tell_refusal(const struct founding *founding)
 {
     struct peer_state state;
@@ -333,7 +339,7 @@ static bool tell_refusal(const struct founding *founding)
     return false;
 }
 
-// "node 2 (b.example:2190), node 3 (c.example:2190)"
+// Lists the unconnected nodes, as in "node 2 (b.example:2190), node 3 (c.example:2190)".
 static void list_missing(const struct founding *founding, struct buffer *into)
 {
     char place[PEER_TEXT_MAX];
@@ -351,7 +357,8 @@ static void list_missing(const struct founding *founding, struct buffer *into)
     buffer_u8(into, 0);
 }
 
-// Whether nobody whom this node asks can let it in. If so, says why.
+// Returns whether none of the nodes that this node dials can admit it. If so, writes the reason to
+// `into`.
 static bool is_astray(const struct founding *founding, struct buffer *into)
 {
     const struct hello *seeker = &founding->seeker;
@@ -437,7 +444,7 @@ static void on_look(uv_timer_t *look)
     tell(founding);
     if (++founding->looks % REPORT_LOOKS == 0) {
         report(founding);
-        if (joins(founding)) // what was asked may be lost, on either side
+        if (joins(founding)) // either side may have lost the request to join
             peers_introduce(founding->peers, &founding->hello);
         else
             peers_ask_again(founding->peers);

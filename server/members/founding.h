@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a blank node that others can reach does before anything else: it meets those of the list until the cluster is
-// founded, or until it was let into one that there is. Alone it founds one as soon as it is clear that none seeks it.
-// Nothing is promised yet, so files are written here between two turns of the loop, and the process may be ended at any
-// time.
+// The first step of a new node that other nodes can reach. It connects to the nodes in --peers
+// until the cluster is created, or until an existing cluster admits it. Without peers it creates a
+// cluster as soon as it is clear that no existing cluster is dialing it.
+//
+// The node has promised nothing yet. So files are written directly in the event loop, and the
+// process may be ended at any time.
 #pragma once
 
 #include "server/members/network.h"
@@ -12,10 +14,10 @@
 struct founding_settings {
     struct disk *disk;
     struct network_settings network;
-    struct start_status *start; // is told whom the founding waits for
+    struct start_status *start; // receives the text that says what the node waits for
 };
 
-// Returns when the identity belongs to a cluster, durably. Errors: IO (the peer address cannot be
-// listened on, the disk), with a sentence.
+// Returns once the identity durably belongs to a cluster. Errors: IO (cannot listen on the peer
+// address, or a disk error), with a message.
 enum error founding_run(const struct founding_settings *settings, struct identity *identity,
                         struct failure *failure);

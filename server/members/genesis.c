@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every sentence here is read by an operator who has to act on it.
+// Operators must act on the error messages in this file.
 #include "server/members/genesis.h"
 
 #include <string.h>
@@ -12,8 +12,9 @@
 #include "storage/state/command.h"
 #include "storage/state/members.h"
 
-// The founders of a cluster had the same list. Where there was one founder there was none: it may name whom it
-// likes, and whoever joins may have any. Zero then.
+// Returns the hash of the list that all initial members share. Returns zero, which matches any
+// list, if there was only one initial member: it may list any nodes, and joining nodes may have any
+// list.
 static struct hash128 list_of(const struct identity *identity, const struct peer_list *list)
 {
     return identity->founder_count == 1 ? (struct hash128){0} : peer_list_hash(list);
@@ -45,10 +46,11 @@ struct hello genesis_hello(const struct identity *identity, const struct peer_li
     return hello;
 }
 
-// ---- Who may come in -----------------------------------------------------------------------------
+// ---- Checking a peer's hello --------------------------------------------------------------------
 
-// Whether the node is a member that has not had its genesis yet. One that was met as a member had it: then this is an
-// older copy of its directory.
+// Returns whether the node is a member that has not received its bootstrap record yet. A node that
+// has connected as a member did receive it, so this hello comes from an older copy of its
+// directory.
 static bool awaits_genesis(const struct identity *identity, const struct hello *hello)
 {
     const struct cluster_member *member = identity_member(identity, hello->node);
@@ -57,7 +59,7 @@ static bool awaits_genesis(const struct identity *identity, const struct hello *
            memcmp(member->incarnation, hello->incarnation, sizeof hello->incarnation) == 0;
 }
 
-// The other one is blank, this node is not.
+// Judges a new node's hello on a node that has a cluster.
 static enum genesis_verdict judge_blank(const struct identity *identity, const struct hello *hello,
                                         struct failure *failure)
 {
@@ -104,7 +106,7 @@ enum genesis_verdict genesis_judge(const struct identity *identity, const struct
     return GENESIS_REFUSE;
 }
 
-// ---- The genesis itself --------------------------------------------------------------------------
+// ---- The bootstrap record -----------------------------------------------------------------------
 
 static void add_member(struct genesis *genesis, uint16_t node, const uint8_t *incarnation,
                        const struct host_port *address)

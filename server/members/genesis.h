@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// The founding of a cluster by blank nodes, and who may belong to it: what a node makes of another's
-// hello, and the one frame that passes between them. No socket and no file: server/members/founding.c and
-// server/node_network.c carry it out.
+// The rules for creating a cluster from new nodes: how a node judges another's hello, and the
+// bootstrap record (struct genesis), the only frame that they exchange. There are no sockets or
+// files here: server/members/founding.c and server/node_network.c do the I/O.
 //
-// All listed nodes must be present, blank, and started with the same list. Then the one with the lowest
-// id makes {cluster, every node and incarnation}, stores it and gives it to the others, who take it only
-// if it names their own incarnation. Whoever belongs to a cluster gives its genesis to a blank node that
-// it names, so a crash midway is resumed. So it is when a cluster has let in somebody later: he gets his number with it.
-// A node that holds data never takes one.
+// All listed nodes must be connected, new, and started with the same list. Then the one with the
+// lowest id creates the record (cluster id, every node and its incarnation), stores it and sends it
+// to the others. They accept it only if it names their own incarnation. Any member sends the record
+// to a new node that it names, so creation resumes after a crash. A node that joins later gets its
+// number in the same way. A node that holds data never accepts a record.
 #pragma once
 
 #include "base/bytes.h"
@@ -20,45 +20,48 @@ struct members;
 struct genesis {
     uint8_t cluster[16];
     size_t founder_count;
-    uint16_t founders[PAXOS_VOTERS_MAX]; // who voted in the first epoch; ascending
+    uint16_t founders[PAXOS_VOTERS_MAX]; // the voters of the first epoch; ascending
     size_t count;
     struct cluster_member members[PAXOS_NODES_MAX]; // node, incarnation and address; ascending
-    uint32_t
-        departures; // for members_first_boot of the receiver; the frame has it only if it is not 0
+    uint32_t departures; // for the receiver's members_first_boot; omitted from the frame if 0
 };
 
 enum genesis_verdict {
-    GENESIS_REFUSE, // with the sentence
-    GENESIS_ACCEPT, // it is a member, or may become one
-    GENESIS_GIVE,   // it is blank and a member: accept it and give it our genesis
+    GENESIS_REFUSE, // `failure` has the reason
+    GENESIS_ACCEPT, // the peer is a member, or may become one
+    GENESIS_GIVE,   // a member that is still new: accept it and send the record
 };
 
-// How this node introduces itself.
+// Returns the hello with which this node introduces itself.
 struct hello genesis_hello(const struct identity *identity, const struct peer_list *list);
-// Whether somebody who is no member was started with the same list. Errors: FOREIGN with a sentence.
+// Checks that a node that is not a member was started with the same list. Errors: FOREIGN, with a
+// message.
 enum error genesis_same_list(const struct identity *identity, const struct peer_list *list,
                              const struct hello *hello, struct failure *failure);
-// What a node makes of another's hello, whatever it is itself. Says nothing about boot_count: see
-// identity_meet.
+// Decides how to treat a peer's hello, whether or not this node has a cluster. Does not check
+// boot_count: see identity_meet.
 enum genesis_verdict genesis_judge(const struct identity *identity, const struct peer_list *list,
                                    const struct hello *hello, struct failure *failure);
-// Makes a new cluster of these hellos, one for each node of the list, all blank. Requires that this
-// node has the lowest id.
+// Creates the bootstrap record from one hello for each listed node. All nodes must be new, and this
+// node must have the lowest id.
 void genesis_make(const struct hello *own, const struct hello *others, size_t count,
                   struct genesis *genesis);
 void genesis_of(const struct identity *identity, struct genesis *genesis);
-// Sets `departures` for this receiver. Returns false if the rows are too old or too new to have it.
+// Sets `departures` for `receiver`. Returns false if the member rows are too old or too new to
+// contain that node.
 bool genesis_date(struct genesis *genesis, const struct identity *identity,
                   const struct members *rows, uint16_t receiver);
 void genesis_encode(const struct genesis *genesis, struct buffer *into);
-// Takes a frame that another node sent. Errors: CORRUPT (malformed), FOREIGN with a sentence: it
-// has other founders than the list, of which this node is one, or another incarnation for this node.
+// Decodes and checks a bootstrap record from another node. Errors: CORRUPT if it is malformed.
+// FOREIGN, with a message, if it lacks this node's incarnation, or if this node is an initial
+// member and the initial members differ from the list.
 enum error genesis_decode(const void *data, size_t length, const struct identity *identity,
                           const struct peer_list *list, struct genesis *genesis,
                           struct failure *failure);
-// The member that has this node's disk; NULL: there is none.
+// Returns the member with this node's incarnation, or NULL if there is none.
 const struct cluster_member *genesis_self(const struct genesis *genesis,
                                           const struct identity *identity);
-// Whether the stored founders are those of the list; of one founder it may be any. Errors: FOREIGN with a sentence.
+// Checks that the stored initial members are those in the list. A cluster with one initial member
+// accepts any list. Errors: FOREIGN, with a message.
 enum error genesis_check_list(const struct identity *identity, const struct peer_list *list,
                               struct failure *failure);

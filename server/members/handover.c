@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// A wish counts only in the ballot in which it was reported.
+// A request counts only in the ballot in which it was reported.
 #include "server/members/handover.h"
 
-enum { HEARD_NS = 1000000000 }; // who was silent for longer wants nothing, and cannot lead
+enum { HEARD_NS = 1000000000 }; // a peer that is silent for longer is ignored
 
 static bool was_heard(const struct core_loop_peer *peer, uint64_t now_ns)
 {
     return peer->heard_ns != 0 && now_ns <= peer->heard_ns + HEARD_NS;
 }
 
-// What was wanted in another ballot has come true, or was given up.
+// A request from another ballot has been fulfilled or abandoned.
 static uint16_t find_wish(const struct report *own, const struct core_loop_peer *peers,
                           size_t count, uint64_t now_ns)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whoever joins receives all data, so he must prove himself, or be named or invited.
+// A node that joins receives all data, so it must authenticate, be listed in --peers or be invited.
 #include "server/members/joining.h"
 
 #include <string.h>
@@ -8,8 +8,8 @@
 #include "storage/durable/identity.h"
 
 enum {
-    LOST_MS = 5000,     // who was silent for so long is counted as lost
-    AWAITED_MS = 60000, // who was let in has so long to come
+    LOST_MS = 5000,     // a member that is silent for this long counts as lost
+    AWAITED_MS = 60000, // time for an admitted node to connect
     RESERVED_NUMBERS = 1000,
 };
 
@@ -54,15 +54,16 @@ bool joining_is_listed(const struct peer_list *list, const struct hello *hello)
     return false;
 }
 
-// Each that is let in takes a number. Of two new nodes that both say that they are at an address where neither is
-// found each would take the place of the other, again and again.
+// Returns whether the member was just admitted and has not connected yet. Each admission uses up a
+// number. Without this wait, two new nodes that announce the same unreachable address would replace
+// each other for ever.
 static bool is_awaited(const struct joining_view *view, size_t place)
 {
     return view->members->row[place].role == MEMBER_SPARE && view->awaited[place] &&
            view->silent_ms[place] < AWAITED_MS;
 }
 
-// Nobody takes the place of a member that answers, nor is one twice.
+// Refuses a node that has the address or the data directory of a connected member.
 static enum error require_place(const struct joining_view *view, const struct hello *hello,
                                 const char *address, struct failure *failure)
 {
@@ -91,7 +92,8 @@ static enum error require_place(const struct joining_view *view, const struct he
     return ERROR_OK;
 }
 
-// Nobody is let in by too few. For a moment voters may be away, and it is found out by asking them.
+// Refuses if a majority of the voters is lost, because admission needs a quorum. Voters that are
+// only briefly away count as present: the proposal itself shows whether they answer.
 static enum error require_quorum(const struct joining_view *view, struct failure *failure)
 {
     size_t voters = 0, left = 0;
@@ -117,7 +119,7 @@ static enum error require_number(const struct joining_view *view, const char *ad
     const struct members *members = view->members;
     const struct paxos_members founders = identity_founders(view->identity);
     unsigned above = MEMBER_NUMBER_MAX - members->last;
-    unsigned below = founders.count > 0 ? founders.node[founders.count - 1] : 0; // at most
+    unsigned below = founders.count > 0 ? founders.node[founders.count - 1] : 0; // an upper bound
 
     if (above == 0 && members_unused(members, &founders) == 0 && members->freed == 0)
         return failure_set(failure, ERROR_FOREIGN,

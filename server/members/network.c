@@ -6,7 +6,7 @@
 
 #include "server/members/genesis.h"
 
-// One without an address is dialled in vain, but may dial this one.
+// A member without an address cannot be dialed, but it may dial this node.
 static struct peer_address address_of(const struct cluster_member *member)
 {
     struct peer_address address = {

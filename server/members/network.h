@@ -7,14 +7,15 @@
 
 struct network_settings {
     const struct peer_list *list; // borrowed
-    struct host_port self;        // where the others reach this node
+    struct host_port self;        // this node's peer address
     struct peer_tls tls;
     const char *secret; // as in peers_settings
     uint64_t silence_ms;
-    paxos_slot log_end; // last slot of the log at the start
+    paxos_slot log_end; // last slot of the log at startup
 };
 
-// What peers_open wants of an identity, or before there is a cluster of the list; they are borrowed with it.
+// Storage for the addresses that peers_open needs, taken from the identity or, before there is a
+// cluster, from the list. The settings that network_peers returns point into it.
 struct network_addresses {
     struct peer_address self;
     struct peer_address others[PAXOS_NODES_MAX];

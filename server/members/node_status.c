@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A reason is a sentence for the operator: what is missing, and how much.
+// A reason is a sentence for the operator that says what is missing, and how much.
 #include "config.h"
 
 #include "server/members/node_status.h"
@@ -11,12 +11,13 @@
 #include "base/assert.h"
 
 enum {
-    SILENT_NS = 800000000, // a peer is not ready after this silence: probes see it within a second
-    LAG_SLOTS = 10000,     // a node that is further behind is not ready
-    OLD_US = 5000000,      // nor is one whose state is older, however little is missing,
-    OLD_HEARTBEATS = 3,    // beside these, since an age is known once in a heartbeat
-    HANG_HEARTBEATS = 10,  // for something that is usually done at once; a leader gives way then
-    HANG_TIMES = 2,        // as long as usual, beside that: who is always slow does not hang
+    // A peer that is silent for this long is not ready; probes notice within a second.
+    SILENT_NS = 800000000,
+    LAG_SLOTS = 10000,    // a node that lags more is not ready
+    OLD_US = 5000000,     // nor is one whose state is older, however small its lag
+    OLD_HEARTBEATS = 3,   // added to OLD_US, because the age is updated once per heartbeat
+    HANG_HEARTBEATS = 10, // a flush or execution that takes longer hangs; a leader then steps down
+    HANG_TIMES = 2,       // plus this many times its usual duration: slow is not hung
 };
 
 static const struct core_loop_peer *peer_of(const struct core_loop_status *loop, uint16_t node)
@@ -33,9 +34,9 @@ static bool heard_lately(const struct node_facts *facts, const struct core_loop_
     return peer != NULL && peer->heard_ns != 0 && facts->now_ns < peer->heard_ns + SILENT_NS;
 }
 
-// ---- Whether it serves, and why not --------------------------------------------------------------
+// ---- Why a node is not serving ------------------------------------------------------------------
 
-// How far this node is behind what the leader has executed.
+// Returns by how many slots this node lags what the leader has executed.
 static uint64_t lag_slots(const struct core_loop_status *loop, uint16_t leader)
 {
     const struct core_loop_peer *peer = peer_of(loop, leader);
@@ -45,7 +46,7 @@ static uint64_t lag_slots(const struct core_loop_status *loop, uint16_t leader)
     return peer->report.applied - loop->paxos.applied;
 }
 
-// In the epoch in which this node takes part.
+// Returns whether `node` votes in this node's current epoch.
 static bool votes(const struct core_loop_status *loop, uint16_t node)
 {
     return paxos_members_name(&loop->paxos.members, node);
@@ -53,7 +54,7 @@ static bool votes(const struct core_loop_status *loop, uint16_t node)
 
 struct quorum {
     size_t voters;
-    size_t reachable; // of them, this node included
+    size_t reachable; // voters that this node reaches, including itself
     size_t needed;
 };
 
@@ -69,7 +70,8 @@ static struct quorum look_for_quorum(const struct node_facts *facts,
     return quorum;
 }
 
-// Another node that says that it leads, though this one cannot follow it yet; NULL if there is none.
+// Returns a peer that reports that it leads, although this node does not follow it yet. NULL if
+// there is none.
 static const struct core_loop_peer *other_leader(const struct node_facts *facts,
                                                  const struct core_loop_status *loop)
 {
@@ -81,7 +83,8 @@ static const struct core_loop_peer *other_leader(const struct node_facts *facts,
     return NULL;
 }
 
-// Why another node and this one do not accept each other; NULL if they all do.
+// Returns the reason for a refused connection between this node and a peer, or NULL if there is
+// none.
 static const char *find_refusal(const struct core_loop_status *loop)
 {
     for (size_t i = 0; i < loop->peer_count; i++) {
@@ -113,7 +116,8 @@ static void explain_no_leader(const struct node_facts *facts, const struct core_
         snprintf(reason, NODE_REASON_MAX, "no leader is known; one is being elected");
 }
 
-// The leader steps down too, but only after about eight heartbeats.
+// Returns whether this node leads without reaching a quorum. It also steps down, but only after
+// about eight heartbeats.
 static bool leads_too_few(const struct node_facts *facts, const struct core_loop_status *loop)
 {
     struct quorum quorum = look_for_quorum(facts, loop);
@@ -121,7 +125,7 @@ static bool leads_too_few(const struct node_facts *facts, const struct core_loop
     return loop->paxos.role == PAXOS_LEADER && quorum.reachable < quorum.needed;
 }
 
-// A follower serves while its leader does, that is while it hears of it.
+// A follower serves as long as it hears from its leader and the leader serves.
 static bool follows_well(const struct node_facts *facts, const struct core_loop_status *loop)
 {
     const struct core_loop_peer *leader = peer_of(loop, loop->paxos.leader);
@@ -129,7 +133,8 @@ static bool follows_well(const struct node_facts *facts, const struct core_loop_
     return heard_lately(facts, leader) && leader->report.serving;
 }
 
-// Few slots for long are behind as well: the node may be stuck, and it would not tell by their number.
+// A small lag that lasts long also counts: the node may be stuck, which the number of slots does
+// not show.
 static void explain_lag(const struct node_facts *facts, const struct core_loop_status *loop,
                         char *reason)
 {
@@ -151,7 +156,7 @@ static void explain_lag(const struct node_facts *facts, const struct core_loop_s
                  facts->age_us / 1000000, lag);
 }
 
-// Seconds for which something has been awaited that should have been done; 0: nothing is.
+// Returns for how many seconds an overdue operation has been pending, or 0 if none is overdue.
 static uint64_t hangs_s(const struct node_facts *facts, const struct paxos_delay *delay)
 {
     uint64_t limit_us = HANG_HEARTBEATS * facts->heartbeat_us + HANG_TIMES * delay->usual_us;
@@ -159,7 +164,7 @@ static uint64_t hangs_s(const struct node_facts *facts, const struct paxos_delay
     return delay->waiting_us > limit_us ? delay->waiting_us / 1000000 + 1 : 0;
 }
 
-// A node may lead or follow, and be of no use: what it executes does not come about.
+// A leader or follower is of no use if its execution or its disk hangs.
 static bool explain_hang(const struct node_facts *facts, const struct core_loop_status *loop,
                          char *reason)
 {
@@ -240,7 +245,8 @@ static void explain_silence(const struct node_facts *facts, const struct core_lo
                  (facts->now_ns - peer->heard_ns + 1000000000 - SILENT_NS) / 1000000000);
 }
 
-// A node that is shutting down or has disconnected counts as silent immediately: it may come back with another release.
+// A node that is shutting down or has disconnected counts as silent immediately: it may come back
+// with another release.
 static uint64_t silent_ms_of(const struct node_facts *facts, const struct core_loop_peer *peer)
 {
     if (peer == NULL || peer->heard_ns == 0)
@@ -295,7 +301,7 @@ static void fill_lags(struct node_status *status)
         status->members[i].lag_zxids = highest - status->members[i].zxid;
 }
 
-// Spares do not count: nothing depends on them.
+// Returns how many more voters may fail. Spares do not count, because no quorum depends on them.
 static size_t count_tolerated(const struct node_status *status)
 {
     size_t quorum = status->voters / 2 + 1;
@@ -316,14 +322,15 @@ static bool has_spare(const struct node_facts *facts, const struct node_status *
     return false;
 }
 
-// The leader decides by what it hears itself; this is what it will do if it hears the same.
+// Predicts when silent voters are replaced. The leader decides by its own observations, which may
+// differ from this node's.
 static void fill_replacements(const struct node_facts *facts, struct node_status *status)
 {
     bool spare = facts->replace_after_ms != 0 && has_spare(facts, status);
 
     for (size_t i = 0; i < status->member_count; i++) {
         struct member_status *member = &status->members[i];
-        // It may have been heard since the time was taken.
+        // `heard_ns` may be later than `now_ns`.
         uint64_t silent_ns =
             facts->now_ns > member->heard_ns ? facts->now_ns - member->heard_ns : 0;
         uint64_t silent_ms = silent_ns / 1000000;
@@ -354,8 +361,9 @@ static void fill_members(const struct node_facts *facts, const struct core_loop_
     status->tolerates = count_tolerated(status);
 }
 
-// It does what every node does, but whoever restarts one after the other has to wait: the disk whose place it takes is
-// lost, and until it votes one more loss can be one too many.
+// A node that replaces a lost voter works normally, but reports that it is not ready until it
+// votes. A rolling restart must wait for it, because until then one more failure could lose the
+// quorum.
 static void explain_place(const struct node_facts *facts, const struct core_loop_status *loop,
                           char *reason)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What /v1/cluster and /readyz say of a node and its peers, in words that a person understands.
+// Builds the status of a node and its peers for /v1/cluster and /readyz, with reasons that people
+// can read.
 #pragma once
 
 #include "edge/status.h"
@@ -9,26 +10,26 @@
 struct node_facts {
     const struct identity *identity;
     struct members members;
-    uint64_t zxid;         // applied here
-    uint64_t age_us;       // how old that may be; UINT64_MAX: unknown. Of a leader without meaning
-    uint64_t heartbeat_us; // as the option says
+    uint64_t zxid;         // the last one applied on this node
+    uint64_t age_us;       // maximum age of the state; UINT64_MAX: unknown. Meaningless on a leader
+    uint64_t heartbeat_us; // --heartbeat
     bool draining;
-    bool alone; // nobody can join
+    bool alone; // no node can join
     bool disk_full;
-    bool damaged;             // a file of its disk was
-    bool closed;              // clients need a token here
-    uint64_t disk_free_bytes; // UINT64_MAX: unknown
-    const char *client;       // where clients reach this node; empty: unknown
-    uint64_t
-        replace_after_ms; // a voter that was silent for so long changes places with a spare; 0: never
-    uint32_t format;      // the active one
+    bool damaged;              // a damaged file was found
+    bool closed;               // clients need a token on this node
+    uint64_t disk_free_bytes;  // UINT64_MAX: unknown
+    const char *client;        // URL for clients; empty: unknown
+    uint64_t replace_after_ms; // a spare replaces a voter that is silent for this long; 0: never
+    uint32_t format;           // the active format
     struct release release;
     struct tls_expiry expiries[CERTIFICATE_USES];
     struct cluster_name name;
     uint64_t now_ns;
 };
 
-// Why this node does not serve; empty: it does. It tells the others, and /readyz says the same.
+// Writes why this node is not serving, or an empty string if it is. The same text goes into its
+// reports and /readyz.
 void node_status_reason(const struct node_facts *facts, const struct core_loop_status *loop,
                         char reason[NODE_REASON_MAX]);
 

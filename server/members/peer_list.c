@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every mistake in the list is answered with a sentence; nothing is guessed.
+// Every mistake in the list is an error with a message; the parser never guesses.
 #include "server/members/peer_list.h"
 
 #include <string.h>
 
 #include "base/bytes.h"
 
-// Returns whether the item names its id.
+// Splits "ID=ADDRESS". Returns whether the item has an id.
 static bool split_id(const char *item, const char *end, const char **address, uint16_t *node)
 {
     const char *equals = memchr(item, '=', (size_t)(end - item));

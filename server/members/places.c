@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An address belongs to one member at a time: whoever was the last to be there.
+// An address belongs to one member at a time: the last one that was there.
 #include "server/members/places.h"
 
 #include <stdio.h>
@@ -7,7 +7,7 @@
 
 #include "storage/durable/identity.h"
 
-// ---- This node -----------------------------------------------------------------------------------
+// ---- This node ----------------------------------------------------------------------------------
 
 static struct host_port place_of(const struct peer_entry *entry)
 {
@@ -48,7 +48,7 @@ struct host_port places_own(const struct own_place *own, const char **source)
     return place;
 }
 
-// ---- The others ----------------------------------------------------------------------------------
+// ---- Other members ------------------------------------------------------------------------------
 
 static bool is_same(const struct host_port *a, const struct host_port *b)
 {
@@ -69,7 +69,7 @@ bool places_settle(struct identity *identity, uint16_t node, const struct host_p
     return news;
 }
 
-// Where the row says that the member is. A row without an address has port 0.
+// Returns the address in the row, with port 0 if it has none.
 static struct host_port read_place(const struct member *row)
 {
     struct host_port place = {0};
@@ -97,13 +97,13 @@ static void take_rows(struct identity *identity, const struct members *rows)
         struct cluster_member *member = &identity->members[i];
         if (known != NULL &&
             memcmp(known->incarnation, row->incarnation, sizeof row->incarnation) == 0)
-            *member = *known; // which runs of it were met
+            *member = *known; // keeps the record of its runs
         member->node = row->node;
         memcpy(member->incarnation, row->incarnation, sizeof member->incarnation);
     }
 }
 
-// Who took the place of another comes last, since he is there.
+// Members that replace others are assigned last, because they are the ones really at the address.
 void places_follow(struct identity *identity, const struct members *before,
                    const struct members *rows)
 {
@@ -118,7 +118,7 @@ void places_follow(struct identity *identity, const struct members *before,
     }
 }
 
-// Where the list says that a founder is, unless somebody else is there; port 0: nowhere.
+// Returns the address that the list gives for an initial member, or port 0 for any other node.
 static struct host_port listed_place(const struct identity *identity, const struct peer_list *list,
                                      uint16_t node)
 {
@@ -160,7 +160,7 @@ struct host_port places_said(const struct places_known *known, uint16_t node)
     return (struct host_port){0};
 }
 
-// Members that have left make room.
+// Reuses the elements of members that have left.
 static void note_said(struct places_known *known, const struct identity *identity, uint16_t node,
                       const struct host_port *address)
 {
@@ -203,7 +203,7 @@ bool places_seek(const struct places_known *known, struct identity *identity, ui
     while (now < PLACES - 1 && !is_same(&places[now], &member->address))
         now++;
     for (size_t i = 1; i <= PLACES;
-         i++) { // the last one is where it is sought now, if that is one of them
+         i++) { // the last candidate is the current address, if it is one of them
         if (settle_if_free(identity, node, &places[(now + i) % PLACES]))
             return true;
     }

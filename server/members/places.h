@@ -1,47 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the nodes are: this one, and the others as it knows them. Pure.
+// Determines the addresses of this node and of the other members. Pure functions.
 //
-// Two members can have the same address in the state: a disk was lost and a blank one came in its place, or they have
-// moved. Only one of them is there, so the others have none here until they say where they are.
+// Two members can have the same address in the state: a new node replaced a lost disk, or nodes
+// have moved. Only one of them is really there, so the others have no address in the identity until
+// they announce one.
 #pragma once
 
 #include "server/members/peer_list.h"
 #include "storage/state/members.h"
 
-// What says where this node is reached, the first that does.
+// The sources of this node's own address. The first one that gives an address is used.
 struct own_place {
-    struct host_port given; // with --peer-address; port 0: it was not
-    uint16_t id;            // with --id: its entry in the list; 0: it was not
+    struct host_port given; // from --peer-address; port 0: not given
+    uint16_t id;            // from --id, to find the entry in `list`; 0: not given
     const char *host;       // the name of this host
     const struct peer_list *list;
-    const struct identity *identity; // its number and, once it has members, where it was before
+    // The stored number and, if it has members, the previous address.
+    const struct identity *identity;
 };
-// Where it is, and what says so. Port 0: nowhere.
+// Returns this node's address, with port 0 if it has none. Sets `*source` to where it came from,
+// for the log.
 struct host_port places_own(const struct own_place *own, const char **source);
 
-// That member is at the address, and no other. Returns whether that is news. Port 0 tells nothing.
+// Gives `address` to the member `node`, and takes it from any other member. Returns whether
+// anything changed. Port 0 is ignored.
 bool places_settle(struct identity *identity, uint16_t node, const struct host_port *address);
-// The members are those of the rows. Who is where he was in the rows `before` has not moved: what he has said since
-// counts.
+// Sets the identity's members from `rows`. A member whose row has the same address as in `before`
+// keeps its current address, which it may have announced since.
 void places_follow(struct identity *identity, const struct members *before,
                    const struct members *rows);
-// A founder is where the list says, unless somebody else is there. Who joined later may have been given a number that
-// another one has in this list.
+// Gives each initial member its address from the list, unless another member has that address.
+// Later members are skipped, because their number may mean a different node in this list.
 void places_take_list(struct identity *identity, const struct peer_list *list);
-// What is known beside the identity.
+// The sources of addresses other than the identity.
 struct places_known {
     const struct members *rows;
     const struct peer_list *list;
     struct places_said {
         uint16_t node;
         struct host_port address;
-    } said[PAXOS_NODES_MAX]; // by the members themselves, since this node has started
+    } said[PAXOS_NODES_MAX]; // announced by the members since this node started
 };
-// Notes what a member says. Where it was sought nowhere, it is from now on. Returns whether that is so.
+// Records the address that a member announces. If the member has no address in the identity, it
+// gets this one. Returns whether it did.
 bool places_hear(struct places_known *known, struct identity *identity, uint16_t node,
                  const struct host_port *address);
-// Where the member said that it is; port 0: it has said nothing.
+// Returns the address that the member announced, with port 0 if there is none.
 struct host_port places_said(const struct places_known *known, uint16_t node);
-// The member was not found where it was sought. It may be where it said, its row or the list says, each in turn. Returns
-// whether there is another place.
+// Selects the next address to try for an unreachable member, rotating through the announced one,
+// its row's and the list's. Returns whether the address changed.
 bool places_seek(const struct places_known *known, struct identity *identity, uint16_t node);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Only what was decided counts: an undecided end of a log may have been replaced by a shorter one.
+// Only decided slots count, because the undecided end of a log may have been replaced by a shorter
+// one.
 #include "server/members/recollection.h"
 
 #include <inttypes.h>
@@ -24,8 +25,8 @@ void recollection_hear(struct recollection *recollection, uint16_t node, paxos_s
         recollection->executed = executed;
 }
 
-// The log of the run that was let in has grown since it began. What an earlier run says comes late, and the identity
-// refuses it.
+// The accepted run itself is not checked, because its log has grown since its hello was made. A
+// hello from an earlier run is a late one, which the identity refuses.
 bool recollection_refuses(const struct recollection *recollection, const struct hello *hello,
                           struct failure *why)
 {

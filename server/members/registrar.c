@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nobody waits for an answer: what was lost is proposed again.
+// The results of the commands are ignored: a lost command is proposed again.
 #include "server/members/registrar.h"
 
 #include <pthread.h>
@@ -18,10 +18,10 @@ enum { ENTER_WITHIN_NS = 1000000000 };
 struct registrar {
     struct registrar_ports ports;
     struct members founders;
-    struct paxos_members first_voters; // the founders, also those that have left
-    uint16_t node;                     // this one
-    char address[MEMBER_ADDRESS_MAX];  // empty: nobody can reach it
-    pthread_mutex_t lock;              // guards members
+    struct paxos_members first_voters; // the initial members, including those that have left
+    uint16_t node;                     // this node
+    char address[MEMBER_ADDRESS_MAX];  // empty: other nodes cannot reach it
+    pthread_mutex_t lock;              // protects `members`
     struct members members;
     atomic_size_t under_way;
 };
@@ -75,7 +75,7 @@ void registrar_free(struct registrar *registrar)
     free(registrar);
 }
 
-// ---- What is known -----------------------------------------------------------------------------
+// ---- Reading the members -----------------------------------------------------------------------
 
 void registrar_read(struct registrar *registrar, struct live *live)
 {
@@ -134,7 +134,8 @@ static void submit(struct registrar *registrar, struct blob *command)
     registrar->ports.submit(registrar->ports.context, &entering->submission);
 }
 
-// In one command: who joins must find all of them.
+// Registers all initial members in one command, so that a joining node never sees only some of
+// them.
 static void enter_founders(struct registrar *registrar)
 {
     const struct members *founders = &registrar->founders;
@@ -155,7 +156,7 @@ static void enter_founders(struct registrar *registrar)
     buffer_deinit(&encoded);
 }
 
-// The number to propose for a new directory; 0: the state chooses.
+// Returns the number to propose for a new node, or 0 to let the state choose.
 static uint16_t unused_number(const struct registrar *registrar, const struct members *members,
                               const struct joiner *joiner)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The members of the cluster as this node knows them, and the commands that make somebody one: the leader enters
-// the founders, any node enters a disk that asks to be let in.
+// Member registration: the members of the cluster as this node knows them, and the commands that
+// add them. The leader registers the initial members; any node registers a new node that asks to
+// join.
 #pragma once
 
 #include "edge/submission.h"
@@ -11,10 +12,10 @@
 struct live;
 struct registrar;
 
-// Who asks to be let in, or has moved.
+// A node that asks to join, or a member whose address has changed.
 struct joiner {
-    uint8_t incarnation[16]; // zero: a member that has moved
-    uint16_t wish;           // the number that it would like, 0: any; of who has moved its own
+    uint8_t incarnation[16]; // zero for a member that has moved
+    uint16_t wish;           // requested number, 0 for any; if it has moved, its own
     const char *address;
 };
 
@@ -24,22 +25,23 @@ struct registrar_ports {
     bool (*leads)(void *context);
 };
 
-// The founders are those of the identity, at the addresses of the list; this node is at `self`, or nowhere if that
-// has no port. They are read by this call alone.
+// Takes the initial members from `identity` and their addresses from `list`. `self` is this node's
+// address, with port 0 if it has none. These three are read only during the call.
 struct registrar *registrar_new(const struct identity *identity, const struct peer_list *list,
                                 const struct host_port *self, const struct registrar_ports *ports);
-// Requires that everything it has submitted was answered. NULL is allowed.
+// Requires that all submitted commands have completed. NULL is allowed.
 void registrar_free(struct registrar *registrar);
-// The rows may have changed: reads them. Thread: apply, or before there is one.
+// Rereads the member rows. Thread: apply, or any before that thread starts.
 void registrar_read(struct registrar *registrar, struct live *live);
-// What was read last; until the founders are entered, they are told all the same. Thread: any.
+// Copies the rows that were read last. Until the initial members are registered, it returns them
+// instead. Thread: any.
 void registrar_members(struct registrar *registrar, struct members *members);
-// To be called a few times a second, by one thread, and of effect where this node leads: enters the founders, if it was
-// not done, and the new address of a member that has moved.
-// moved: another member that is not where its row says, or NULL.
+// On the leader, registers the initial members if that is not done yet, or the new address of a
+// member that has moved. Does nothing on other nodes. `moved`: another member whose address differs
+// from its row, or NULL. Call it a few times a second, from one thread.
 void registrar_tick(struct registrar *registrar, const struct joiner *moved);
-// Proposes that it becomes a member, and returns at once. The rows tell what has come of it. Harmless to repeat,
-// and to be repeated while it asks. Thread: any.
+// Proposes the node as a member and returns without waiting. The result appears in the member rows.
+// Idempotent: repeat it while the node asks to join. Thread: any.
 void registrar_join(struct registrar *registrar, const struct joiner *joiner);
-// Likewise that a spare leaves for good.
+// Proposes, in the same way, that the spare `node` is removed permanently.
 void registrar_dismiss(struct registrar *registrar, uint16_t node);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame has a checksum of its own, like all of this directory.
+// The frame has its own checksum, like all frames in this directory.
 #include "server/members/report.h"
 
 #include <string.h>
@@ -46,7 +46,7 @@ static void read_text(struct reader *reader, char *text, size_t size)
     text[length] = '\0';
 }
 
-// A later release may know more parts.
+// A later release may send a `part` that this one does not know.
 static struct tls_expiry read_expiry(struct reader *reader)
 {
     uint64_t end_s = reader_u64(reader);
@@ -155,8 +155,8 @@ uint64_t report_round_trip_us(const struct report *report, uint64_t now_us)
     return now_us - report->echo_us - report->held_us;
 }
 
-// While one report waits to be caught up with, a newer one does not replace it: else a node that is
-// always a little behind would never become fresh.
+// A newer report does not replace one whose slot is not executed yet. Otherwise a node that always
+// lags a little would never become fresh.
 void freshness_note(struct freshness *freshness, const struct report *leader, uint64_t now_us)
 {
     if (!leader->confirmed || leader->confirmed_age_us >= now_us || freshness->waiting_us != 0)

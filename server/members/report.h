@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What nodes tell each other about themselves, a few times a second, for people and for the age of local
-// reads. Nothing of it matters to consensus, but for whom a leader hands over to and when it switches the format.
+// The status report that nodes send each other a few times a second, for monitoring and for the
+// staleness of local reads. It affects consensus only in the choice of a leader's successor and the
+// time of a format switch.
 #pragma once
 
 #include "edge/status.h"
@@ -11,20 +12,21 @@
 
 struct report {
     enum paxos_role role;
-    struct ballot ballot; // that it follows or leads
+    struct ballot ballot; // the ballot that the sender follows or leads
     bool serving;         // in quorum and caught up
     bool disk_full;
     bool draining;
-    bool closed;   // clients need a token there
-    bool busy;     // clients may not be heard for now; see server/sessions/heard_time.h
-    uint64_t zxid; // applied there
+    bool closed; // clients need a token on the sender
+    bool busy;   // the sender may be too busy to hear its clients; see server/sessions/heard_time.h
+    uint64_t zxid; // the last one applied on the sender
     paxos_slot applied;
-    // Leader: so long ago began the newest round in which a quorum followed it, and this was decided then.
+    // Leader only: how long ago the newest round that a quorum confirmed began, and the slot that
+    // was decided then.
     bool confirmed;
     uint64_t confirmed_age_us;
     paxos_slot confirmed_decided;
-    // For the round trip: the sender's clock, and what the receiver's last report said of its own clock, with
-    // how long ago that came. Microseconds; 0: none came yet.
+    // For the round-trip time, in microseconds: the sender's clock, the `sent_us` of the receiver's
+    // last report, and how long ago that report arrived. The last two are 0 if none has arrived.
     uint64_t sent_us;
     uint64_t echo_us;
     uint64_t held_us;
@@ -33,8 +35,7 @@ struct report {
     char version[NODE_VERSION_MAX];
     char client[NODE_URL_MAX];
     char reason[NODE_REASON_MAX];
-    uint16_t
-        heir; // whom a client of this node wants to lead instead of the ballot's owner; 0: nobody
+    uint16_t heir; // the node that a client of the sender wants as the next leader; 0: none
     // The tail, which 0.2.0 neither sends nor reads.
     struct release release;
     struct slot_digest state;
@@ -44,24 +45,25 @@ struct report {
     bool has_name; // set by report_decode: the report includes `name`, which may be empty
 };
 
-// How long a report of this node and the peer's next one were on their way together; 0: unknown.
+// Returns the time in transit of this node's last report plus that of the peer's `report`, or 0 if
+// it is unknown.
 uint64_t report_round_trip_us(const struct report *report, uint64_t now_us);
 
 void report_encode(const struct report *report, struct buffer *into);
-// What a later version says behind all that this one knows is passed over. Errors: CORRUPT.
+// Decodes a report. Ignores extra bytes that a later release appends. Errors: CORRUPT.
 enum error report_decode(const void *data, size_t length, struct report *report);
 
-// How old the state of this node may be: it holds everything that was acknowledged at some moment, and
-// that moment moves on as leaders' reports arrive and are caught up with. Times in microseconds of this
-// node's monotonic clock.
+// Tracks how stale this node's state may be. The state holds every write that was acknowledged up
+// to some moment. That moment advances when a leader's report arrives and the node has executed the
+// slot in it. Times are in microseconds of this node's monotonic clock.
 struct freshness {
-    uint64_t fresh_us;   // everything acknowledged by then is here; 0: unknown
-    uint64_t waiting_us; // ... by then, once `waiting_for` is executed; 0: nothing waits
+    uint64_t fresh_us;   // all writes acknowledged by then are applied; 0: unknown
+    uint64_t waiting_us; // the next `fresh_us`, once `waiting_for` is executed; 0: none
     paxos_slot waiting_for;
 };
 
-// A leader's report arrived, or this node leads itself.
+// Records a report from the leader, which may be this node.
 void freshness_note(struct freshness *freshness, const struct report *leader, uint64_t now_us);
 void freshness_executed(struct freshness *freshness, paxos_slot slot);
-// How old that is. UINT64_MAX when fresh_us is unknown.
+// Returns the time since `fresh_us`, or UINT64_MAX if that is unknown.
 uint64_t freshness_age_us(uint64_t fresh_us, uint64_t now_us);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nothing is known of the others yet, but who they are.
+// During startup, only the numbers and addresses of the other nodes are known.
 #include "server/members/start_status.h"
 
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sets of members are bits, by their places in the view.
+// A set of members is a bit mask, indexed by position in the view.
 #include "server/members/steward.h"
 
 #include <inttypes.h>
@@ -8,10 +8,10 @@
 #include "base/assert.h"
 
 static const uint64_t LEVEL_NS = 5000000000;
-static const uint64_t LOOK_MAX_NS = 1000000000; // between two looks: who took longer begins anew
+static const uint64_t LOOK_MAX_NS = 1000000000; // after a longer gap, observation starts again
 static const uint64_t NS_PER_S = 1000000000;
 
-// ---- How the members have fared ------------------------------------------------------------------
+// ---- Observing the members ----------------------------------------------------------------------
 
 const struct steward_seen *steward_seen(const struct steward_watch *watch, uint16_t node)
 {
@@ -66,7 +66,7 @@ void steward_compare(const struct steward_watch *watch, const struct members *me
     }
 }
 
-// ---- Sets ----------------------------------------------------------------------------------------
+// ---- Sets of members ----------------------------------------------------------------------------
 
 static uint32_t bit(size_t place)
 {
@@ -119,7 +119,8 @@ static uint32_t wished(const struct steward_view *view, enum member_wish wish)
     return set;
 }
 
-// So many of the set, or none: those first who are to vote in any case.
+// Picks `count` members of the set, or none if it has too few. Prefers those with
+// MEMBER_ALWAYS_VOTES.
 static uint32_t pick(const struct steward_view *view, uint32_t set, size_t count)
 {
     uint32_t preferred = set & wished(view, MEMBER_ALWAYS_VOTES);
@@ -139,9 +140,10 @@ static uint32_t willing_spares(const struct steward_view *view)
     return (wished(view, MEMBER_AS_NEEDED) | wished(view, MEMBER_ALWAYS_VOTES)) & ~voters(view);
 }
 
-// ---- Steps ---------------------------------------------------------------------------------------
+// ---- Steps --------------------------------------------------------------------------------------
 
-// The first reason to wait is the one that is told.
+// Sets the verdict to WAITS. Returns true only the first time, because only the first reason is
+// reported.
 static bool must_wait(struct steward_step *step)
 {
     bool first = step->verdict == STEWARD_RESTS;
@@ -162,7 +164,7 @@ static void explain_risk(const struct steward_view *view, uint32_t next, struct 
         (unsigned)step->node, size_of(next), size_of(next & level(view)), size_of(next) / 2 + 1);
 }
 
-// Rule 6.
+// Changes the voters to `next` if rule 6 allows it.
 static bool change_to(const struct steward_view *view, uint32_t next, struct steward_step *step)
 {
     ASSERT(next != 0 && size_of(next) <= PAXOS_VOTERS_MAX);
@@ -191,7 +193,8 @@ static bool dismiss(const struct steward_view *view, struct steward_step *step)
     return gone != 0 && dismiss_one(first_of(view, gone), step);
 }
 
-// Where the number of voters is even, one less is as good.
+// Removes one of `leaving` from the voters. With an even number of voters no spare replaces it,
+// because one fewer is just as good.
 static bool let_one_go(const struct steward_view *view, uint32_t leaving, struct steward_step *step)
 {
     uint32_t present = voters(view);
@@ -220,7 +223,7 @@ static void explain_place(const struct steward_member *member, const struct stew
              (unsigned)before->node);
 }
 
-// Who is not level first: it is the others who are needed.
+// Removes voters that are not caught up first, because the quorum needs the others.
 static bool let_go(const struct steward_view *view, struct steward_step *step)
 {
     uint32_t spares = willing_spares(view);
@@ -246,14 +249,16 @@ static const struct steward_member *find(const struct steward_view *view, uint16
     return NULL;
 }
 
-// Whoever was lost is back at its address, so who was to take its place is not there.
+// Returns whether the lost member is back at its address, which means that its replacement is not
+// there.
 static bool came_in_vain(const struct steward_member *member, const struct steward_member *before)
 {
     return before->level && !member->votes && !member->level && !member->coming &&
            member->lost_ns >= LEVEL_NS;
 }
 
-// Rule 5. Who is level was found at the address, so who was there before is not.
+// Rule 5. A replacement that is caught up was reached at the address, so the old member is not
+// there.
 static bool succeed(const struct steward_view *view, struct steward_step *step)
 {
     for (size_t i = 0; i < view->count; i++) {
@@ -297,7 +302,7 @@ static bool replace(const struct steward_view *view, struct steward_step *step)
     return false;
 }
 
-// Whom of these spares to add, rule 2.
+// Returns which of these spares to add (rule 2).
 static uint32_t addition(const struct steward_view *view, uint32_t spares)
 {
     size_t present = size_of(voters(view));
@@ -308,7 +313,8 @@ static uint32_t addition(const struct steward_view *view, uint32_t spares)
     return present + size_of(added) <= PAXOS_VOTERS_MAX ? added : 0;
 }
 
-// Where there is room for no more voters, one who is to vote in any case takes the place of one who need not.
+// At the maximum number of voters, a spare with MEMBER_ALWAYS_VOTES replaces a voter with
+// MEMBER_AS_NEEDED.
 static bool prefer(const struct steward_view *view, struct steward_step *step)
 {
     uint32_t present = voters(view);
@@ -337,7 +343,7 @@ static bool grow(const struct steward_view *view, struct steward_step *step)
 void steward_decide(const struct steward_view *view, struct steward_step *step)
 {
     *step = (struct steward_step){.verdict = STEWARD_RESTS};
-    if (voters(view) == 0) // the founders are not in the state yet
+    if (voters(view) == 0) // the initial members are not registered yet
         return;
     if (!dismiss(view, step) && !succeed(view, step) && !let_go(view, step) &&
         !replace(view, step) && !prefer(view, step))

@@ -1,55 +1,61 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who shall vote next: one safe step at a time, from those who vote to those who are wanted. Pure.
+// The voter rules: computes one safe step from the current voters towards the wanted ones. Pure
+// functions.
 //
-// 1. Nobody begins to vote who is not level: heard, hardly behind and able to work, for LEVEL_NS without a break.
-// 2. By themselves spares only make the number of voters odd: an even one would add risk and no safety.
-// 3. Who goes and who takes his place are one step. Three voters never become two or four on the way, so a spare that
-//    is about to be level is waited for.
-// 4. A voter that was not level for long changes places with a spare that is.
-// 5. A blank disk that came to the address of a member takes its place as soon as it is level: whoever was there is not
-//    there any more. Then he leaves. If he is back before that, the other one does.
-// 6. No step is taken after which fewer than a majority of the voters would be level.
-// 7. The next step is the caller's to delay, until the voters of this one have decided something.
+// 1. A member starts to vote only when it is caught up: reachable, with little lag and able to
+//    work, continuously for LEVEL_NS.
+// 2. Spares are added automatically only so that the number of voters is odd. An even number would
+//    add risk and no safety.
+// 3. A voter leaves and its replacement starts to vote in one step. Three voters never become two
+//    or four on the way, so the step waits for a spare that is about to be caught up.
+// 4. A voter that has not been caught up for a long time swaps roles with a spare that is.
+// 5. A new node at the address of a member replaces that member as soon as it is caught up, because
+//    the old member cannot be there too. The old member is then removed. If it returns before that,
+//    the new node is removed instead.
+// 6. No step is taken after which fewer than a majority of the voters would be caught up.
+// 7. The caller must delay the next step until the voters of this one have decided an entry.
 #pragma once
 
 #include "storage/state/members.h"
 
 enum { STEWARD_REASON_MAX = 200 };
 
-// ---- How the members have fared ------------------------------------------------------------------
+// ---- Observing the members ----------------------------------------------------------------------
 
 struct steward_sight {
     uint16_t node;
-    bool level; // at this moment
+    bool level; // caught up at this moment
 };
 
-// Time during which nobody looked counts for nobody: the leader itself may have stood still.
+// The observations so far. A long gap between observations is not counted for any member, because
+// the leader itself may have stalled.
 struct steward_watch {
-    uint64_t seen_ns; // 0: not yet
+    uint64_t seen_ns; // time of the last observation; 0: none yet
     size_t count;
     struct steward_seen {
         uint16_t node;
-        uint64_t level_ns; // for so long without a break
-        uint64_t lost_ns;  // for so long it was not level, which ends when it is again
+        uint64_t level_ns; // how long it has been continuously fit to vote
+        uint64_t lost_ns;  // how long it has not been caught up; reset once it is
     } seen[PAXOS_NODES_MAX];
 };
 
-// To be called a few times a second with all members, this node included. All zero is a watch that begins.
+// Records one observation of all members, including this node. Call it a few times a second. A
+// zeroed `watch` starts afresh.
 void steward_see(struct steward_watch *watch, const struct steward_sight *sights, size_t count,
                  uint64_t now_ns);
-// NULL: nothing is known of it.
+// Returns the observations of `node`, or NULL if there are none.
 const struct steward_seen *steward_seen(const struct steward_watch *watch, uint16_t node);
 bool steward_is_level(const struct steward_seen *seen);
 
-// ---- What to do ----------------------------------------------------------------------------------
+// ---- Choosing the next step ---------------------------------------------------------------------
 
 struct steward_member {
     uint16_t node;
-    uint8_t wish; // enum member_wish
+    uint8_t wish; // its preferred role: enum member_wish
     bool votes;
-    bool level;        // steward_is_level
-    bool coming;       // will be, if nothing happens to it
-    uint16_t replaces; // rule 5: the member whose place it takes; 0: nobody's
+    bool level;        // caught up, by steward_is_level
+    bool coming;       // will be caught up soon, unless it fails
+    uint16_t replaces; // rule 5: the member that it replaces; 0: none
     uint64_t lost_ns;
 };
 
@@ -59,23 +65,23 @@ struct steward_view {
     struct steward_member member[PAXOS_NODES_MAX]; // in ascending order of node
 };
 
-// Adds the members of a state, and how each has fared, to a view that has none yet.
+// Fills an empty `view` with the members and their observations.
 void steward_compare(const struct steward_watch *watch, const struct members *members,
                      struct steward_view *view);
 
 enum steward_verdict {
-    STEWARD_RESTS,     // everything is as it is wanted
-    STEWARD_WAITS,     // something is wanted that cannot be yet, for `reason`
-    STEWARD_CHANGES,   // `next` are to vote
-    STEWARD_DISMISSES, // `node` is to leave: it votes no more
+    STEWARD_RESTS,     // the voters are as wanted
+    STEWARD_WAITS,     // a wanted change is not possible yet; see `reason`
+    STEWARD_CHANGES,   // `next` becomes the set of voters
+    STEWARD_DISMISSES, // `node` no longer votes and must be removed
 };
 
 struct steward_step {
     enum steward_verdict verdict;
     struct paxos_members next; // without an epoch
-    uint16_t node;             // DISMISSES; WAITS: for this one
+    uint16_t node;             // DISMISSES: the node to remove; WAITS: the node waited for
     char reason[STEWARD_REASON_MAX];
 };
 
-// The first step that applies.
+// Sets `step` to the first step that applies.
 void steward_decide(const struct steward_view *view, struct steward_step *step);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What was seen of the members counts in one ballot: whoever leads next begins anew, and so does this node after each
-// step.
+// Observations of the members are valid for one ballot only. A new leader starts again, and so does
+// this node after each step.
 #include "server/members/succession.h"
 
 #include <inttypes.h>
@@ -20,12 +20,12 @@
 
 enum {
     PAUSE_MS = 200,
-    RETRY_MS = 1,           // for what is under way to be executed
-    PATIENCE_MIN_MS = 50,   // for which writes wait at most, unless that was too short
+    RETRY_MS = 1,           // time for entries in flight to be executed
+    PATIENCE_MIN_MS = 50,   // longest delay of writes; doubled after each failed attempt
     PATIENCE_MAX_MS = 6400, // two flushes of a very slow disk
-    REST_TIMES = 20,        // as long as they waited in vain they go on
-    LAG_SLOTS = 1000,       // who is further behind is not level
-    TELL_MS = 10000,        // longer than it takes to see who is level
+    REST_TIMES = 20,        // after a failed attempt, writes run for this many times the delay
+    LAG_SLOTS = 1000,       // a member that lags more is not caught up
+    TELL_MS = 10000,        // longer than it takes to see which members are caught up
 };
 
 static const uint64_t NS_PER_MS = 1000000;
@@ -34,16 +34,16 @@ struct succession {
     struct succession_ports ports;
     uint64_t replace_after_ns;
     struct steward_watch watch;
-    struct ballot ballot;        // in which it looks
-    struct paxos_members wanted; // by the last look; none: no others are to vote
-    uint64_t wanted_ns;          // since then
-    uint16_t waits_for;          // whom the last look has waited for; 0: nobody
-    uint64_t tell_ns;            // when that is worth a line; UINT64_MAX: it was told
+    struct ballot ballot;        // the ballot of the observations
+    struct paxos_members wanted; // the voters that the last tick wanted; empty: no change
+    uint64_t wanted_ns;          // when they were first wanted
+    uint16_t waits_for;          // the node that the last tick waited for; 0: none
+    uint64_t tell_ns;            // when to log that wait; UINT64_MAX: already logged
     uint64_t patience_ms;
     uint64_t rest_until_ns;
     pthread_t thread;
     bool started;
-    pthread_mutex_t lock; // guards stopping
+    pthread_mutex_t lock; // protects `stopping`
     pthread_cond_t wake;
     bool stopping;
 };
@@ -61,7 +61,7 @@ static bool pause_or_stop(struct succession *succession, uint64_t pause_ms)
     return stopping;
 }
 
-// ---- What the steward sees -----------------------------------------------------------------------
+// ---- Input for the voter rules ------------------------------------------------------------------
 
 static bool is_fit(const struct member_status *member)
 {
@@ -96,7 +96,7 @@ static void read_state(struct succession *succession, struct members *members,
         fatal_exit("the members could not be read", error);
 }
 
-// What follows from the state of now, and the slot at which that stands.
+// Computes the next step from the current state, and sets `position` to that state's position.
 static void decide(struct succession *succession, struct steward_step *step,
                    struct state_position *position)
 {
@@ -108,7 +108,7 @@ static void decide(struct succession *succession, struct steward_step *step,
     steward_decide(&view, step);
 }
 
-// ---- Steps ---------------------------------------------------------------------------------------
+// ---- Steps --------------------------------------------------------------------------------------
 
 static void list(const struct paxos_members *members, char text[PAXOS_VOTERS_MAX * 6 + 1])
 {
@@ -141,8 +141,9 @@ static bool try_change(struct succession *succession, const struct steward_step 
     return true;
 }
 
-// Who died a moment ago still counts as level. So a majority must have been heard since the step was wanted first: the
-// wish that one voter leaves may have come just behind the death of another.
+// A member that has just died still counts as caught up. So a majority of the next voters must have
+// been heard from since the step was first wanted: a request to remove one voter may arrive just
+// after another has died.
 static bool is_confirmed(struct succession *succession, const struct steward_step *step,
                          const struct node_status *status, uint64_t now_ns)
 {
@@ -160,8 +161,9 @@ static bool is_confirmed(struct succession *succession, const struct steward_ste
     return 2 * heard > next->count;
 }
 
-// Each refusal keeps writes waiting for a moment. Where that is too short for what is under way, they go on for long
-// before they wait a little longer.
+// Retries the change until it is accepted or times out. Each refused attempt holds back writes
+// briefly. If the timeout is too short for the entries in flight, writes run for a long time before
+// the next attempt, which has twice the timeout.
 static void bring_about(struct succession *succession, struct steward_step *step,
                         struct state_position *position, uint64_t now_ns)
 {
@@ -182,7 +184,8 @@ static void bring_about(struct succession *succession, struct steward_step *step
 }
 
 // Logs once for each node that a change of voters waits for, and only after TELL_MS: a new leader
-// needs some seconds to see which nodes are caught up. No test: only the log shows it.
+// needs a few seconds to see which nodes are caught up. There is no test, because only the log
+// shows it.
 static void note_waiting(struct succession *succession, const struct steward_step *step,
                          uint64_t now_ns)
 {
@@ -220,7 +223,7 @@ void succession_look(struct succession *succession, uint64_t now_ns)
         bring_about(succession, &step, &position, now_ns);
 }
 
-// ---- Life ----------------------------------------------------------------------------------------
+// ---- Start and stop -----------------------------------------------------------------------------
 
 struct succession *succession_new(const struct succession_ports *ports, uint64_t replace_after_ms)
 {

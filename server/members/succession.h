@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Brings about, on the leader, what the steward decides: who votes from now on.
+// Carries out, on the leader, the voter changes that server/members/steward.h decides.
 //
-// The next voters must follow from exactly the state that their entry follows. So when that was not the end of the log,
-// they are computed again while nothing is proposed; see replica_change_members.
+// The next voters must be computed from exactly the state that precedes their log entry. If that
+// state was not the end of the log, they are computed again while proposals are held back; see
+// replica_change_members.
 #pragma once
 
 #include "edge/status.h"
@@ -14,19 +15,21 @@ struct succession;
 struct succession_ports {
     void *context;
     struct live *live;
-    // Whether this node leads and serves: then the voters of the epoch have decided its first entry.
+    // Returns whether this node leads and serves. If so, the voters of the epoch have decided its
+    // first entry.
     bool (*leads)(void *context);
     void (*status)(void *context, struct node_status *status);
     bool (*change)(void *context, const struct paxos_change *change);
-    // Proposes that this spare leaves. It may be said again until it has.
+    // Proposes to remove this spare. May be repeated until it is removed.
     void (*dismiss)(void *context, uint16_t node);
 };
 
 struct succession *succession_new(const struct succession_ports *ports, uint64_t replace_after_ms);
-// Requires that its thread has ended. NULL is allowed.
+// Requires that the thread has stopped. NULL is allowed.
 void succession_free(struct succession *succession);
-// One look, and the step that follows from it: what the thread does five times a second.
+// Observes the members once and takes the resulting step. The thread calls this five times a
+// second.
 void succession_look(struct succession *succession, uint64_t now_ns);
 void succession_start(struct succession *succession);
-// Ends the thread: nothing changes any more. NULL is allowed, and one without a thread.
+// Stops the thread, after which no voters change. Accepts NULL, and an instance without a thread.
 void succession_stop(struct succession *succession);
