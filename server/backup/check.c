@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads the whole file as a start would, without keeping anything of it.
+// Reads the whole file as recovery would, but discards the contents.
 #include "server/backup/check.h"
 
 #include <inttypes.h>
@@ -22,7 +22,8 @@ static void print(const struct checkpoint_info *info)
         printf("%02x", info->cluster[i]);
     printf(", zxid %" PRIu64 ", last written %s, %" PRIu64 " znodes, %" PRIu64 " bytes",
            info->position.zxid, when, info->position.node_count, info->bytes);
-    if (info->position.format > FORMAT_FIRST) // scripts of 0.2.0 may match the end of the line
+    // Scripts written for 0.2.0 may match the end of the line.
+    if (info->position.format > FORMAT_FIRST)
         printf(", format %u", info->position.format);
     putchar('\n');
 }

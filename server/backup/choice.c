@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// It is not simply the longest log. What a quorum had accepted stands in each log that has the highest ballot, up to
-// its end, while a longer one of a lower ballot may hold what was replaced. But a node that was being taught knows
-// entries as decided that its own ballot does not vouch for: so the chosen log must agree with all that any of them
-// knows decided.
+// The longest log is not always the best. A log with the highest ballot holds, up to its end,
+// everything that a quorum accepted. A longer log with a lower ballot may hold entries that were
+// replaced. However, a node that was receiving missing entries of an earlier epoch may know decided
+// entries that its own ballot does not cover. So the chosen log must also agree with everything
+// that any of the logs knows to be decided.
 #include "server/backup/choice.h"
 
 #include "base/assert.h"
 
-// Whether the log goes as far as the slot, and is the same there. Whatever was executed is the same everywhere.
+// Returns whether the log reaches `slot` and has `hash` there. Executed slots are the same on every
+// node, so they need no comparison.
 static bool agrees(const struct paxos *log, paxos_slot slot, struct hash128 hash)
 {
     struct paxos_status status;
@@ -44,6 +46,6 @@ size_t choice_best(const struct paxos *const *logs, size_t count)
             (chosen == count || claims_more(logs[i], logs[chosen])))
             chosen = i;
     }
-    ASSERT(chosen < count); // at least the one that knows most agrees with itself
+    ASSERT(chosen < count); // the log with the highest decided slot agrees with itself
     return chosen;
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// `curlewd export BACKUP [PATH]`: what a backup holds, as the JSON lines in which a node tells it
-// (view=tree&detail=data), so that a part of yesterday can be looked at or written again.
+// `curlewd export BACKUP [PATH]`: prints the znodes of a backup as the JSON lines that a node
+// returns for view=tree&detail=data. This lets an operator inspect old data or write part of it
+// back.
 #pragma once
 
 #include "server/options.h"
 
-// Prints the subtree (path NULL: everything) of the backup ("-": standard input). Returns the exit status.
+// Prints the subtree `path` (NULL: everything) of the backup `name` ("-": standard input). Returns
+// the exit status.
 int export_run(const struct options *options, const char *name, const char *path);

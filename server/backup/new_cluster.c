@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The journal begins with the record by which a running node continues from a received checkpoint,
-// so the first start is an ordinary one.
+// The journal begins with the record that a running node writes when it installs a received
+// checkpoint, so the first start is an ordinary one.
 #include "server/backup/new_cluster.h"
 
 #include <stdlib.h>
@@ -68,7 +68,7 @@ struct emptying {
     enum error error;
 };
 
-// But what a file system of its own begins with: the journal may have one.
+// Skips lost+found, because the journal may be on a file system of its own.
 static void remove_file(void *context, const char *name)
 {
     struct emptying *emptying = context;
@@ -99,7 +99,7 @@ static enum error empty(struct disk *disk)
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-// From now on the directory is this process's.
+// Claims the directory: creates the marker, or cleans up after an interrupted attempt.
 static enum error prepare_directory(struct new_cluster *cluster)
 {
     struct disk *disk = cluster->disk;
@@ -121,7 +121,8 @@ static enum error prepare_directory(struct new_cluster *cluster)
     return ERROR_OK;
 }
 
-// Takes the path, and keeps it only if no such file exists yet.
+// Takes ownership of `path`. Returns it if no such file exists yet; otherwise frees it and returns
+// NULL.
 static char *if_new(char *path)
 {
     if (access(path, F_OK) != 0)
@@ -149,7 +150,7 @@ enum error new_cluster_open(struct new_cluster *cluster, const struct options *o
     return error;
 }
 
-// ---- What is durable ---------------------------------------------------------------------------
+// ---- Writing the durable files -----------------------------------------------------------------
 
 static enum error found(struct new_cluster *cluster, uint16_t node)
 {
@@ -214,7 +215,7 @@ static enum error write_checkpoint(struct new_cluster *cluster, struct checkpoin
     return ERROR_OK;
 }
 
-// A restore does not use what an earlier adopt has prepared.
+// Removes the database that an earlier `adopt --prepare` left, because a restore does not use it.
 static void remove_prepared(const struct options *options)
 {
     char *live = options_live_dir(options), *file = memory_format("%s/" PREPARED_STATE, live);

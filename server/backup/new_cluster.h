@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes the data directory of a new cluster of one from a state that the caller fills: restore and
-// adopt use it. The directory holds a file "restoring" until it is complete. No node starts from
-// such a directory, and the next restore or adopt may use it again.
+// Creates the data directory of a new one-node cluster from a state that the caller fills. Used by
+// restore and adopt. The directory contains a file "restoring" until it is complete. No node starts
+// from such a directory, and the next restore or adopt may reuse it.
 #pragma once
 
 #include "paxos/types.h"
@@ -9,35 +9,36 @@
 #include "storage/durable/disk.h"
 #include "storage/state/state.h"
 
-// Files that adopt leaves in the live directory, because clients wait for the next step:
+// Files that adopt leaves in the live directory to speed up the next step, for which clients wait:
 #define PREPARED_STATE "prepared.mdb" // for the next adopt
 #define FIRST_STATE    "first.mdb" // for the first start, which then need not load the checkpoint
 
 enum { NEW_CLUSTER_TRACES = 3 };
 
 struct new_cluster {
-    struct state *state; // empty at first
+    struct state *state; // initially empty
     // Private:
     const struct options *options;
     struct failure *failure;
     struct disk *disk;
     struct identity identity;
-    bool marked;                      // this process has written the marker
-    char *traces[NEW_CLUSTER_TRACES]; // directories and files that this process has made
+    bool marked;                      // this process created the file "restoring"
+    char *traces[NEW_CLUSTER_TRACES]; // directories and files that this process created
 };
 
-// Refuses a directory that is not complete. Errors: FOREIGN, IO with a sentence.
+// Fails if a restore or adopt has not completed the directory. Errors: FOREIGN, IO, with a message.
 enum error new_cluster_require_complete(struct disk *disk, struct failure *failure);
 
-// The only voter: the number that a node with these options expects in its directory.
+// Returns the voters of the new cluster: one node, with the number that a node started with these
+// options expects.
 struct paxos_members new_cluster_members(const struct options *options);
 
-// Takes options->data_dir, which must be blank or incomplete. The sentences of this call and of
-// later ones go to `failure`. Ownership: new_cluster_close, after an error too.
+// Opens options->data_dir, which must be empty or incomplete. This call and later ones write their
+// error messages to `failure`. Ownership: call new_cluster_close, even after an error.
 enum error new_cluster_open(struct new_cluster *cluster, const struct options *options,
                             struct failure *failure);
 // Makes the state durable and completes the directory.
 enum error new_cluster_write(struct new_cluster *cluster);
-// `undo`: leaves the directory as new_cluster_open found it. It must be false after
-// new_cluster_write. A zeroed cluster is allowed.
+// Closes the cluster. `undo` removes what new_cluster_open created; it must be false after
+// new_cluster_write. Accepts a zeroed struct.
 void new_cluster_close(struct new_cluster *cluster, bool undo);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Loads the source into the state of a new cluster, and ends what must not continue in it.
+// Loads the source into the state of a new cluster, and ends everything that must not carry over,
+// such as sessions.
 #include "server/backup/restore.h"
 
 #include <inttypes.h>
@@ -18,19 +19,19 @@
 #include "server/backup/survivors.h"
 #include "storage/state/restart.h"
 
-// The time of a write may be this far ahead although no clock is wrong.
+// The time of a write may be this far in the future even if no clock is wrong.
 enum { SKEW_MAX_MS = 60000 };
 
 struct restore {
     const struct options *options;
     const struct restore_source *source;
-    bool directories;            // the sources are directories of nodes, else:
-    struct backup_source backup; // a file
-    const char *chosen;          // in sentences: what was restored
+    bool directories;            // the sources are data directories
+    struct backup_source backup; // the source otherwise
+    const char *chosen;          // name of the restored source, for messages
     struct new_cluster cluster;
     struct state_position position; // of the source
-    uint64_t zxid;                  // where the new cluster goes on
-    uint64_t sessions;              // that ended
+    uint64_t zxid;                  // zxid at which the new cluster starts
+    uint64_t sessions;              // number of sessions that the restore ended
     struct failure failure;
 };
 
@@ -66,7 +67,8 @@ static enum error read_position(struct restore *restore, struct state_position *
     return ERROR_OK;
 }
 
-// The wall clock, once it has passed the last write where that is soon.
+// Returns the wall clock. If `last_ms` is at most SKEW_MAX_MS in the future, waits for that time
+// first.
 static uint64_t wall_ms_behind(uint64_t last_ms)
 {
     uint64_t now_ms;
@@ -76,7 +78,7 @@ static uint64_t wall_ms_behind(uint64_t last_ms)
     return now_ms;
 }
 
-// The positions of the new cluster follow the clock.
+// Turns the state into that of a new cluster, whose first zxid is derived from the clock.
 static enum error begin_anew(struct restore *restore)
 {
     uint64_t last_ms = restore->position.wall_ms, now_ms = wall_ms_behind(last_ms);
@@ -114,7 +116,8 @@ static enum error load(struct restore *restore)
     return error == ERROR_OK ? begin_anew(restore) : error;
 }
 
-// Before anything is written: a backup that was cut off must not cost a directory.
+// Verifies a backup before anything is written, so that a truncated one leaves the data directory
+// untouched.
 static enum error open_source(struct restore *restore)
 {
     const struct restore_source *source = restore->source;
@@ -145,7 +148,7 @@ static enum error open_source(struct restore *restore)
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
 
-// A refusal comes before anything durable is written, and leaves the directory as it was.
+// A restore is refused before any durable file is written, and then leaves the directory as it was.
 static enum error run(struct restore *restore)
 {
     enum error error = open_source(restore);

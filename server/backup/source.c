@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The temporary file is reached by its descriptor, so that it is read as any other.
+// The temporary file is opened through /proc/self/fd, so that it can be read like any other file.
 #include "server/backup/source.h"
 
 #include <errno.h>
@@ -34,7 +34,8 @@ static enum error copy_input(int to)
     return ERROR_OK;
 }
 
-// A file without a name. O_TMPFILE makes one at once, but not on the overlays of containers.
+// Creates an unlinked file. O_TMPFILE would do that in one step, but not on the overlay file
+// systems of containers.
 static int open_nameless(const char *directory)
 {
     char name[PATH_MAX];

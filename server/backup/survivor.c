@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The copy costs no room where the file system can share blocks.
+// The copy takes no space on file systems that can share blocks.
 #include "server/backup/survivor.h"
 
 #include <dirent.h>
@@ -20,7 +20,7 @@
 #include "storage/durable/lock.h"
 
 enum {
-    HEARTBEAT_US = 100000, // of a core that never runs
+    HEARTBEAT_US = 100000, // for a core that never runs
     PIECE_BYTES = 1 << 16,
     BLOCK_BYTES = 4096,
 };
@@ -38,7 +38,8 @@ static bool write_all(int to, const char *bytes, size_t length)
     return written >= 0;
 }
 
-// A block that the device does not read becomes bytes that no checksum fits, so that all others count.
+// Replaces an unreadable block with bytes that fail any checksum, so that the other blocks remain
+// usable.
 static ssize_t read_piece(int from, char bytes[PIECE_BYTES])
 {
     ssize_t got = read(from, bytes, PIECE_BYTES);
@@ -63,7 +64,8 @@ static bool copy_by_hand(int from, int to)
     return got == 0;
 }
 
-// By hand where the file systems cannot do it between them, or where something cannot be read.
+// Falls back to read and write if copy_file_range does not work between the file systems, or meets
+// an unreadable block.
 static bool copy_bytes(int from, int to)
 {
     ssize_t copied;
@@ -89,7 +91,8 @@ static bool copy_file(int from, int to, const char *name)
     return copied;
 }
 
-// Not every file system fills in entry->d_type. No test: it needs such a file system.
+// Uses fstatat, because not every file system fills in entry->d_type. There is no test: it would
+// need such a file system.
 static bool is_directory(DIR *from, const struct dirent *entry)
 {
     struct stat status;
@@ -108,7 +111,7 @@ static bool copy_files(DIR *from, int to)
     return errno == 0;
 }
 
-// A directory that does not exist has no files.
+// A missing directory counts as empty.
 static bool copy_directory(int from, int to, const char *name)
 {
     int source = openat(from, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -170,9 +173,10 @@ void survivor_remove_copy(const char *path)
     }
 }
 
-// ---- Whose it is -------------------------------------------------------------------------------
+// ---- Identifying the node ----------------------------------------------------------------------
 
-// The boot counts in the journal must lie below this one's.
+// Reads the identity file or, if it is damaged, takes the owner from the journal. The boot count
+// must be higher than all those in the journal.
 static enum error identify(struct survivor *survivor, struct failure *failure)
 {
     struct identity *identity = &survivor->identity;
@@ -206,7 +210,7 @@ void survivor_close(struct survivor *survivor)
     survivor_remove_copy(survivor->copy);
 }
 
-// ---- What it holds -----------------------------------------------------------------------------
+// ---- Recovering the contents -------------------------------------------------------------------
 
 enum error survivor_recover(struct survivor *survivor, struct state *state, struct failure *failure)
 {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// All of them are copied before the first is recovered, so that directories that do not belong together are refused at
-// once. Who else belonged to the cluster is known when the state is there.
+// All directories are copied before the first is recovered, so that directories that do not belong
+// together are refused early. The other members of the cluster are known only once the state is
+// loaded.
 #include "server/backup/survivors.h"
 
 #include <inttypes.h>
@@ -14,7 +15,7 @@
 #include "server/backup/survivor.h"
 #include "storage/state/members.h"
 
-// ---- Who is missing ----------------------------------------------------------------------------
+// ---- Checking for missing members --------------------------------------------------------------
 
 static bool is_named(const char *list, uint16_t node)
 {
@@ -38,7 +39,8 @@ static const struct survivor *find(const struct survivor *all, size_t count, uin
     return NULL;
 }
 
-// Whether the directory belongs to the others': one cluster, and each node once.
+// Checks that `all[at]` is from the same cluster as the earlier directories, and from a different
+// node.
 static enum error check_owner(const struct survivor *all, size_t at, struct failure *failure)
 {
     const struct survivor *one = &all[at];
@@ -66,7 +68,7 @@ static enum error check_known(const struct survivors *survivors, const struct su
 }
 
 struct missing {
-    uint16_t node[2 * PAXOS_NODES_MAX]; // voters and members, each once
+    uint16_t node[2 * PAXOS_NODES_MAX]; // voters and members, without duplicates
     size_t count;
 };
 
@@ -97,8 +99,8 @@ static enum error refuse_missing(const struct missing *missing, struct failure *
     return ERROR_USAGE;
 }
 
-// Whether everybody whom the state knows is among the directories or lost: who votes in its epoch, and the spares, who
-// have acknowledged writes, too.
+// Checks that every node known to the state has a directory here or is listed as lost. That covers
+// the voters of its epoch and also the spares, which have acknowledged writes too.
 static enum error check_others(const struct survivors *survivors, const struct survivor *all,
                                struct state *state, struct failure *failure)
 {
@@ -161,7 +163,8 @@ static size_t choose(const struct survivor *all, size_t count)
     return choice_best(logs, count);
 }
 
-// The state of the last one is there already.
+// Recovers every directory, then loads the chosen one again. That is not needed if it is the last,
+// whose state is still loaded.
 static enum error load(const struct survivors *survivors, struct survivor *all, struct state *state,
                        const char **directory, struct failure *failure)
 {
