@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of the steps, the refusals and the report. A prepared draft survives every refusal
-// except one that comes while the log is read.
+// The steps of `adopt`, its refusals and its report. A prepared draft survives every refusal,
+// except one that occurs while the log is read.
 #include "server/adopt/adopt.h"
 
 #include <inttypes.h>
@@ -22,17 +22,17 @@
 
 enum { JOURNAL_ROOM = 48 << 20 }; // the first segment and two spare ones
 
-// A million writes a second need nine years for this many zxids.
+// At a million writes per second, this many zxids last nine years.
 #define ZXIDS_IN_REACH (1ull << 48)
 
 struct adopt {
     const struct options *options;
     const struct adopt_request *request;
-    bool final; // neither prepares nor tries
+    bool final; // neither --prepare nor --dry-run
     struct server_files servers[ADOPT_SERVERS_MAX];
     const struct server_files *chosen;
     struct new_cluster cluster;
-    bool prepared; // the state is that of an earlier run
+    bool prepared; // the state holds the draft of an earlier run
     struct progress progress;
     struct survey survey;
     struct adopted_start start;
@@ -96,11 +96,12 @@ static enum error require_same_files(struct adopt *adopt)
 
 struct voters {
     size_t all;   // 0: not known
-    size_t named; // by the operator
+    size_t named; // voters whose directories the operator has named
     bool chosen_observes;
 };
 
-// A named server that the configuration lacks shows that the configuration is old.
+// If a named server is missing from the configuration, the configuration is stale, and the counts
+// are unknown.
 static struct voters count_voters(const struct adopt *adopt)
 {
     struct voters voters = {0};
@@ -118,7 +119,8 @@ static struct voters count_voters(const struct adopt *adopt)
     return listed >= adopt->request->count ? voters : (struct voters){0};
 }
 
-// An acknowledged write is on a majority, so one server of any majority has them all.
+// An acknowledged write is on a majority of the servers, so the most recent server of any majority
+// has all such writes.
 static enum error require_majority(const struct adopt *adopt, struct failure *failure)
 {
     static const char way_out[] =
@@ -148,7 +150,7 @@ static enum error require_majority(const struct adopt *adopt, struct failure *fa
         voters.all, voters.named, needed, way_out);
 }
 
-// --prepare finds this out while ZooKeeper still serves.
+// Checks the free disk space. With --prepare, a shortage shows while ZooKeeper still runs.
 static enum error require_room(struct adopt *adopt)
 {
     uint64_t needed =
@@ -180,7 +182,7 @@ static enum error require_keepable(struct adopt *adopt)
 
 static enum error judge(struct adopt *adopt)
 {
-    // Clients wait during the final run, so it does not look at every znode.
+    // Clients wait during the final run, so it does not inspect every znode.
     enum error error = survey_run(adopt->cluster.state, !adopt->final, &adopt->survey);
 
     if (error == ERROR_OK && adopt->final)
@@ -192,8 +194,9 @@ static enum error judge(struct adopt *adopt)
 
 // ---- The new cluster ---------------------------------------------------------------------------
 
-// New sessions are named by their zxid, and old ones by their server's number and the time. They can
-// meet only for a server with the number 0, and then the new zxids begin above the old session.
+// The id of a new session is its zxid. ZooKeeper's ids consist of the server's number and the time.
+// The two can collide only for server number 0; the new zxids then start above the old session's
+// id.
 static bool pass_session(void *context, const struct session_info *info)
 {
     uint64_t *zxid = context;
@@ -293,7 +296,7 @@ static enum error read_and_judge(struct adopt *adopt)
 
     if (is_read)
         error = judge(adopt);
-    if (adopt->final && require_same_files(adopt) != ERROR_OK) // also explains what seems damaged
+    if (adopt->final && require_same_files(adopt) != ERROR_OK) // explains apparent damage too
         error = ERROR_LOCKED;
     adopt->position = *state_writing_position(state);
     if (error == ERROR_OK && adopt->request->prepare)
@@ -366,7 +369,7 @@ static void report_proof(const struct progress *progress)
                progress->proven);
 }
 
-// What the files cannot prove.
+// Prints the assumptions that the files cannot prove.
 static void report_assumptions(const struct adopt *adopt)
 {
     uint64_t now_ms = clock_wall_ms(), last_ms = adopt->progress.last_time_ms;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// `curlewd adopt DIR...`: makes the data directory of a new cluster of one from the files of a
-// stopped ZooKeeper, with its sessions. Clients then reconnect as after a short network failure.
-// ZooKeeper's files are only read.
+// `curlewd adopt DIR...`: creates the data directory of a new one-node cluster from the files of a
+// stopped ZooKeeper, including its sessions. Clients then reconnect as after a short network
+// failure. ZooKeeper's files are only read.
 #pragma once
 
 #include "server/options.h"
@@ -13,11 +13,11 @@ struct adopt_request {
     size_t count;
     const char *log_directories[ADOPT_SERVERS_MAX]; // in the same order
     size_t log_count;                               // 0 or `count`
-    bool prepare;      // reads a running server, so that the next run has little to read
-    bool dry_run;      // reads a running server, and writes nothing
-    bool leave_out;    // goes on without what cannot be kept
-    bool stopped_last; // the operator says that a directory has every acknowledged write
+    bool prepare;      // read a running server, so that the final run has little to read
+    bool dry_run;      // read a running server, and write nothing
+    bool leave_out;    // continue without the znodes that cannot be kept
+    bool stopped_last; // the operator asserts that a directory has every acknowledged write
 };
 
-// A refusal leaves options->data_dir as it was. Returns the exit status.
+// Runs the subcommand and returns its exit status. A refusal leaves options->data_dir unchanged.
 int adopt_run(const struct options *options, const struct adopt_request *request);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The stat is taken as ZooKeeper stores it, so its ephemeralOwner also says the kind of the znode.
+// The digest covers the stat as ZooKeeper stores it, where ephemeralOwner also encodes the kind of
+// znode.
 #include "server/adopt/digest.h"
 
 #include <string.h>
@@ -8,7 +9,7 @@
 #include "base/utf8.h"
 
 #define OWNER_CONTAINER 0x8000000000000000u
-#define OWNER_TTL       0xff00000000000000u // and the time to live in the lowest 40 bits
+#define OWNER_TTL       0xff00000000000000u // the lowest 40 bits hold the time to live
 
 enum { VERSION = 2, FIELDS_BYTES = 60 };
 
@@ -59,7 +60,7 @@ struct checksums digest_checksums(struct jute_bytes path, struct jute_bytes valu
         {crc, crc_of(crc_of_narrow(path, 0xff), value), crc_of(crc_of_narrow(path, 0x7f), value)}};
 }
 
-// The sessions of server 255 also begin with 0xff, but the next 16 bits are part of their time.
+// Session ids of server 255 also begin with 0xff, but their next 16 bits are part of a timestamp.
 void digest_read_owner(uint64_t owner, uint64_t container_ms, struct adopted_fields *fields)
 {
     if (owner == OWNER_CONTAINER) {

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// ZooKeeper's digest of a tree, which 3.6 and later write into every record of the log: the sum of one
-// CRC-32 for each znode that is not below /zookeeper. It covers path, value and stat.
+// ZooKeeper's digest of a tree, which 3.6 and later write into every log record. It is the sum of
+// one CRC-32 for each znode that is not below /zookeeper, and covers path, value and stat.
 #pragma once
 
 #include "base/jute.h"
 #include "storage/state/adopt.h"
 
-// As a file states it.
+// A digest as recorded in a snapshot or log.
 struct stated_digest {
     bool known;
     uint64_t value;
 };
-// Reads a version and a value.
+// Reads a digest's version and value.
 struct stated_digest digest_read(struct reader *reader);
 
-// ZooKeeper takes paths in the default charset of its JVM, and no file says which that is. So
-// everything is computed for UTF-8, ISO-8859-1 and ASCII.
+// ZooKeeper encodes paths in the default charset of its JVM, which no file records. So every digest
+// is computed for UTF-8, ISO-8859-1 and ASCII.
 enum { CHARSETS = 3 };
 
-// The CRC-32 of a znode's path and value.
+// The CRC-32 of a znode's path and value, for each charset.
 struct checksums {
     uint32_t in[CHARSETS];
 };
@@ -32,7 +32,7 @@ void digest_add(struct digest *digest, struct checksums start, const struct adop
                 int times);
 bool digest_is(const struct digest *digest, uint64_t value);
 
-// Whether a path is below /zookeeper.
+// Returns whether `path` is below /zookeeper, which the digest omits.
 bool digest_omits(struct jute_bytes path);
 // Sets the kind, the owner and the time to live from ZooKeeper's ephemeralOwner.
 void digest_read_owner(uint64_t owner, uint64_t container_ms, struct adopted_fields *fields);

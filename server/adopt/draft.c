@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A note is named by the hash of its znode's path. The row of an odd znode has stand-ins: an empty
-// value, a list that allows nothing, a counter without its sign.
+// A note is named after the hash of its znode's path. The znode's own row has placeholders for what
+// cannot be kept: an empty value, an access list that allows nothing, a counter without its sign.
 #include "server/adopt/draft.h"
 
 #include <inttypes.h>
@@ -19,7 +19,7 @@ enum { NOTE_PATH_BYTES = sizeof DRAFT_NOTES + 32, LIST_ENTRY_LEAST = 12 };
 struct drafted {
     struct jute_bytes path;
     char note_path[NOTE_PATH_BYTES + 1];
-    const char *row; // the path with its fields: its own or that of its note
+    const char *row; // path of the row with its fields: its own, or its note's
     size_t row_length;
     bool noted; // the note exists
     struct note note;
@@ -58,7 +58,7 @@ static void mark(struct note *note, enum oddity oddity, bool applies)
     note->oddities = applies ? note->oddities | oddity : note->oddities & ~(uint32_t)oddity;
 }
 
-// Writes the note, or removes it if nothing is odd.
+// Writes the note, or removes it if the znode can be kept as it is.
 static enum error write_note(struct draft *draft, struct drafted *znode,
                              const struct adopted_fields *fields)
 {
@@ -90,7 +90,8 @@ bool draft_note(const struct znode *node, struct note *note, struct jute_bytes *
 
 // ---- Znodes ------------------------------------------------------------------------------------
 
-// `summed`: also sets the checksums in znode->note. Errors: NO_NODE, after which the znode can be put.
+// Looks up a znode. With `summed`, also sets the checksums in znode->note. Errors: NO_NODE, after
+// which `znode` can still be used to create it.
 static enum error find(struct draft *draft, struct jute_bytes path, bool summed,
                        struct drafted *znode)
 {
@@ -155,7 +156,7 @@ enum error draft_get(struct draft *draft, struct jute_bytes path, struct adopted
     return error;
 }
 
-// Notes what is odd about a new value, and returns what the row gets.
+// Records a new value in the note, and returns the value to store in the row.
 static struct adopted_value take_value(struct drafted *znode, struct jute_bytes value)
 {
     mark(&znode->note, ODD_VALUE, value.length > DATA_MAX);
@@ -230,7 +231,7 @@ enum error draft_remove(struct draft *draft, struct jute_bytes path, uint64_t zx
     return write_note(draft, &znode, NULL);
 }
 
-// The changes have the new cluster's zxid, so that the watches of clients fire.
+// The changes get the new cluster's zxid, so that the clients' watches fire.
 enum error draft_leave_out(struct draft *draft, const struct note *note, struct jute_bytes path,
                            uint64_t zxid)
 {
@@ -280,7 +281,7 @@ struct draft_list draft_read_list(struct draft *draft, struct reader *reader)
 
 // ---- Sessions ----------------------------------------------------------------------------------
 
-// ZooKeeper takes the password from java.util.Random, with the id and a constant as the seed.
+// ZooKeeper derives the password from java.util.Random, seeded with the session id and a constant.
 static void derive_password(uint64_t id, uint8_t password[SECRET_BYTES])
 {
     const uint64_t multiplier = 0x5DEECE66D;
@@ -311,7 +312,7 @@ enum error draft_open_session(struct draft *draft, uint64_t id, int32_t timeout_
     return adoption_open_session(draft->adoption, id, time_ms, &session);
 }
 
-// Like adoption_first_owned, but gives the znode's own path instead of that of its note.
+// Like adoption_first_owned, but returns the znode's own path instead of its note's.
 static enum error first_owned(struct draft *draft, uint64_t id, struct buffer *into,
                               struct jute_bytes *path)
 {

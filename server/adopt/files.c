@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Only reads. Files with other names, such as copies that an operator has made, are ignored.
+// Only reads ZooKeeper's files. Files with other names, such as an operator's copies, are ignored.
 #include "server/adopt/files.h"
 
 #include <dirent.h>
@@ -147,7 +147,8 @@ enum error server_files_require_same(const struct server_files *files, struct fa
 
 // ---- Choosing ----------------------------------------------------------------------------------
 
-// Compared in this order. A server that got its data as a snapshot may have no log of it.
+// Fields are compared in this order. A server that received its data as a snapshot may have no log
+// for it.
 struct rank {
     uint64_t epoch;
     uint64_t zxid;
@@ -171,7 +172,7 @@ static enum error rank_of(const struct server_files *files, struct rank *rank,
         error = txn_log_read(files->logs.files[i - 1].path, note_zxid, &rank->logged, failure);
     rank->zxid = snapshots->count > 0 ? snapshots->files[snapshots->count - 1].zxid : 0;
     if (rank->zxid < rank->logged ||
-        (uint32_t)rank->zxid == 0) // every server of the epoch has that
+        (uint32_t)rank->zxid == 0) // every server of the epoch has this zxid
         rank->zxid = rank->logged;
     return error;
 }

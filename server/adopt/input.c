@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Snappy is unpacked here, because its library would bring C++ into the daemon for 40 lines.
+// Snappy is decompressed here, because its library would bring C++ into the daemon to save 40
+// lines.
 #include "server/adopt/input.h"
 
 #include <errno.h>
@@ -24,11 +25,11 @@ struct input {
     bool snappy;
     bool ended;
     int error;           // errno of a failed read
-    struct buffer block; // of Snappy, packed
+    struct buffer block; // a compressed Snappy block
     struct buffer window;
-    uint64_t start; // offset of the window
-    size_t taken;   // of the window
-    size_t summed;  // of the window: what `checksum` covers
+    uint64_t start; // offset of the window in the stream
+    size_t taken;   // bytes of the window that were consumed
+    size_t summed;  // bytes of the window that `checksum` covers
     uint32_t checksum;
 };
 
@@ -43,7 +44,7 @@ static size_t little_endian(struct reader *block, unsigned bytes)
     return number;
 }
 
-// One literal, or one copy of earlier bytes. Returns its length, or 0 if it is damaged.
+// Decodes one literal, or one copy of earlier bytes. Returns its length, or 0 if it is damaged.
 static size_t unpack_element(struct reader *block, uint8_t *out, size_t done, size_t size)
 {
     unsigned tag = reader_u8(block), kind = tag & 3;
@@ -113,7 +114,7 @@ static bool read_gzip(struct input *input)
     return got > 0;
 }
 
-// A block is its length and its bytes. A header begins with a negative length.
+// A block is a length followed by its bytes. The start of a header reads as a negative length.
 static bool read_snappy(struct input *input)
 {
     struct buffer *block = &input->block;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file of ZooKeeper as a stream of bytes. A name that ends with .gz or .snappy is unpacked.
+// Reads a ZooKeeper file as a stream of bytes. A file whose name ends in .gz or .snappy is
+// decompressed.
 #pragma once
 
 #include "base/bytes.h"
@@ -10,23 +11,24 @@ enum { INPUT_PIECE_MAX = 256 << 20 };
 
 struct input;
 
-// Errors: IO with a sentence. Ownership: input_close.
+// Errors: IO, with a message. Ownership: input_close.
 enum error input_open(const char *path, struct input **input, struct failure *failure);
-// Returns `error`, or IO with a sentence if the file could not be read at some time.
+// Closes the file. Returns `error`, or IO with a message if any read has failed.
 enum error input_close(struct input *input, enum error error, struct failure *failure);
 
-// The next bytes, valid until the next peek or take. Fewer mean that the file ends there, or that
-// its compression is damaged. Requires at most INPUT_PIECE_MAX plus a few.
+// Returns the next `length` bytes, valid until the next peek or take. Fewer bytes mean that the
+// file ends there, or that its compression is damaged. `length` may exceed INPUT_PIECE_MAX only by
+// a few bytes.
 struct reader input_peek(struct input *input, size_t length);
-// The same, but moves on. The reader has failed if there are fewer.
+// Like input_peek, but consumes the bytes. If there are too few, the reader has failed.
 struct reader input_take(struct input *input, size_t length);
-// A length and that many bytes, followed by `more` bytes.
+// Consumes a 4-byte length, that many bytes, and `more` further bytes.
 struct reader input_take_sized(struct input *input, size_t more);
-// How many bytes were taken, and their Adler-32.
+// These return the number of bytes consumed, and their Adler-32.
 uint64_t input_offset(const struct input *input);
 uint32_t input_checksum(struct input *input);
-// Reads again from an offset. Requires a file without compression.
+// Continues reading at `offset`. Requires an uncompressed file.
 void input_seek(struct input *input, uint64_t offset);
 
-// Appends what one block of Snappy holds. Returns false if it is damaged.
+// Decompresses one Snappy block and appends the result. Returns false if the block is damaged.
 bool snappy_unpack(struct reader block, struct buffer *into);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A zxid is an epoch in its upper half and a counter in its lower. Every transaction takes the next
-// counter, even a failed one, and each epoch begins with 1. So a missing record shows, except at the
-// end of an epoch. A server lacks such records if it got a snapshot instead, whose name shows that.
+// A zxid has an epoch in its upper half and a counter in its lower half. Every transaction takes
+// the next counter, even a failed one, and each epoch begins with 1. So missing records can be
+// detected, except at the end of an epoch. A server lacks records there if it received a snapshot
+// instead, which the snapshot's name reveals.
 #include "server/adopt/reading.h"
 
 #include <inttypes.h>
@@ -13,8 +14,8 @@
 #include "server/adopt/snapshot.h"
 
 enum {
-    SNAPSHOTS_TRIED = 3, // until the digest is right
-    QUEUE_MAX = 10000,   // requests that wait in a ZooKeeper; it allows 1,000 by default
+    SNAPSHOTS_TRIED = 3, // at most, to find one that gives the right digest
+    QUEUE_MAX = 10000,   // assumed limit on a ZooKeeper's queued requests; its default is 1,000
 };
 
 struct reading {
@@ -23,11 +24,11 @@ struct reading {
     struct draft draft;
     struct progress *progress;
     struct failure *failure;
-    size_t snapshots;    // the oldest ones, of which none was tried yet
+    size_t snapshots;    // number of snapshots not yet tried, which are the oldest
     bool anchored;       // the log is known to continue the draft
     uint64_t due;        // the last change that the snapshot is known to hold
-    const char *log;     // being read
-    const char *earlier; // the file of the last change in the draft
+    const char *log;     // the log file that is being read
+    const char *earlier; // the file that the draft's last change came from
 };
 
 static bool begins_epoch(uint64_t zxid)
@@ -55,7 +56,8 @@ static enum error refuse_gap(const struct reading *reading, uint64_t next)
                        reading->earlier, last, reading->log, next, count);
 }
 
-// Without a snapshot, nothing shows that the earlier epochs were empty.
+// Whether records are missing before zxid `next`. Without a snapshot, nothing proves that earlier
+// epochs were empty.
 static bool is_gap(const struct reading *reading, uint64_t next)
 {
     const struct file_list *snapshots = &reading->files->snapshots;
@@ -72,8 +74,8 @@ static bool is_gap(const struct reading *reading, uint64_t next)
     return !begins_epoch(next - 1);
 }
 
-// ZooKeeper logs wrong digests while a write to the root is in its queue, and until that queue is
-// empty. The digest from before then has to do.
+// ZooKeeper logs wrong digests from the time a write to the root is queued until its queue is
+// empty. The last matching digest before that must then suffice.
 static void compare_digest(struct reading *reading)
 {
     const struct draft_sums *sums = &reading->draft.sums;
@@ -117,7 +119,7 @@ static enum error take_record(void *context, const struct txn *txn)
                : error;
 }
 
-// Reads from the file that has the record `from`.
+// Reads the logs, starting with the file that holds zxid `from`.
 static enum error read_logs(struct reading *reading, uint64_t from)
 {
     const struct file_list *logs = &reading->files->logs;
@@ -133,7 +135,7 @@ static enum error read_logs(struct reading *reading, uint64_t from)
     return error;
 }
 
-// The log must reach every snapshot, or it is an old one or that of another server.
+// The log must reach every snapshot. Otherwise it is stale, or belongs to another server.
 static enum error require_due(const struct reading *reading)
 {
     const struct file_list *logs = &reading->files->logs, *snapshots = &reading->files->snapshots;
@@ -158,7 +160,7 @@ static enum error require_proof(struct reading *reading)
 {
     const struct progress *progress = reading->progress;
 
-    compare_digest(reading); // the snapshot's, if no record follows
+    compare_digest(reading); // uses the snapshot's digest if no record follows
     if (!progress->digest.known || !progress->differs ||
         (progress->excused && progress->proven != 0 &&
          progress->proven >> 32 == progress->zxid >> 32))
@@ -241,8 +243,9 @@ static enum error read_from_snapshot(struct reading *reading)
     return finish(reading, error);
 }
 
-// A snapshot can miss a change that the log cannot repair: with closeSessionTxn off, the end of a
-// session does not name its ephemerals. An older snapshot is then still right.
+// A snapshot can miss a change that the log cannot repair: with closeSessionTxn off, the record
+// that ends a session does not list its ephemerals. An older snapshot then still gives the right
+// result.
 static enum error read_all(struct reading *reading)
 {
     reading->snapshots = reading->files->snapshots.count;
@@ -262,7 +265,7 @@ static enum error read_all(struct reading *reading)
     return ERROR_CORRUPT;
 }
 
-// Errors: FOREIGN, CORRUPT if the draft cannot be continued.
+// Continues a prepared draft. Errors: FOREIGN or CORRUPT if that is not possible.
 static enum error read_rest(struct reading *reading)
 {
     static const struct progress own = {.program = PACKAGE_VERSION};

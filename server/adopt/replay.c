@@ -36,7 +36,7 @@ static struct jute_bytes read_path(struct reader *body)
     return path;
 }
 
-// Ends the reading of a record's fields, too.
+// Looks up a znode. Returns CORRUPT if reading the record's fields has failed.
 static enum error get(struct step *step, struct jute_bytes path, struct adopted_fields *fields)
 {
     return step->txn.body.failed ? ERROR_CORRUPT : draft_get(step->draft, path, fields);
@@ -49,7 +49,7 @@ static enum error skip_missing(const struct step *step, enum error error)
 
 // ---- Znodes ------------------------------------------------------------------------------------
 
-// Reads what follows the access list, and returns the parent's counter.
+// Reads the fields after the access list, and returns the parent's counter.
 static int32_t read_kind(struct step *step, struct adopted_fields *fields)
 {
     struct reader *body = &step->txn.body;
@@ -139,7 +139,7 @@ static enum error set_acl(struct step *step)
     return draft_put(step->draft, path, &fields, NULL, &list);
 }
 
-// The types that a multi may hold.
+// Applies the record types that a multi may contain.
 static enum error change_znode(struct step *step)
 {
     switch (step->txn.type) {
@@ -165,7 +165,7 @@ static enum error change_znode(struct step *step)
     }
 }
 
-// ---- The others --------------------------------------------------------------------------------
+// ---- Multis and sessions -----------------------------------------------------------------------
 
 static struct step next_part(const struct step *step, struct reader *parts)
 {
@@ -193,8 +193,9 @@ static enum error multi(struct step *step)
     return error;
 }
 
-// Since 3.6 the record lists the ephemerals, unless closeSessionTxn is off and the digest comes first.
-// No list of two paths is as short as a digest, which begins with a 2.
+// Since 3.6 the record lists the ephemerals. With closeSessionTxn off it does not, and the digest
+// follows directly. A digest begins with the version 2, but cannot be mistaken for a list of two
+// paths, which is longer.
 static enum error close_session(struct step *step)
 {
     struct reader *body = &step->txn.body, ahead = *body;

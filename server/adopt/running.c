@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A server has its newest log open, but only after its first write. Before that, its zoo.cfg or its
-// pid file betrays it. Files are compared by inode, because the server may be in a container.
+// A running server has its newest log open, but only after its first write. Before that, it is
+// recognised by its zoo.cfg or its pid file. Files are compared by inode, because the server may
+// run in a container.
 #include "server/adopt/running.h"
 
 #include <dirent.h>
@@ -24,7 +25,8 @@ static bool is_same_file(int directory, const char *name, const char *path)
            a.st_ino == b.st_ino;
 }
 
-// A backup job that reads the log does not count.
+// Whether the descriptor has `log` open for writing. A backup job that only reads it does not
+// count.
 static bool writes(int descriptors, const char *name, const char *log)
 {
     char target[PATH_MAX];
@@ -52,8 +54,8 @@ static bool has_open(long process, const char *log)
     return found;
 }
 
-// A path of that process, as this one can reach it. Without the right to look into the process, it
-// is taken to see the same files. Ownership: free.
+// Translates a path of `process` into one that this process can open. Without permission to inspect
+// the process, assumes that both see the same files. Ownership: free.
 static char *seen_by(long process, const char *path)
 {
     char *start = memory_format("/proc/%ld/%s", process, path[0] == '/' ? "root" : "cwd");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The parts: "ZKSN", the version 2 and 8 more bytes; the sessions; the access lists; the znodes, and
-// the path "/" as their end; a seal. Since 3.6 a zxid, its digest and another seal may follow.
+// Layout: "ZKSN", the version 2 and 8 more bytes; the sessions; the access lists; the znodes, ended
+// by the path "/"; a seal. Since 3.6, a zxid, its digest and another seal may follow.
 #include "server/adopt/snapshot.h"
 
 #include <inttypes.h>
@@ -26,7 +26,7 @@ struct loading {
     struct draft *draft;
     struct snapshot *snapshot;
     struct buffer path;
-    struct buffer list; // as the file has it
+    struct buffer list; // an access list, as encoded in the file
 };
 
 static int32_t take_count(struct input *input)
@@ -97,7 +97,8 @@ static enum error load_lists(struct loading *loading)
     return error;
 }
 
-// The table is written before the znodes, so it lacks newer lists. The log then sets them again.
+// The table of access lists is written before the znodes, so it may lack newer lists. The log then
+// sets them again.
 static enum error find_list(struct loading *loading, int64_t number, struct draft_list *list)
 {
     char path[LIST_PATH_BYTES + 1];
@@ -151,7 +152,8 @@ static enum error load_znode(struct loading *loading, struct jute_bytes path)
 
     if (reader.failed)
         return ERROR_CORRUPT;
-    if (!path_is_reserved((const char *)path.data, path.length)) { // the config has other zxids
+    if (!path_is_reserved((const char *)path.data, path.length)) {
+        // The config znode has unrelated zxids.
         note_change(loading->snapshot, fields.mzxid);
         note_change(loading->snapshot, fields.pzxid);
     }
@@ -180,7 +182,7 @@ static enum error load_znodes(struct loading *loading)
     return error;
 }
 
-// ---- The whole ---------------------------------------------------------------------------------
+// ---- The whole file ----------------------------------------------------------------------------
 
 static bool take_seal(struct input *input)
 {

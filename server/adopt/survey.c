@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The notes of the draft say what cannot be kept, and /zookeeper has the servers and the quotas.
+// The draft's notes show what cannot be kept. /zookeeper holds the servers and the quotas.
 #include "server/adopt/survey.h"
 
 #include <inttypes.h>
@@ -41,7 +41,7 @@ static void describe(struct buffer *into, const struct note *note, struct jute_b
 {
     size_t shown = path.length < PATH_SHOWN ? path.length : PATH_SHOWN;
 
-    while (shown < path.length && (path.data[shown] & 0xc0) == 0x80) // not inside of a character
+    while (shown < path.length && (path.data[shown] & 0xc0) == 0x80) // do not split a character
         shown--;
     buffer_text(into, "\n  ");
     for (size_t i = 0; i < shown; i++)
@@ -60,7 +60,7 @@ static void describe(struct buffer *into, const struct note *note, struct jute_b
     buffer_u8(into, ')');
 }
 
-// `note` is NULL for a znode that a client has made below /zookeeper.
+// `note` is NULL for a znode that a client has created below /zookeeper.
 static void take_odd(struct survey *survey, const struct note *note, struct jute_bytes path)
 {
     if (note != NULL && digest_omits(path))
@@ -73,7 +73,7 @@ static void take_odd(struct survey *survey, const struct note *note, struct jute
 
 // ---- /zookeeper --------------------------------------------------------------------------------
 
-// Lines such as "server.1=a:2888:3888:participant;0.0.0.0:2181".
+// Parses lines such as "server.1=a:2888:3888:participant;0.0.0.0:2181".
 static void take_config(struct survey *survey, char *text)
 {
     char *rest;
@@ -87,7 +87,8 @@ static void take_config(struct survey *survey, char *text)
     }
 }
 
-// From a text such as "count=5,bytes=-1=;byteHardLimit=-1;countHardLimit=9". Negative: there is none.
+// Returns the hard limit, or else the soft one, from a text such as
+// "count=5,bytes=-1=;byteHardLimit=-1;countHardLimit=9". Negative: there is none.
 static int64_t limit_in(const char *text, const char *hard, const char *soft)
 {
     const char *at = strstr(text, hard);
@@ -133,7 +134,7 @@ static void take_reserved(struct survey *survey, const struct znode *node)
     free(text);
 }
 
-// ---- The pass ----------------------------------------------------------------------------------
+// ---- Walking the tree --------------------------------------------------------------------------
 
 static bool names_users(struct acl acl)
 {

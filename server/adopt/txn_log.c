@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The end of the log and damage must not be confused: that would drop acknowledged writes silently.
+// Damage must not be mistaken for the end of the log, because that would silently drop acknowledged
+// writes.
 #include "server/adopt/txn_log.h"
 
 #include <inttypes.h>
@@ -34,7 +35,7 @@ static bool only_zeros_follow(struct input *input)
     }
 }
 
-// Whether a whole record ends within the bytes. Then the length in its header is damaged.
+// Whether a complete record ends within `bytes`. If so, the length in its header is damaged.
 static bool holds_record(struct reader bytes, uint64_t checksum)
 {
     uLong sum = 1;
@@ -49,7 +50,7 @@ static bool holds_record(struct reader bytes, uint64_t checksum)
 static enum error parse(struct reader body, struct txn *txn)
 {
     txn->session = (uint64_t)jute_long(&body);
-    jute_int(&body); // the client's number of the request
+    jute_int(&body); // the client's request number (cxid)
     txn->zxid = (uint64_t)jute_long(&body);
     txn->time_ms = (uint64_t)jute_long(&body);
     txn->type = jute_int(&body);
@@ -81,7 +82,7 @@ static enum error read_record(struct input *input, struct txn *txn)
     return parse(body, txn);
 }
 
-// A server that ends just after it has made the file leaves it without a header.
+// A server that exits just after creating the file leaves it without a header.
 static enum error read_file_header(struct input *input)
 {
     struct reader header = input_peek(input, FILE_HEADER_BYTES);
@@ -94,7 +95,8 @@ static enum error read_file_header(struct input *input)
     return memcmp(header.at, "ZKLG\0\0\0\2", 8) == 0 ? ERROR_OK : ERROR_CORRUPT;
 }
 
-// A server appends in order. So if later bytes have appeared, a second look finds the record whole.
+// A server appends in order. So if later bytes have appeared, reading again finds the record
+// complete.
 static enum error next(struct input *input, struct txn *txn)
 {
     enum error error = ERROR_CORRUPT;
