@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A TLS context without connections follows each set of files, so only usable files count as renewed.
+// Each set of files is loaded into a TLS context that has no connections, so a certificate counts
+// as renewed only if its files are usable.
 #include "server/certificates.h"
 
 #include <pthread.h>
@@ -14,15 +15,15 @@
 enum { LOOK_NS = 1000000000 };
 
 struct watched {
-    struct tls_settings files;   // without a certificate: the node has none
-    struct tls_context *context; // NULL: the files have never been usable
+    struct tls_settings files;   // `certificate` is NULL if the node has none
+    struct tls_context *context; // NULL until the files have been usable once
     struct expiry_reminder reminder;
 };
 
 struct certificates {
     uint64_t next_look_ns;
     struct watched watched[CERTIFICATE_USES];
-    pthread_mutex_t lock; // protects the expiries
+    pthread_mutex_t lock; // protects `expiries`
     struct tls_expiry expiries[CERTIFICATE_USES];
 };
 
@@ -46,7 +47,7 @@ struct certificates *certificates_open(const struct options *options, bool has_p
                               .authority = given(options->tls_authority),
                               .voluntary = true,
                               .apart = given(options->peer_authority),
-                              .quiet = true}; // the thread for clients' TLS logs the same changes
+                              .quiet = true}; // the client TLS thread logs the same changes
     certificates_refresh(certificates);
     return certificates;
 }

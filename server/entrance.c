@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The options decide in a fixed order; the one that did is logged, so that nobody has to guess.
+// The options that decide the access mode are checked in a fixed order, and the deciding one is
+// logged.
 #include "server/entrance.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ static bool has_remote_peer(const struct options *options, const struct peer_lis
            !host_is_loopback(own.host);
 }
 
-// Gives the option by which others reach the node; NULL: only this machine does.
+// Returns the option that makes the node reachable from other machines, or NULL if there is none.
 static const char *find_way_in(const struct options *options, const struct peer_list *list)
 {
     if (options->published[0] != '\0')
@@ -46,9 +47,10 @@ bool entrance_is_local(const struct options *options, const struct peer_list *li
     return find_way_in(options, list) == NULL;
 }
 
-// ---- Neighbours --------------------------------------------------------------------------------
+// ---- Containers and other machines on the network ----------------------------------------------
 
-// Docker Desktop, WSL and OrbStack run containers in a virtual machine that no neighbour reaches.
+// Docker Desktop, WSL and OrbStack run containers in a virtual machine that other machines cannot
+// reach.
 static bool is_in_desktop_machine(void)
 {
     static const char *const kernels[] = {"linuxkit", "microsoft", "orbstack"};
@@ -63,8 +65,8 @@ static bool is_in_desktop_machine(void)
     return false;
 }
 
-// An engine without root gives its user's id to root in the container, and that id alone. The networks of such an engine are
-// its own, so no neighbour reaches them.
+// A rootless container engine maps exactly one id, that of its user, to root in the container. Its
+// networks are private, so other machines cannot reach them.
 static bool is_rootless(void)
 {
     unsigned inside = 0, outside = 0, count = 0;
@@ -77,8 +79,9 @@ static bool is_rootless(void)
     return read == 3 && inside == 0 && outside != 0 && count == 1;
 }
 
-// Whether clients of the machine that runs this container always come from the container's own networks. With Docker on Linux they
-// do. With the engines below some come from an address of the engine's own, so an address tells nothing.
+// Returns whether clients on the container's host always connect from the container's own networks,
+// as they do with Docker on Linux. With the engines below, some connect from an address of the
+// engine, so the address does not show whether a client is local.
 static bool tells_neighbours(void)
 {
     const char *engine = getenv("container"); // set by Podman
@@ -87,7 +90,7 @@ static bool tells_neighbours(void)
            (engine == NULL || strcmp(engine, "podman") != 0);
 }
 
-// ---- The decision ------------------------------------------------------------------------------
+// ---- Choosing the access mode ------------------------------------------------------------------
 
 static void decide(const struct options *options, const struct peer_list *list,
                    struct entry_policy *entry)
@@ -114,7 +117,8 @@ static void warn(const struct options *options, const struct peer_list *list,
     if (entry->closed && options->tls_certificate[0] == '\0' && !entrance_is_local(options, list))
         log_write(LOG_WARNING, "tokens travel in clear, for everybody on the way to read",
                   "action=\"give --tls-certificate and --tls-key, or let a proxy speak TLS\"");
-    // Clients of this machine need no such name, those of a proxy do. Not every proxy says that it is one.
+    // Local clients need no --allowed-host, so the option suggests a proxy. Not every proxy
+    // identifies itself in its requests.
     if (entry->by_default && !entry->closed && options->published[0] == '\0' &&
         options->allowed_hosts.count > 0)
         log_write(LOG_WARNING,
@@ -123,7 +127,7 @@ static void warn(const struct options *options, const struct peer_list *list,
                   "action=\"behind a proxy give --access closed\"");
 }
 
-// ---- Names -------------------------------------------------------------------------------------
+// ---- Allowed host names ------------------------------------------------------------------------
 
 static void add_host(struct entrance *entrance, size_t *count, const char *host)
 {
@@ -148,7 +152,7 @@ static void collect_hosts(const struct options *options, const struct peer_list 
         add_host(entrance, &count, entrance->published.host);
 }
 
-// ---- The whole ---------------------------------------------------------------------------------
+// ---- Public functions --------------------------------------------------------------------------
 
 enum error entrance_open(const struct options *options, const struct peer_list *list, uint16_t node,
                          struct entrance *entrance, struct failure *failure)

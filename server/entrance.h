@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whether a node is open or closed, its root tokens, and the names by which clients may call it.
+// Access setup: whether the node is open or closed (requires tokens), its root tokens, and the host
+// names that clients may use for it.
 //
-// It is open where only this machine reaches it, so who tries it out needs no token, and nobody else gets in without one.
+// By default a node is open only if no other machine can reach it. So a local trial needs no token,
+// and remote clients always need one.
 #pragma once
 
 #include "edge/entry.h"
@@ -9,8 +11,8 @@
 #include "server/members/peer_list.h"
 #include "server/options.h"
 
-// Beside the names that the options give: those of the nodes, of this host, and where
-// the node listens and is published.
+// Room for the --allowed-host values, the peers' hosts, this machine's host name, the hosts of
+// --listen and --published, and the final NULL.
 enum { ENTRANCE_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 4 };
 
 struct entrance {
@@ -19,22 +21,23 @@ struct entrance {
     char own_host[HOST_MAX];
     struct listen_address listen;
     struct listen_address published;
-    bool differs; // from another node, which was logged
+    bool differs; // the warning about a closed peer was logged
 };
 
-// Whether only this machine reaches the node, as far as the options tell: by --published, else by --listen and the addresses of the nodes.
-// Names other than localhost count as other machines, whatever their addresses are. Of localhost, the
-// node binds only loopback addresses (edge/listener.h).
+// Returns whether only this machine can reach the node, judging by --published or, without it, by
+// --listen and the peer addresses. Any name other than localhost counts as another machine,
+// whatever it resolves to. For localhost the node binds only loopback addresses (edge/listener.h).
 bool entrance_is_local(const struct options *options, const struct peer_list *list);
 
-// Decides, writes the root token into the live directory, and logs both. Options and list are borrowed. Errors: as of
-// root_token_open.
+// Chooses the access mode, writes the root token into the live directory, and logs both. `options`
+// and `list` are borrowed. Errors: those of root_token_open.
 enum error entrance_open(const struct options *options, const struct peer_list *list, uint16_t node,
                          struct entrance *entrance, struct failure *failure);
-// Another node tells whether it is closed. An open one beside it is a way around its tokens, of which the log of the open one
-// warns. Thread: one.
+// Compares this node's access mode with the one that `node` reports. Warns once if this node is
+// open and the other is closed, because clients can then bypass the tokens. Thread: always the same
+// one.
 void entrance_compare(struct entrance *entrance, uint16_t node, bool closed);
-// Looks for a new root token of the operator's. Thread: one.
+// Rereads the file of --root-token-file. Thread: always the same one.
 void entrance_refresh(struct entrance *entrance);
-// A zeroed one is allowed.
+// Accepts a zeroed struct.
 void entrance_close(struct entrance *entrance);

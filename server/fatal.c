@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// _exit, not exit: no handler may run any more.
+// Uses _exit, because no exit handler may run after a fatal error.
 #include "server/fatal.h"
 
 #include <signal.h>
@@ -23,7 +23,8 @@ _Noreturn void fatal_exit(const char *what, enum error error)
     fatal_exit_asking(what, error, "the process ends; start it again when the cause is removed");
 }
 
-// The signal comes from the very instruction that could not go on, never from within the log.
+// Logging is safe here: SIGBUS comes from the faulting instruction, which is never inside the
+// logger.
 static void on_bus_error(int signal)
 {
     (void)signal;

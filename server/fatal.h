@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The end of a process that can no longer keep its promises.
+// Ends the process after an error that makes it unsafe to continue.
 #pragma once
 
 #include "base/errors.h"
 
 enum { FATAL_EXIT_STATUS = 71 };
 
-// Says why and ends the process at once: no more messages, answers or writes. After a failed write
-// or flush the kernel's page cache may hold what never reached the disk, so nothing is retried; the
-// next start reads what is really there.
+// Logs the reason and ends the process immediately, without further messages, replies or writes.
+// After a failed write or flush, the page cache may hold data that never reached the disk. So
+// nothing is retried, and the next start reads what is really on disk.
 _Noreturn void fatal_exit(const char *what, enum error error);
-// Likewise, where it is not enough to start the process again. `action`: what the operator has to do.
+// Like fatal_exit, for errors that a restart alone does not fix. `action`: what the operator must
+// do.
 _Noreturn void fatal_exit_asking(const char *what, enum error error, const char *action);
 
-// The live state is memory that a file lies behind. When the file system has no room for a page of it, or
-// cannot read one, the process gets SIGBUS; from this call on that is a fatal_exit.
+// Turns SIGBUS into a fatal_exit. The database is a memory-mapped file, so the process gets SIGBUS
+// when the file system has no space for a page or cannot read one.
 void fatal_on_lost_memory(void);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bound on time is an alarm, since a look-up of a name cannot be bounded in another way.
+// The timeout uses alarm(), because there is no other way to limit the time of a name lookup.
 #include "server/health.h"
 
 #include <ctype.h>
@@ -58,7 +58,7 @@ static int connect_to(const struct addrinfo *info)
     return -1;
 }
 
-// Tries all addresses of the name.
+// Connects to the node, trying every address of the host name.
 static enum error reach(const struct question *question, int *fd, struct failure *failure)
 {
     const struct listen_address *place = &question->place;
@@ -97,7 +97,8 @@ static enum error converse(int fd, struct question *question, struct failure *fa
     return ERROR_OK;
 }
 
-// The sentence of a problem; anything may listen there, so it is only taken from what is right.
+// Sets `failure` to the detail or title of the problem in the reply. Any program may listen on the
+// port, so only a well-formed reply is used.
 static void explain(const struct question *question, struct failure *failure)
 {
     const char *body = strstr(question->reply, "\r\n\r\n");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node that has no descriptor left for its next journal segment must end, so its own are counted out first.
+// A node must exit if it has no descriptor for its next journal segment, so its own descriptors are
+// reserved before those for clients.
 #include "server/limits.h"
 
 #include <inttypes.h>
@@ -12,36 +13,37 @@
 #include "server/memory_limit.h"
 
 enum {
-    OWN_FILES = 40,   // of the data directory, the tree, threads that are woken, and some to spare
+    OWN_FILES = 40,   // data directory, database, thread wake-ups, and a margin
     OF_A_WORKER = 2,  // its epoll and its inbox
     OF_A_PEER = 6,    // three connections each way
-    CLIENTS_MIN = 16, // less is no service
+    CLIENTS_MIN = 16, // the node does not start with fewer
     LARGE_BLOCK_BYTES = 128 << 10,
     ARENAS = 2,
 };
 
 static const uint64_t small_memory = 512ull << 20;
 
-// Those that a node needs beside those of its clients.
+// Returns the number of descriptors that a node needs besides those for clients.
 static uint64_t own_descriptors(const struct options *options)
 {
-    uint64_t workers = 2 * options->http_workers + options->stream_workers; // ZooKeeper's as well
+    uint64_t workers = 2 * options->http_workers + options->stream_workers; // HTTP and ZooKeeper
     uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + OF_A_WORKER * workers;
 
     if (options->peers[0] == '\0' && options->peer_address[0] == '\0')
         return own;
-    // More nodes may join while it runs, and as many strangers again may be on their way out.
+    // More nodes may join later. Unknown peers count twice, because as many again may still be
+    // closing.
     return own + OF_A_PEER * (PAXOS_NODES_MAX - 1) + 2 * STRANGERS_MAX;
 }
 
-// Any connection may speak TLS where that is possible.
+// If TLS is configured, any connection may use it.
 static uint64_t descriptors_of_a_client(const struct options *options)
 {
     return options->tls_certificate[0] != '\0' ? DOOR_TLS_DESCRIPTORS : 1;
 }
 
-// Every connection takes descriptors. Where the system gives too few, connections above what it gives are refused
-// with an answer instead of being left waiting.
+// Lowers --max-connections to what the descriptor limit allows. Excess connections then get an
+// error reply instead of being left waiting.
 static enum error fit_connections(struct options *options, struct failure *failure)
 {
     uint64_t own = own_descriptors(options);
@@ -69,8 +71,9 @@ static enum error fit_connections(struct options *options, struct failure *failu
     return ERROR_OK;
 }
 
-// glibc keeps large blocks that were freed, for each thread its own: half of the memory of a small container.
-// Given back at once they cost a third more processor time in each large write.
+// glibc keeps large freed blocks, separately for each thread, which can take half the memory of a
+// small container. Returning them to the system immediately costs a third more CPU time per large
+// write.
 static void give_memory_back(void)
 {
     mallopt(M_MMAP_THRESHOLD, LARGE_BLOCK_BYTES);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the system lets this process have, and the options that follow it.
+// Adapts the options to the resource limits of the process.
 #pragma once
 
 #include "server/options.h"
 
-// Raises the limit on descriptors as far as it can be. Fewer connections than --max-connections are allowed where
-// there are too few for them; that and --max-bodies-bytes follow the memory unless they were given. Errors: USAGE with a sentence
-// that names the limit, when no node can run with it. Thread: main, before others start.
+// Raises the limit on file descriptors to its maximum, and lowers --max-connections if there are
+// still too few. Derives --max-connections and --max-bodies-bytes from the memory limit unless they
+// are set. Errors: USAGE, with a message that names the limit, if it is too low for any node.
+// Thread: main, before others start.
 enum error limits_fit(struct options *options, struct failure *failure);

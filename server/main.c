@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlewd: reads its options, runs a node until it is told to stop, stops it. A word in front of the options
-// asks for something else: the health of a node that runs, or work on a backup.
+// curlewd: parses the options and runs a node until a signal stops it. A subcommand before the
+// options selects another task, such as a health check or work on a backup.
 #include <pthread.h>
 #include <semaphore.h>
 #include <signal.h>
@@ -27,14 +27,14 @@ enum { EXIT_CANNOT_START = 78 };
 
 struct signals {
     sigset_t taken;
-    atomic_bool serving; // from then on a stop is orderly
-    bool stopping;       // of the thread alone
+    atomic_bool serving; // once set, a signal causes an orderly shutdown
+    bool stopping;       // used only by the signal thread
     sem_t stop;
     _Atomic(struct node *) node;
 };
 
-// A start can take as long as there is journal to replay. Nothing is promised before its end, so it
-// is given up at once: the next start finds what a crash would have left.
+// Startup can take long, because it replays the journal. Until it is complete the node has promised
+// nothing, so it can exit immediately. The next start recovers as after a crash.
 static void stop_on(struct signals *signals, int received)
 {
     if (atomic_load(&signals->serving)) {
@@ -63,7 +63,8 @@ static void *take_signals(void *argument)
     return NULL;
 }
 
-// Signals are taken by one thread; the others inherit the mask. `signals` must outlive the process.
+// Starts the thread that handles all signals. Other threads inherit the mask that blocks them.
+// `signals` must stay valid until the process exits.
 static void signals_start(struct signals *signals)
 {
     pthread_t thread;
@@ -73,7 +74,7 @@ static void signals_start(struct signals *signals)
     sigaddset(&signals->taken, SIGINT);
     sigaddset(&signals->taken, SIGHUP);
     sigaddset(&signals->taken, SIGPIPE);
-    sigaddset(&signals->taken, SIGXFSZ); // a file that is too large is an error of the write
+    sigaddset(&signals->taken, SIGXFSZ); // an oversized file makes the write fail instead
     pthread_sigmask(SIG_BLOCK, &signals->taken, NULL);
     sem_init(&signals->stop, 0, 0);
     int failed = pthread_create(&thread, NULL, take_signals, signals);
@@ -88,20 +89,20 @@ static void wait_for_stop(struct signals *signals)
         continue;
 }
 
-// ---- Names -------------------------------------------------------------------------------------
+// ---- Name resolution ---------------------------------------------------------------------------
 
-// The resolver of glibc waits ten seconds and more by default, longer than most faults last. A node
-// that dials asks again anyway, and uses the last known address until then. libuv 1.44 resolves
-// names on half of its threads, two by default, so names without an answer would delay the others.
-// Settings of the operator stay. The pool size has no test: that needs a name server that ignores
-// some names.
+// By default glibc's resolver waits ten seconds or more, longer than most faults last. A connecting
+// node retries anyway, and uses the last known address until then. libuv 1.44 resolves names on
+// half of its threads, two by default, so unanswered lookups would delay the others. Values that
+// the operator has set are kept. The pool size has no test, because that needs a name server that
+// ignores some names.
 static void tune_resolving(void)
 {
     setenv("RES_OPTIONS", "timeout:1 attempts:2", 0);
     setenv("UV_THREADPOOL_SIZE", "32", 0);
 }
 
-// ---- The run -----------------------------------------------------------------------------------
+// ---- Running the node --------------------------------------------------------------------------
 
 static int run(struct options *options)
 {

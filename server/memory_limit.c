@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A cgroup limits all below it, so its ancestors are asked, too. In a container the path that the kernel tells
-// may be the host's, of which only some ancestor is there: then that is the container's own.
+// A cgroup's limit also applies to its descendants, so all ancestors are read too. In a container
+// the kernel may report the host's path, of which only an ancestor exists. That ancestor is the
+// container's own cgroup.
 #include "server/memory_limit.h"
 
 #include <inttypes.h>
@@ -13,7 +14,7 @@ enum { PATH_BYTES = 4352, LINE_BYTES = 4096 };
 
 enum {
     CONNECTIONS_MAX = 10000,
-    CONNECTION_BYTES = 36 << 10, // with the library's memory for heads
+    CONNECTION_BYTES = 36 << 10, // including libmicrohttpd's memory for headers
     TLS_BYTES = 18 << 10,
 };
 static const uint64_t bodies_least = 4ull << 20, bodies_most = 1ull << 30;
@@ -23,7 +24,7 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-// The number in a file; UINT64_MAX when there is none, as in "max".
+// Returns the number in a file, or UINT64_MAX if it has none, as with "max".
 static uint64_t read_number(const char *path)
 {
     uint64_t number = UINT64_MAX;
@@ -52,7 +53,7 @@ static uint64_t limit_of_groups(const char *root, const char *mount, char *group
     }
 }
 
-// Whether a comma-separated list has the controller "memory".
+// Returns whether a comma-separated list contains the controller "memory".
 static bool has_memory(const char *controllers, size_t length)
 {
     const char *end = controllers + length;
@@ -64,7 +65,7 @@ static bool has_memory(const char *controllers, size_t length)
     return false;
 }
 
-// Where each version of cgroups has a limit. NULL: nowhere.
+// The file that holds a limit in each version of cgroups. NULL if that version has none.
 struct limit_files {
     const char *version_1;
     const char *version_2;
@@ -103,7 +104,7 @@ static uint64_t limit_of_cgroups(const char *root, const struct limit_files *fil
     return limit;
 }
 
-// What a line of /proc/meminfo says. `label` ends with a colon.
+// Returns the value of one line of /proc/meminfo, in bytes. `label` ends with a colon.
 static uint64_t memory_of_machine(const char *root, const char *label)
 {
     char path[PATH_BYTES], line[LINE_BYTES];
@@ -130,7 +131,7 @@ uint64_t memory_limit(const char *root, uint64_t address_space)
                  address_space);
 }
 
-// With version 1 of cgroups, all swap of the machine counts.
+// With cgroups version 1, all of the machine's swap counts.
 static uint64_t limit_with_swap(const char *root)
 {
     const struct limit_files files = {NULL, "memory.swap.max"};
@@ -140,7 +141,7 @@ static uint64_t limit_with_swap(const char *root)
     return swap < UINT64_MAX - memory ? memory + swap : UINT64_MAX;
 }
 
-// Memory of the process that no file stands for.
+// Returns the resident memory of the process that is not backed by a file.
 static uint64_t own_memory(const char *root)
 {
     char path[PATH_BYTES];

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// How much memory this process may use: the least of what the machine has and what its cgroups, of either
-// version, and RLIMIT_AS leave it. Defaults follow it.
+// Finds how much memory this process may use: the minimum of the machine's memory, its cgroup
+// limits (version 1 or 2) and RLIMIT_AS. Some defaults are derived from it.
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-// `root` is "" but in tests, which have files of their own below it; address_space is RLIMIT_AS.
-// What cannot be read limits nothing. UINT64_MAX: nothing is known.
+// Returns the limit in bytes, or UINT64_MAX if none is known. A limit that cannot be read is
+// ignored. `root` is "" except in tests, which put their own files below it. `address_space` is
+// RLIMIT_AS.
 uint64_t memory_limit(const char *root, uint64_t address_space);
-// How much more memory this process may use, with swap, if its files in a tmpfs have so many bytes: they count as
-// its memory.
+// Returns how much more memory this process may use, including swap. `tmpfs_bytes` is the size of
+// its files in a tmpfs, which count as its memory.
 uint64_t memory_left(const char *root, uint64_t tmpfs_bytes);
-// What --max-bodies-bytes is where nobody says: an eighth, since each write is there several times on its way
-// to the disk and the others, and the tree wants room in the page cache; at least 4 MiB, at most 1 GiB.
+// Returns the default of --max-bodies-bytes: an eighth of `limit`, at least 4 MiB and at most
+// 1 GiB. Each write is copied several times on its way to the disk and the peers, and the database
+// needs space in the page cache.
 uint64_t memory_for_bodies(uint64_t limit);
-// Likewise --max-connections: a quarter, but not more than 10,000. `tls`: each may speak TLS, which takes half as much more.
+// Returns the default of --max-connections: as many as fit in a quarter of `limit`, at most 10,000.
+// `tls`: any connection may use TLS, which takes 50 % more memory.
 uint64_t memory_for_connections(uint64_t limit, bool tls);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A Host is compared without its port, an Origin as a whole, in the form that browsers give it (RFC 6454
-// section 6.2).
+// A Host header is compared without its port. An Origin header is compared as a whole, in the form
+// that browsers send (RFC 6454 section 6.2).
 #include "server/names.h"
 
 #include <stdbool.h>
@@ -20,7 +20,8 @@ static enum error check_host(const char *host, struct failure *failure)
                        host);
 }
 
-// Whether it is HOST or HOST:PORT with a port that a browser would not leave out.
+// Returns whether `text` is HOST or HOST:PORT. Browsers omit `usual_port`, so that port is
+// rejected.
 static bool is_authority(const char *text, const char *usual_port)
 {
     size_t host = text[0] == '[' ? strcspn(text, "]") + 1 : strspn(text, name_bytes);

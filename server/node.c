@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Assembly: the parts of a node are started in the order of their needs, and stopped in that of the ring
-// that node_parts.h describes.
+// Starts the parts of a node in dependency order, and stops them in the order of the ring that
+// node_parts.h describes.
 #include "server/node.h"
 
 #include <stdio.h>
@@ -29,13 +29,13 @@
 enum {
     SILENCE_HEARTBEATS = 10,
     SILENCE_MIN_MS = 1000,
-    TRANSFER_ENTRIES_MAX = 200000, // further behind a checkpoint is quicker
-    CHECKPOINT_CHANGES = 1000000,  // a start executes them in about two seconds
+    TRANSFER_ENTRIES_MAX = 200000, // for a larger lag, a checkpoint is faster
+    CHECKPOINT_CHANGES = 1000000,  // recovery executes this many in about two seconds
     ROUND_US = 1000,               // the timeout of server/replication/round.h
-    TRANSFER_SILENCE_MS = 1000,    // after which a range of a checkpoint is asked for again
+    TRANSFER_SILENCE_MS = 1000,    // timeout before a checkpoint range is requested again
 };
 
-// ---- What was stored ------------------------------------------------------------------------
+// ---- Stored data ----------------------------------------------------------------------------
 
 static struct peer_tls tls_of(const struct options *options)
 {
@@ -67,7 +67,7 @@ static struct network_settings network_of(const struct node *node)
                                      .silence_ms = node->silence_ms};
 }
 
-// Whom nobody can reach founds a cluster of its own at once.
+// A node that other nodes cannot reach creates its own cluster immediately.
 static enum error found(struct node *node, struct failure *failure)
 {
     struct cluster_member self = {.node = node->identity.node};
@@ -84,7 +84,7 @@ static enum error found(struct node *node, struct failure *failure)
     return identity_found(node->disk, &node->identity, cluster, &self, 1, failure);
 }
 
-// *resumed: the state is the one that adopt has left.
+// Sets `*resumed` if the database is the one that `curlewd adopt` left.
 static enum error open_state(struct node *node, struct state **state, bool *resumed,
                              struct failure *failure)
 {
@@ -142,7 +142,7 @@ static enum error recover(struct node *node, struct recovery_result *recovered,
     return ERROR_OK;
 }
 
-// ---- Start, in the order of the parts' needs ---------------------------------------------------
+// ---- Startup, in dependency order --------------------------------------------------------------
 
 static bool tree_is_on_disk(const struct options *options)
 {
@@ -206,7 +206,8 @@ static void start_succession(struct node *node)
     succession_start(node->succession);
 }
 
-// Who has others and cannot be reached would serve without them, and they without it.
+// A node that has peers needs a peer address. Otherwise it would serve without them, and they
+// without it.
 static enum error require_place(const struct node *node, struct failure *failure)
 {
     struct members members;
@@ -220,7 +221,7 @@ static enum error require_place(const struct node *node, struct failure *failure
                        (unsigned)node->identity.node);
 }
 
-// The loop does not run yet, so nobody is heard before everything else is there.
+// The loop is not running yet, so no peer message is read before all other parts exist.
 static enum error prepare_loop(struct node *node, struct paxos *paxos, struct failure *failure)
 {
     struct replica_ports ports = node_replica_ports(node);
@@ -291,7 +292,7 @@ static bool is_every_address(const char *listen)
             strcmp(place.host, "::") == 0);
 }
 
-// Where clients reach the node; left empty where it listens on all addresses.
+// Sets the URL for clients. It stays empty if the node listens on all addresses.
 static void note_client_url(struct node *node)
 {
     const char *listen = node->options->listen;
@@ -303,7 +304,8 @@ static void note_client_url(struct node *node)
                  door_port(node->door));
 }
 
-// Where people begin; on this machine, if the node listens on all addresses.
+// Logs the console's URL and a first request to try. Uses 127.0.0.1 if the node listens on all
+// addresses.
 static void log_console(const struct node *node)
 {
     char url[sizeof node->client] = "", example[sizeof url + 32], quoted[LOG_QUOTED_MAX];
@@ -338,7 +340,8 @@ static enum error start_door(struct node *node, struct failure *failure)
     return door_start(&settings, node->lobby, &node->door, failure);
 }
 
-// The door carries TLS and notices hangups until the protocols have answered their last requests.
+// The door stops last: it relays TLS and detects disconnects until the protocols have sent their
+// last replies.
 static void stop_api(struct node *node)
 {
     lobby_drain(node->lobby);
@@ -375,7 +378,8 @@ static enum error start_api(struct node *node, struct failure *failure)
     return ERROR_OK;
 }
 
-// What was applied until now is told once; from then on the apply thread does.
+// Passes the current zxid to the protocols and the hub once. After that the apply thread notifies
+// them.
 static void open_api(struct node *node)
 {
     atomic_store(&node->serving, true);
@@ -418,7 +422,7 @@ static enum error open_directory(struct node *node, const struct directory_owner
     return error;
 }
 
-// A start that was given up meanwhile goes no further.
+// Clears `*started`. If node_give_up has taken the node already, blocks until the process exits.
 static void take_back(struct node *node, _Atomic(struct node *) *started)
 {
     while (node->door != NULL && atomic_exchange(started, NULL) == NULL)
@@ -478,8 +482,9 @@ void node_give_up(_Atomic(struct node *) *started)
         stop_api(node);
 }
 
-// ---- Stop: leadership goes first, then no new requests, answers for the old ones, then the threads in
-// the order of the ring --------------------------------------------------------------------------
+// ---- Shutdown -----------------------------------------------------------------------------------
+// Hands over leadership, refuses new requests, replies to pending ones, and then stops the threads
+// in the order of the ring.
 
 void node_stop(struct node *node)
 {
@@ -500,8 +505,8 @@ void node_stop(struct node *node)
     journal_writer_stop(node->writer);
     node_apply_stop(node);
     zookeeper_free(node->zookeeper);
-    // After the catch-up thread, which calls the keeper while it receives a checkpoint. No test: it
-    // needs SIGTERM during a transfer, in a build with TSan.
+    // Stop this after the catch-up thread, which calls it while receiving a checkpoint. There is no
+    // test for this order: it would need SIGTERM during a transfer, in a build with TSan.
     keeper_stop(node->keeper);
     node_loop_free(node);
     reaper_free(node->reaper);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The apply thread: the only writer of the live state. It executes runs of decided entries, one
-// write transaction per run, and then tells the other parts. A run is bounded by time: a long queue
-// is executed in several transactions, so that the first answers do not wait for the last entry.
+// The apply thread, the only writer of the database. It executes decided entries in runs, one write
+// transaction per run, and then notifies the other parts. A run has a time limit: a long queue
+// takes several transactions, so the first replies do not wait for the last entry.
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -18,25 +18,25 @@ enum { RUN_NS = 5000000 };
 
 struct job {
     struct fifo_link link;
-    paxos_slot install;    // load this checkpoint; 0: execute the entry
-    struct entry entry;    // with a reference to its value
-    uint64_t committed_ns; // when it was handed over
+    paxos_slot install;    // slot of the checkpoint to load; 0: execute `entry`
+    struct entry entry;    // holds a reference to its value
+    uint64_t committed_ns; // when the entry was queued for this thread
 };
 
-// A result that waits for its transaction.
+// A result that is held back until its transaction commits.
 struct outcome_item {
     struct origin origin;
-    struct blob *result; // a reference
+    struct blob *result; // holds a reference
     uint64_t committed_ns;
 };
 
 struct applier {
     pthread_t thread;
     struct mailbox jobs;
-    struct outcome_item *outcomes; // of the transaction that is open
+    struct outcome_item *outcomes; // results of the open transaction
     size_t outcome_count;
     size_t outcome_capacity;
-    uint64_t committed_ns; // of the entry that is executed
+    uint64_t committed_ns; // of the entry that is being executed
 };
 
 void node_apply_entry(void *context, const struct entry *entry)
@@ -61,7 +61,7 @@ void node_apply_checkpoint(void *context, paxos_slot slot)
     mailbox_push(&node->applier->jobs, &job->link);
 }
 
-// ---- What the other parts are told ---------------------------------------------------------------
+// ---- Notifying the other parts ------------------------------------------------------------------
 
 static void keep_outcome(void *context, const struct origin *origin, struct blob *result)
 {
@@ -132,7 +132,8 @@ static void note_members(struct node *node)
     core_loop_members_changed(node->loop);
 }
 
-// Everything up to the position is executed and visible, and its results are handed out.
+// Call this once everything up to `position` is executed and visible, and its results are
+// delivered.
 static void note_applied(struct node *node, const struct state_position *position)
 {
     waiters_advance(&node->waiters, position->zxid);
@@ -145,9 +146,9 @@ static void note_applied(struct node *node, const struct state_position *positio
     }
 }
 
-// ---- Checkpoints of other nodes ------------------------------------------------------------------
+// ---- Installing checkpoints from other nodes ----------------------------------------------------
 
-// The first sequence of this run of the node that the live state has not executed.
+// Returns the first sequence number of this run of the node that the database has not executed.
 static uint64_t next_own_sequence(struct node *node)
 {
     struct live_view live;
@@ -176,7 +177,8 @@ static void install(struct node *node, struct job *job)
     note_members(node);
     require_sessions(session_keeper_load(node->session_keeper, node->live));
     tell_session(node, 0);
-    // A node that has left has lost its row of sequences, so any command may have been executed.
+    // A node that has left the cluster has no row of sequence numbers, so any of its commands may
+    // have been executed.
     replica_installed(node->replica,
                       atomic_load(&node->left) ? UINT64_MAX : next_own_sequence(node));
     keeper_installed(node->keeper, &info);
@@ -187,7 +189,7 @@ static void install(struct node *node, struct job *job)
     note_applied(node, &info.position);
 }
 
-// ---- Entries -------------------------------------------------------------------------------------
+// ---- Executing entries --------------------------------------------------------------------------
 
 static void require(enum error error)
 {
@@ -200,8 +202,8 @@ static struct job *job_of(struct fifo_link *link)
     return CONTAINER_OF(link, struct job, link);
 }
 
-// Executes entries from the front of the queue in one transaction. Results leave last, so a client
-// that has its answer reads what it has written, and finds its zxid in the status of the node.
+// Executes entries from the front of the queue in one transaction. Results are delivered last, so a
+// client that has its reply can read its write and finds its zxid in the node's status.
 static void execute_run(struct node *node, struct fifo *jobs)
 {
     struct state *state = live_state(node->live);
@@ -234,7 +236,7 @@ static void execute_run(struct node *node, struct fifo *jobs)
     note_applied(node, &position);
 }
 
-// ---- The thread ----------------------------------------------------------------------------------
+// ---- The apply thread ---------------------------------------------------------------------------
 
 static void *run(void *argument)
 {

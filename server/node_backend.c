@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the api asks of its node: commands, barriers and waits, renewals, and how the node fares.
+// Implements edge/backend.h for the client protocols: commands, read barriers and waits, session
+// renewals, and the node's status.
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -9,8 +10,9 @@
 #include "base/clock.h"
 #include "server/node_parts.h"
 
-// A node is in contact if its state is younger than the longer of these. In a healthy cluster the
-// age reaches two rounds of heartbeats, and a round takes up to 1.2 heartbeats.
+// A node is in contact with the cluster if the age of its state is below the longer of these two
+// times. In a healthy cluster the age reaches two heartbeat rounds, and a round takes up to 1.2
+// heartbeats.
 enum { CONTACT_MS = 2000, CONTACT_HEARTBEATS = 3 };
 
 void node_submit(void *context, struct submission *submission)
@@ -176,7 +178,7 @@ static void lend(void *context, struct loan_wait *wait)
     keeper_lend(node->keeper, wait);
 }
 
-// Not O_TMPFILE, which some file systems lack.
+// Avoids O_TMPFILE, because some file systems do not support it.
 static int open_scratch(void *context)
 {
     struct node *node = context;

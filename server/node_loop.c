@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The core loop: the thread that runs the replica and the connections to its peers. It never
-// touches a file, the live state or HTTP.
+// touches a file, the database or HTTP.
 //
-// A libuv loop with one descriptor to wake it, one timer, and the sockets of the peers. Frames go into the
-// replica as they are read; when the loop has looked at everything there is one turn. It carries in what
-// other threads have handed over, in this order: what was executed, what is durable (both make room), then
-// what is new. What a turn has made is written to the peers at its end.
+// It is a libuv loop with a wake-up descriptor, one timer and the peer sockets. Frames are passed
+// to the replica as they are read. After polling, one iteration takes the input from other threads
+// in this order: executed slots, durable records (both free capacity), then new requests. The
+// iteration ends by writing its output to the peers.
 //
-// SCHED_BATCH is not used: it gives 7 % more writes on an idle machine, but beside busy processes a
-// write takes 20 ms instead of 0.2.
+// SCHED_BATCH is not used: it gives 7 % more writes on an idle machine, but next to busy processes
+// a write takes 20 ms instead of 0.2.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -19,11 +19,11 @@
 
 enum {
     TICK_NS = 50000000,
-    DRAIN_MS = 2000, // for what waits when the node is about to end
-    LINGER_MS = 500, // for the last frames to leave
+    DRAIN_MS = 2000, // time for pending requests to finish at shutdown
+    LINGER_MS = 500, // time for the last frames to be sent
 };
 
-// ---- The end of a turn -------------------------------------------------------------------------
+// ---- The end of an iteration -------------------------------------------------------------------
 
 static void log_leader(uint16_t before, const struct paxos_status *status)
 {
@@ -34,7 +34,7 @@ static void log_leader(uint16_t before, const struct paxos_status *status)
                   (unsigned)status->leader, status->ballot.round, (unsigned)status->ballot.node);
 }
 
-// After an incident, operators first ask which node led when.
+// Logs and counts changes of leader. After an incident, operators first ask which node led when.
 static void note_leader(struct node *node, const struct paxos_status *status)
 {
     if (status->leader == node->core.noted_leader)
@@ -52,13 +52,13 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-// When replica_tick is due.
+// Returns the time at which replica_tick is due.
 static uint64_t tick_due_ns(const struct node *node)
 {
     return earlier(replica_deadline_ns(node->replica), node->core.tick_ns + TICK_NS);
 }
 
-// libuv counts milliseconds from the time at which it last looked.
+// libuv counts the delay in milliseconds from its cached time, so update that first.
 static void set_timer(struct node *node)
 {
     uint64_t due_ns = earlier(tick_due_ns(node), replica_round_end_ns(node->replica));
@@ -94,7 +94,7 @@ static void end_turn(struct node *node, bool stopping)
         set_timer(node);
 }
 
-// ---- Events of other threads -------------------------------------------------------------------
+// ---- Input from other threads ------------------------------------------------------------------
 
 static void send_parcels(struct node *node, struct fifo *parcels)
 {
@@ -134,8 +134,8 @@ static void carry_in(struct node *node, struct inbox *inbox)
     send_parcels(node, &inbox->parcels);
 }
 
-// Sessions have work after their own events, after a tick, and until they know a working leader.
-// Other turns, such as those of reads and writes, skip them.
+// Runs session expiry only after a session event, a tick or a new ballot, and while no working
+// leader is known. Other iterations, such as those for reads and writes, skip it.
 static void turn_sessions(struct node *node)
 {
     const struct paxos_status *status = replica_status(node->replica);
@@ -159,7 +159,8 @@ static void turn(struct node *node)
     node->core.due = false;
     carry_in(node, &inbox);
     turn_sessions(node);
-    // A new cluster switches before its first write, or with it.
+    // A new cluster switches to the newest frozen format before its first write, or together with
+    // it.
     if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
         node_look_at_upgrade(node);
     end_turn(node, inbox.stopping);
@@ -176,9 +177,10 @@ static void on_wake(uv_poll_t *wake, int status, int events)
     node->core.due = true;
 }
 
-// ---- Time --------------------------------------------------------------------------------------
+// ---- Timers ------------------------------------------------------------------------------------
 
-// Follows each tick, after the frames that had arrived by then were read.
+// Advances the session clock. Runs after each tick, once the frames that had arrived by then are
+// read.
 static void advance_sessions(struct node *node)
 {
     uint64_t turn_ns = turns_longest_ns(&node->lobby->turns);
@@ -251,7 +253,7 @@ static void on_timer(uv_timer_t *timer)
     turn(node);
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Start and stop ----------------------------------------------------------------------------
 
 static void *run(void *argument)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The process_* families are those that Prometheus' own clients have, under the same names.
+// The process_* metrics have the same names and meanings as in Prometheus' client libraries.
 #include "server/node_metrics.h"
 
 #include <dirent.h>
@@ -251,7 +251,7 @@ void node_metrics_write(struct node *node, const struct node_status *now, uint64
     write_disk(text, node);
 }
 
-// ---- For ZooKeeper's tools -----------------------------------------------------------------------
+// ---- Figures for ZooKeeper's tools --------------------------------------------------------------
 
 void node_metrics_note_leader(struct node_metrics *metrics, bool known)
 {
@@ -265,7 +265,8 @@ void node_metrics_note_leader(struct node_metrics *metrics, bool known)
     metrics->has_leader = known;
 }
 
-// Anybody may ask, and the count reads an entry for each connection. So it is repeated only once a second.
+// Caches the count for one second, because any client may ask for it and counting reads a directory
+// entry for each connection.
 static uint64_t recent_descriptors(struct node_metrics *metrics, uint64_t now_ns)
 {
     if (now_ns >= atomic_load(&metrics->open_files_ns) + ns_per_s) {

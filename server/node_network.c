@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The connections of a running node: which peers are let in, and where their frames go. Thread: the
-// core loop's.
+// The peer connections of a running node: decides which peers are admitted, and dispatches their
+// frames. Thread: the core loop's.
 //
-// A hello waits until the other's boot_count is durable here, which a thread of libuv's pool sees to:
-// the core loop never waits for a disk.
+// A hello is accepted only once the peer's boot_count is durable on this node. A thread of libuv's
+// pool writes it, because the core loop never waits for a disk.
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,16 +21,16 @@
 #include "server/node_parts.h"
 #include "storage/durable/identity.h"
 
-enum { SEEK_MS = 1000 }; // without a member, until it is sought elsewhere
+enum { SEEK_MS = 1000 }; // time without a connection before a member's other addresses are tried
 
-// A change that is being written to the identity: the boot_count of a hello, or the members.
+// A pending update of the identity file: the boot_count from a hello, or a new list of members.
 struct introduction {
     struct fifo_link link;
     uint64_t token;
     struct node_met met;
-    struct host_port address; // where it says that it is
-    bool follows;             // the newest members
-    struct identity *next;    // what it becomes with them; NULL: a hello
+    struct host_port address; // the address in the hello
+    bool follows;             // true: update the members; false: a hello
+    struct identity *next;    // the identity with the new members; NULL for a hello
     enum error error;
     struct failure failure;
 };
@@ -40,19 +40,20 @@ struct network {
     uv_loop_t *loop;
     uv_timer_t seek;
     struct network_settings settings;
-    struct members members; // as the state says; none: the founders alone
-    struct members noted;   // of them, those that the identity has
+    struct members members; // from the member rows; if empty, only the initial members exist
+    struct members noted;   // the rows that the identity reflects
     struct places_known places;
     struct identity *identity;
     bool closed;
-    bool noting; // `work` is under way, on the first introduction
+    bool noting; // `work` is running for the first of `introductions`
     struct fifo introductions;
     uv_work_t work;
-    uint16_t blank[PAXOS_NODES_MAX];            // nodes that wait for our genesis; 0: none
-    struct recollection known[PAXOS_NODES_MAX]; // by node modulo the size
+    uint16_t blank[PAXOS_NODES_MAX]; // new nodes that wait for our bootstrap record; 0: unused
+    // Each peer's last run, indexed by node number modulo the size.
+    struct recollection known[PAXOS_NODES_MAX];
 };
 
-// ---- Admitting peers -----------------------------------------------------------------------------
+// ---- Accepting peers ----------------------------------------------------------------------------
 
 static void note_next(struct network *network);
 
@@ -77,7 +78,8 @@ static void dial_members(struct network *network)
     peers_set(network->node->peers, settings.others, settings.other_count);
 }
 
-// Closes the connections of members that have left, because `next` may have new holders of their numbers.
+// Closes the connections of members that have left, because `next` may give their numbers to new
+// members.
 static void drop_former(struct network *network, const struct identity *next)
 {
     struct identity *identity = network->identity;
@@ -94,7 +96,8 @@ static void drop_former(struct network *network, const struct identity *next)
     dial_members(network);
 }
 
-// Those that stay come first: whatever is sent meanwhile goes to them.
+// Adopts the members of `next`. Former members are dropped first, so frames sent during the change
+// go only to members that stay.
 static void take_members(struct network *network, const struct identity *next)
 {
     struct paxos_spares spares = {.count = next->member_count};
@@ -124,8 +127,8 @@ static void let_in(struct network *network, const struct introduction *introduct
     peers_accept(network->node->peers, introduction->token);
 }
 
-// The hello of a process can arrive after it has ended, and after that of its successor. It needs
-// no answer then.
+// Refuses a hello. The hello of a process that has ended can arrive after that of its successor;
+// such a hello gets no reply.
 static void turn_away(struct network *network, const struct introduction *introduction)
 {
     const struct node_met *met = &introduction->met;
@@ -155,7 +158,8 @@ static void noted(uv_work_t *work, int status)
     note_next(network);
 }
 
-// Whether the members are others than those that were noted.
+// Builds `change->next` from the member rows. Returns whether its members differ from the current
+// ones.
 static bool prepare(struct network *network, struct introduction *change)
 {
     change->next = memory_alloc(sizeof *change->next);
@@ -164,7 +168,7 @@ static bool prepare(struct network *network, struct introduction *change)
     if (network->noted.count == 0)
         places_take_list(change->next, network->settings.list);
     network->noted = network->members;
-    // Padding may differ between equal members. Then the identity is written once more than needed.
+    // Padding bytes may differ between equal members. That only causes an unnecessary write.
     return change->next->member_count != network->identity->member_count ||
            // NOLINTNEXTLINE(bugprone-suspicious-memory-comparison)
            memcmp(change->next->members, network->identity->members,
@@ -203,7 +207,7 @@ static void introduce(struct network *network, uint64_t token, const struct hell
     note_next(network);
 }
 
-// Whether the node waits for our genesis.
+// Returns the node's element of `blank`, or NULL if it does not wait for our bootstrap record.
 static uint16_t *find_blank(struct network *network, uint16_t node)
 {
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
@@ -222,7 +226,8 @@ static void note_blank(struct network *network, uint16_t node, bool blank)
     if (place != NULL || !blank)
         return;
     place = find_blank(network, 0);
-    *(place != NULL ? place : network->blank) = node; // nodes that have left may have been blank
+    // If full, overwrite: entries of former members may remain.
+    *(place != NULL ? place : network->blank) = node;
 }
 
 static void on_hello(void *context, uint64_t token, const struct hello *hello)
@@ -246,7 +251,7 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         introduce(network, token, hello);
 }
 
-// Whether a blank node is a member already, at this address.
+// Returns whether a new node already has a member row with this address.
 static bool is_entered(const struct members *members, const struct hello *hello,
                        const char *address)
 {
@@ -255,7 +260,8 @@ static bool is_entered(const struct members *members, const struct hello *hello,
     return row != NULL && strcmp(row->address, address) == 0;
 }
 
-// For how long nothing was heard of each member, by the rows.
+// Fills in, for each member row, how long that member has been disconnected and whether it has
+// never connected.
 static void look_for_members(const struct network *network, struct joining_view *view)
 {
     struct peer_state state;
@@ -278,8 +284,8 @@ static bool is_expected(const struct network *network, const struct hello *hello
            joining_is_listed(network->settings.list, hello);
 }
 
-// A node that is none of the others. One that this node does not know yet, though others do, is not answered: when it is
-// known it dials again.
+// Handles a hello from a node that is not a known peer. A member that others know but this node
+// does not know yet gets no reply; it connects again later.
 static void on_stranger(void *context, uint64_t token, const struct hello *hello)
 {
     struct network *network = context;
@@ -323,14 +329,14 @@ static void on_up(void *context, uint16_t node, enum peer_channel channel)
     }
     genesis_of(network->identity, &genesis);
     if (!genesis_date(&genesis, network->identity, &network->members, node))
-        return; // a node with a newer state gives it
+        return; // a node with a newer state will send it
     genesis_encode(&genesis, &frame);
     peers_send(network->node->peers, node, PEER_CONTROL, frame.data, frame.length);
     peers_flush(network->node->peers);
     buffer_deinit(&frame);
 }
 
-// ---- Frames ----------------------------------------------------------------------------------------
+// ---- Receiving frames ---------------------------------------------------------------------------
 
 static void take_report(struct network *network, uint16_t from, const void *data, size_t length)
 {
@@ -389,9 +395,10 @@ static void on_down(void *context, uint16_t node)
     network->node->core.due = true;
 }
 
-// ---- Members that come and go -----------------------------------------------------------------------
+// ---- Changes of membership ----------------------------------------------------------------------
 
-// A node without a row keeps its identity: it has left, or its state is older than its membership.
+// A node without a member row leaves its identity unchanged: either it has left, or its state is
+// from before it joined.
 void network_follow(struct network *network)
 {
     const struct identity *identity = network->identity;
@@ -449,7 +456,7 @@ static void on_seek(uv_timer_t *seek)
         dial_members(network);
 }
 
-// ---- Life ------------------------------------------------------------------------------------------
+// ---- Start and stop -----------------------------------------------------------------------------
 
 enum error network_open(struct node *node, const struct network_settings *settings,
                         struct failure *failure)

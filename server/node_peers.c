@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the core loop knows about the other members: their reports, and the load on the links to
-// them. It also sends them this node's reports. Thread: the core loop's.
+// Tracks the other members for the core loop: their reports and the load on the links to them. Also
+// sends them this node's reports. Thread: the core loop's.
 #include "config.h"
 
 #include <inttypes.h>
@@ -12,11 +12,11 @@
 #include "server/node_parts.h"
 
 enum {
-    HEARD_NS = 1000000000,   // a peer that was silent for longer needs no links
-    HANDING_NS = 1000000000, // before leadership is offered again that was not taken
+    HEARD_NS = 1000000000,   // pacing ignores a peer that is silent for longer
+    HANDING_NS = 1000000000, // delay before an unaccepted handover is offered again
 };
 
-// NULL if the node is not in the roster.
+// Returns NULL if the node is not in the roster.
 static struct core_loop_peer *peer_of(struct roster *roster, uint16_t node)
 {
     for (size_t i = 0; i < roster->count; i++) {
@@ -35,7 +35,7 @@ static size_t free_place(const struct core_loop_peer *peers, size_t count)
     return (size_t)__builtin_ctz(~taken);
 }
 
-// A peer that stays keeps its record.
+// A peer that remains a member keeps its record.
 void node_peers_follow(struct node *node)
 {
     const struct identity *identity = &node->identity;
@@ -81,7 +81,7 @@ void node_peers_publish(struct node *node)
     core_loop_publish_peers(node->loop, roster->peers, roster->count);
 }
 
-// ---- Reports of the peers ------------------------------------------------------------------------
+// ---- Reports from peers -------------------------------------------------------------------------
 
 static void compare_states(struct node *node, struct core_loop_peer *peer)
 {
@@ -117,7 +117,8 @@ void node_peers_hear(struct node *node, uint16_t from, const struct report *repo
     entrance_compare(&node->entrance, from, report->closed);
 }
 
-// What a node said that is silent now counts for as long as the leader would believe a quorum.
+// The last report of a peer that has gone silent counts for `silence_ms`, which is also how long
+// the leader trusts a silent quorum.
 uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns)
 {
     uint64_t longest_ns = 0;
@@ -132,7 +133,7 @@ uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns)
     return longest_ns;
 }
 
-// ---- Reports of this node ------------------------------------------------------------------------
+// ---- This node's reports ------------------------------------------------------------------------
 
 static void describe_consensus(const struct paxos_status *status, uint64_t now_us,
                                struct report *report)
@@ -184,7 +185,8 @@ static void send_report(struct node *node, const struct core_loop_peer *peer, st
     buffer_deinit(&frame);
 }
 
-// While the heir is waited for nothing is proposed, so leadership is not offered without end.
+// Offers leadership to the requested successor. Nothing is proposed while the leader waits for it,
+// so an offer is repeated only after HANDING_NS.
 static void hand_over(struct node *node, const struct report *own, uint64_t now_ns)
 {
     struct roster *roster = &node->roster;
@@ -198,7 +200,7 @@ static void hand_over(struct node *node, const struct report *own, uint64_t now_
     roster->handed_ns = now_ns;
 }
 
-// Slows the clients down for a member that needs the same links.
+// Slows down writes so that a member that catches up gets its share of the links.
 static void keep_pace(struct node *node, uint64_t now_ns)
 {
     struct pace_sample sample = {0};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The callbacks of the parts that also run in the simulator or in unit tests, which supply their
-// own. All other parts are called directly.
+// Callbacks (ports) for the parts that also run in the simulator or in unit tests, which supply
+// their own. All other parts are called directly.
 #include "server/fatal.h"
 #include "server/memory_limit.h"
 #include "server/node_parts.h"
@@ -24,8 +24,8 @@ static void send_frame(void *context, uint16_t to, const void *data, size_t leng
     node_peers_send(context, to, PEER_CONTROL, data, length);
 }
 
-// A peer that is still being sent what it asked for has no use for it a second time.
-// No test: sending it again only makes catching up over a slow link slower.
+// Ignores the request while earlier data is still queued for the peer, which does not need it
+// twice. There is no test: sending it again would only slow down catch-up over a slow link.
 static void catch_up(void *context, uint16_t to, paxos_slot from)
 {
     struct node *node = context;
@@ -68,7 +68,7 @@ struct replica_ports node_replica_ports(struct node *node)
                                   .fault = fault};
 }
 
-// ---- Ports of the sessions -----------------------------------------------------------------------
+// ---- Ports of session expiry --------------------------------------------------------------------
 
 static void look(void *context, struct paxos_status *status)
 {
@@ -114,7 +114,7 @@ struct departures_ports node_departures_ports(struct node *node)
     return (struct departures_ports){.context = node, .submit = node_submit, .wake = wake};
 }
 
-// ---- Port of the keeper --------------------------------------------------------------------------
+// ---- Port of storage maintenance ----------------------------------------------------------------
 
 void node_on_room(void *context, bool full, uint64_t disk_free_bytes)
 {
@@ -126,7 +126,7 @@ void node_on_room(void *context, bool full, uint64_t disk_free_bytes)
     certificates_refresh(node->certificates);
 }
 
-// ---- Ports of the courier ----------------------------------------------------------------------
+// ---- Ports of the catch-up thread --------------------------------------------------------------
 
 static void send_bulk(void *context, uint16_t to, const void *data, size_t length)
 {
@@ -135,7 +135,8 @@ static void send_bulk(void *context, uint16_t to, const void *data, size_t lengt
     core_loop_send_bulk(node->loop, to, data, length);
 }
 
-// The core would go on from it whatever this node has executed, since a checkpoint does not tell which log it continues.
+// Exits if the checkpoint lacks commands that this node has executed. The core cannot detect that,
+// because a checkpoint does not say which log it continues.
 static void require_own_history(struct node *node, const struct checkpoint_info *info)
 {
     struct live_view live;
@@ -153,7 +154,8 @@ static void require_own_history(struct node *node, const struct checkpoint_info 
         fault(node, PAXOS_OTHERS_FORGOT);
 }
 
-// The keeper must know of the file before the core does: nobody may remove it from then on.
+// Storage maintenance must learn of the file before the core does, so that it does not delete the
+// file.
 static void on_received(void *context, const struct checkpoint_info *info, struct ballot ballot)
 {
     struct node *node = context;
@@ -211,7 +213,7 @@ struct transfer_ports node_transfer_ports(struct node *node)
                                    .tree_room = tree_room};
 }
 
-// ---- Ports of the registrar ---------------------------------------------------------------------
+// ---- Ports of member registration ---------------------------------------------------------------
 
 static bool leads(void *context)
 {
@@ -225,7 +227,7 @@ struct registrar_ports node_registrar_ports(struct node *node)
     return (struct registrar_ports){.context = node, .submit = node_submit, .leads = leads};
 }
 
-// ---- Ports of the succession ---------------------------------------------------------------------
+// ---- Ports of voter changes ---------------------------------------------------------------------
 
 static void look_at_members(void *context, struct node_status *status)
 {

@@ -23,7 +23,7 @@ static void announce(struct node *node, const struct upgrade *upgrade)
     node->switch_announced = scheduled;
 }
 
-// The format to switch to now; 0: none.
+// Returns the format to switch to immediately, or 0 if no switch is due.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
     struct format_wish own = waiters_wishes(&node->waiters).format;

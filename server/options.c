@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One table of options. To add one: a field in struct options and a row here; parsing, environment,
-// bounds and --help follow.
+// The table of options. To add an option, add a field to struct options and a row here. Parsing,
+// the environment variable, bounds and --help follow from the row.
 #include "server/options.h"
 
 #include <ctype.h>
@@ -31,14 +31,14 @@ struct option_row {
     const char *name;
     enum option_type type;
     size_t offset;
-    const char *preset; // default, in the same words as a user would write
+    const char *preset; // the default, written as a user would write it
     uint64_t minimum;
     uint64_t maximum;
     const char *value; // placeholder in --help
     const char *help;
 };
 
-#define PREFIX "CURLEW_" // of variables of the environment
+#define PREFIX "CURLEW_" // of environment variables
 #define MIB    (1ull << 20)
 #define GIB    (1ull << 30)
 #define ROW(name, type, field, preset, minimum, maximum, value, help)                              \
@@ -201,8 +201,8 @@ static const struct option_row *find_row(const char *name, size_t length)
     return NULL;
 }
 
-// The option whose name is meant by this one, in the spelling of the command line; NULL when none is
-// near.
+// Returns the option whose name is closest to `name`, or NULL if none is close. `name` is spelt as
+// on the command line, without the leading dashes.
 static const struct option_row *nearest_row(const char *name)
 {
     const struct option_row *nearest = &rows[0];
@@ -267,7 +267,7 @@ static char *trim(char *text)
     return text;
 }
 
-// Splits at commas; blanks around a value and empty values are left out.
+// Splits `text` at commas. Drops empty values and the whitespace around each value.
 static enum error add_values(struct option_list *list, const char *source, const char *text,
                              struct failure *failure)
 {
@@ -291,7 +291,7 @@ static enum error add_values(struct option_list *list, const char *source, const
     return ERROR_OK;
 }
 
-// `name` is the option or its variable, for errors.
+// `name` is that of the option or its variable, for error messages.
 static enum error set_value(struct options *options, const struct option_row *row,
                             enum option_source source, const char *name, const char *text,
                             struct failure *failure)
@@ -327,7 +327,7 @@ static void environment_name(const struct option_row *row, char into[NAME_MAX_BY
         *at = *at == '-' ? '_' : (char)toupper((unsigned char)*at);
 }
 
-// Gives an option its default, and then the value of its variable.
+// Sets an option to its default, and then to the value of its environment variable, if any.
 static enum error set_from_environment(struct options *options, const struct option_row *row,
                                        struct failure *failure)
 {
@@ -342,7 +342,7 @@ static enum error set_from_environment(struct options *options, const struct opt
     return set_value(options, row, OPTION_ENVIRONMENT, name, text, failure);
 }
 
-// "--name value" or "--name=value"; returns how many arguments it took in *taken.
+// Parses "--name value" or "--name=value". Sets `*taken` to the number of arguments used.
 static enum error set_from_argument(struct options *options, char **arguments, int *taken,
                                     struct failure *failure)
 {
@@ -419,7 +419,7 @@ static enum error check_timeouts(const struct options *options, struct failure *
                        "--zookeeper-timeout-min is longer than --zookeeper-timeout-max");
 }
 
-// Half of what TLS needs must not mean none of it.
+// An incomplete set of TLS options is an error, so that it cannot silently disable TLS.
 static enum error check_tls(const struct options *options, struct failure *failure)
 {
     bool certificate = options->peer_certificate[0] != '\0';
@@ -506,7 +506,7 @@ char *options_live_dir(const struct options *options)
     return memory_format("%s/live", options->data_dir);
 }
 
-// Prints words from HELP_COLUMN on, broken so that a line fits into HELP_WIDTH.
+// Prints `text` starting at HELP_COLUMN, wrapped at HELP_WIDTH.
 static void print_wrapped(FILE *to, const char *text)
 {
     size_t column = HELP_COLUMN;
@@ -615,7 +615,8 @@ static bool is_client_variable(const char *variable)
     return false;
 }
 
-// Nobody can refuse what others put there as well, such as Kubernetes the addresses of a service "curlew".
+// An unknown variable is only a warning, because other programs set some too. For example,
+// Kubernetes sets them for a service named "curlew".
 static void warn_of_variable(const char *assignment)
 {
     char variable[NAME_MAX_BYTES], name[NAME_MAX_BYTES], quoted[LOG_QUOTED_MAX];
@@ -653,7 +654,8 @@ struct lobby_limits options_lobby_limits(const struct options *options)
     };
 }
 
-// With two processors, a second worker only takes turns with the first, and each finds less to do at a time.
+// With two processors, a second worker only alternates with the first, and each handles fewer
+// requests per wake-up.
 static uint32_t zookeeper_workers(const struct options *options)
 {
     cpu_set_t processors;

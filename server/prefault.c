@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The size of the database is known only at each commit, so the thread stays more than one transaction ahead.
+// The size of the database is known only at each commit, so the thread stays more than one
+// transaction ahead.
 //
-// Huge pages would be faster still. But the kernel writes a whole one to the disk when one byte changes.
+// Huge pages would be faster still. But the kernel writes a whole one to the disk when one byte
+// changes.
 #include "server/prefault.h"
 
 #include <stdlib.h>
@@ -12,10 +14,10 @@
 #include "server/memory_limit.h"
 
 enum {
-    SMALL_BYTES = 16 << 20,       // a smaller database is left alone
-    TRANSACTION_BYTES = 64 << 20, // of new pages, roughly
+    SMALL_BYTES = 16 << 20,       // a smaller database is not prefaulted
+    TRANSACTION_BYTES = 64 << 20, // rough size of one transaction's new pages
     AHEAD_BYTES = 2 * TRANSACTION_BYTES,
-    PLENTY_BYTES = 4 * AHEAD_BYTES, // of disk and of memory; with less, nothing is prepared
+    PLENTY_BYTES = 4 * AHEAD_BYTES, // minimum free disk and memory for prefaulting
     STEP_BYTES = 1 << 20,
     PAUSE_NS = 2000000,
 };
@@ -29,7 +31,7 @@ struct prefault {
     uint64_t prepared; // bytes from the start of the file
 };
 
-// Returns false when the thread shall end.
+// Waits for `delay_ns`. Returns false if the thread must stop.
 static bool pause_for(struct prefault *prefault, uint64_t delay_ns)
 {
     struct timespec until = condition_after(delay_ns);
@@ -61,7 +63,7 @@ static void *run(void *argument)
             room.used_bytes < SMALL_BYTES || prefault->prepared >= room.used_bytes + AHEAD_BYTES;
         if (is_ahead)
             continue;
-        // Pages that the open transaction is filling are left to it.
+        // Skip the pages that the open transaction is filling.
         uint64_t least = room.used_bytes + TRANSACTION_BYTES;
         uint64_t from = prefault->prepared > least ? prefault->prepared : least;
         from -= from % STEP_BYTES;

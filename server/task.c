@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One row for each word.
+// The table `kinds` has one row for each subcommand.
 #include "server/task.h"
 
 #include <errno.h>
@@ -27,8 +27,7 @@ static int run_health(const struct task *task, const struct options *options)
     return health_run(options);
 }
 
-// For scripts: nothing but the text.
-// The live directory of the service that the package installs. Free it.
+// Returns the live directory of the service that the package installs. The caller frees it.
 static char *installed_live_dir(void)
 {
     static const char setting[] = "CURLEW_LIVE_DIR=";
@@ -47,7 +46,8 @@ static char *installed_live_dir(void)
     return memory_string(found);
 }
 
-// Without a directory, a node in ./data comes before the installed one.
+// Prints only the token, so that scripts can use the output. If no directory is given, tries the
+// node in ./data first and then the installed one.
 static int run_token(const struct task *task, const struct options *options)
 {
     char text[TOKEN_TEXT_MAX + 1];
@@ -109,7 +109,7 @@ static const struct task_kind *find_kind(const char *name)
     return NULL;
 }
 
-// The next argument, which becomes the one before the options; NULL when there is none.
+// Removes and returns the next argument, which becomes argv[0]. Returns NULL if there is none.
 static const char *take(int *argc, char ***argv)
 {
     if (*argc < 2)
@@ -118,7 +118,7 @@ static const char *take(int *argc, char ***argv)
     return *++*argv;
 }
 
-// Whether it is "none" or the numbers of nodes with commas between them.
+// Returns whether `list` is "none" or comma-separated node numbers.
 static bool names_nodes(const char *list)
 {
     if (strcmp(list, "none") == 0)
@@ -131,8 +131,8 @@ static bool names_nodes(const char *list)
     return false;
 }
 
-// Takes the first option of this name from wherever it stands. Returns its value, which is empty if
-// it has none, or NULL if there is no such option.
+// Removes the first option called `name` from the arguments, wherever it is. Returns its value, ""
+// if it has none, or NULL if the option is absent.
 static const char *take_value(int *argc, char **argv, const char *name)
 {
     size_t length = strlen(name);
@@ -177,7 +177,7 @@ static bool is_option(const char *argument)
     return strncmp(argument, "--", 2) == 0;
 }
 
-// The sources of a restore that follow the first one.
+// Takes the sources of a restore that follow the first one.
 static enum error take_more(int *argc, char ***argv, struct restore_source *source,
                             struct failure *failure)
 {

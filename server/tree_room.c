@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The limit is read each time, because it can change while the process runs.
+// The memory limit is read on every call, because it can change while the process runs.
 #include "server/tree_room.h"
 
 #include "server/memory_limit.h"
@@ -16,7 +16,7 @@ enum error tree_room_read(struct live *live, uint64_t enough, struct state_room 
     if (error != ERROR_OK || !room->in_memory)
         return error;
     if (room->free_bytes >= enough && memory_left("", room->used_bytes) < enough)
-        error = live_room(live, UINT64_MAX, room); // with the pages that the tree can use again
+        error = live_room(live, UINT64_MAX, room); // also counts the reusable pages
     uint64_t left = memory_left("", room->used_bytes);
     room->free_bytes = smaller(room->free_bytes, left + room->reusable_bytes);
     room->total_bytes = smaller(room->total_bytes, left + room->used_bytes);

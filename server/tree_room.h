@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The room of the live tree. A tmpfs reports its own size, but its pages count as memory of the process. A
-// container that fills it is killed, and killed again at each start.
+// Measures the space left for the database. A tmpfs reports its own size, but its pages count as
+// memory of the process. A container that fills its memory this way is killed, and is killed again
+// at each start.
 #pragma once
 
 #include "storage/state/live.h"
 
-// Like live_room, but a tree in a tmpfs has no more room than the memory limit leaves. Thread: any.
+// Like live_room, but for a database in a tmpfs the free space is capped by the memory limit.
+// Thread: any.
 enum error tree_room_read(struct live *live, uint64_t enough, struct state_room *room);
