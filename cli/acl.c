@@ -8,14 +8,14 @@
 
 #define OPEN   "world:anyone:cdrwa"
 #define DIGEST "digest:"
-#define HIDDEN ":x" // in place of a hash
+#define HIDDEN ":x" // replaces the hash of a masked digest
 
 enum { ENTRY_BYTES_MIN = 4 + 4 + 4, PERMISSION_READ = 1, PERMISSIONS_ALL = 31 };
-enum { STORED_ENTRY_BYTES = 7 }; // without the id: storage/state/acl.c
+enum { STORED_ENTRY_BYTES = 7 }; // excluding the id; see storage/state/acl.c
 
 static const char letters[] = "rwcda"; // in the order of their bits
 
-// An entry of a list.
+// A parsed entry of an access list.
 struct rule {
     uint32_t permissions;
     const char *scheme, *id;
@@ -31,7 +31,7 @@ static const char *text_at(struct json_object *acl, size_t i)
     return json_object_is_type(text, json_type_string) ? json_object_get_string(text) : "";
 }
 
-// The id may have colons. What is no entry has an empty scheme.
+// Parses entry `i`. The id may contain colons. A malformed entry gets an empty scheme.
 static struct rule entry_at(struct json_object *acl, size_t i)
 {
     const char *text = text_at(acl, i), *first = strchr(text, ':'), *last = strrchr(text, ':');
@@ -50,7 +50,7 @@ static struct rule entry_at(struct json_object *acl, size_t i)
     return entry;
 }
 
-// ---- ZooKeeper's protocol ------------------------------------------------------------------------
+// ---- ZooKeeper's protocol -----------------------------------------------------------------------
 
 static struct json_object *read_entry(struct reader *reader)
 {
@@ -73,7 +73,7 @@ static struct json_object *read_entry(struct reader *reader)
     return entry;
 }
 
-// ZooKeeper may have an entry twice, where `auth` stood for one that was there.
+// ZooKeeper's list can have duplicates, where `auth` was expanded to an entry that already existed.
 static void add_once(struct json_object *acl, struct json_object *entry)
 {
     for (size_t i = 0; i < json_length(acl); i++) {
@@ -118,7 +118,7 @@ void acl_write(struct json_object *acl, struct buffer *into)
         write_entry(&anyone, into);
 }
 
-// ---- What they say -------------------------------------------------------------------------------
+// ---- Comparisons and checks ---------------------------------------------------------------------
 
 static bool means_same(const struct rule *one, const struct rule *other)
 {
@@ -150,7 +150,8 @@ static bool lets_read(struct json_object *acl, const struct rule *reader)
     return lets;
 }
 
-// Whether all who may read by the one may do so by the other, as far as the names in them tell.
+// Returns whether `acl` allows every reader that the list `readers` allows. Compares ids only as
+// text.
 static bool lets_all_read(struct json_object *acl, struct json_object *readers)
 {
     bool lets = json_length(readers) > 0 || lets_read(acl, &anyone);

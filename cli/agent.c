@@ -20,23 +20,23 @@
 
 enum {
     POLL_MS = 10000,
-    SLACK_MS = 5000, // by which the answer to a poll may be late
-    REST_MS = 1000,  // between two runs of the command
+    SLACK_MS = 5000, // how late the reply to a poll may be
+    REST_MS = 1000,  // pause between two runs of the command
     FIRST_RETRY_MS = 5000,
     LAST_RETRY_MS = 300000,
-    SETTLE_TIMES = 5,       // a change waits for at most so many times --settle
-    DOUBT_MS = 15000,       // for the members of a group to come back after trouble
-    RESTORE_JUMP = 1 << 19, // a restore sets the zxid to the seconds since 1970 times 2^20
+    SETTLE_TIMES = 5,       // a change waits at most this multiple of --settle
+    DOUBT_MS = 15000,       // time for the members of a group to return after an outage
+    RESTORE_JUMP = 1 << 19, // detects a restore, which sets the zxid to Unix time * 2^20
 };
 #define NEVER INT64_MAX
 
-// Starts zeroed: no text.
+// An optional text. A zeroed memo has none.
 struct memo {
     bool known;
     struct buffer text;
 };
 
-// Why an agent that looks healthy may have nothing to pass on.
+// Why the agent has no value to pass on, although the cluster replies.
 enum lack { LACKS_NOTHING, LACKS_ZNODE, LACKS_LINES, LACKS_FIRST_MEMBER };
 
 struct agent {
@@ -44,26 +44,26 @@ struct agent {
     struct agent_options options;
 
     struct outage outage;
-    char zxid[ZXID_MAX]; // of the last answer; "": the next request reads the value
+    char zxid[ZXID_MAX]; // of the last reply; "": the next request reads the value
     struct buffer value;
-    enum lack lack; // as reported last
+    enum lack lack; // the last one reported
     bool had_value;
     bool usable;   // the value exists and has enough lines
-    bool troubled; // a request has failed since the last answer
+    bool troubled; // a request has failed since the last good reply
 
-    // Times are those of now_ms.
+    // These times are on the clock of now_ms.
     int64_t change_at; // when the new value is due; NEVER: there is none
-    int64_t latest_at; // the limit of change_at, however often the value changes
+    int64_t latest_at; // upper limit of change_at, however often the value changes
     int64_t spread_ms; // the random part of change_at
-    int64_t retry_at;  // NEVER: the last update has succeeded
+    int64_t retry_at;  // when to retry a failed update; NEVER: none has failed
     int64_t retry_ms;
-    int64_t doubt_until; // a group that is empty before this may only seem so
-    int64_t believe_at;  // no update comes before this; 0: there is no doubt
+    int64_t doubt_until; // until then, an empty group may be due to an outage
+    int64_t believe_at;  // updates wait until then because of such a group; 0: none
 
     struct memo done;   // the text that was handled last
-    struct memo failed; // the text that waits for retry_at
-    bool opened;        // the file was opened before
-    bool owed;          // the command must run even if the file has the text
+    struct memo failed; // the text whose update is retried at retry_at
+    bool opened;        // this agent has opened the file before
+    bool owed;          // the command must run even if the file already has the text
     bool rests;         // the next iteration begins after REST_MS
 };
 
@@ -87,7 +87,7 @@ static bool memo_is(const struct memo *memo, const struct buffer *text)
     return memo->known && buffer_equal(&memo->text, text);
 }
 
-// NULL is no text.
+// A NULL `text` clears the memo.
 static void memo_set(struct memo *memo, const struct buffer *text)
 {
     buffer_clear(&memo->text);
@@ -96,12 +96,13 @@ static void memo_set(struct memo *memo, const struct buffer *text)
         buffer_append(&memo->text, text->data, text->length);
 }
 
-// ---- Signals -------------------------------------------------------------------------------------
+// ---- Signals ------------------------------------------------------------------------------------
 
-static volatile sig_atomic_t updating; // the first signal waits for the end of the update
-static volatile sig_atomic_t asked;    // that signal; 0: none
+static volatile sig_atomic_t updating; // if set, the first signal waits for the update to end
+static volatile sig_atomic_t asked;    // the deferred signal; 0: none
 
-// Process 1 of a container survives its own signal.
+// Ends the process with this signal. The _exit is for process 1 of a container, which survives its
+// own signal.
 static _Noreturn void end_by(int number)
 {
     signal(number, SIG_DFL);
@@ -126,10 +127,10 @@ static void catch_signals(void)
         if (sigaction(endings[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
             sigaction(endings[i], &take, NULL);
     }
-    signal(SIGCHLD, SIG_DFL); // if it is ignored, the status of the command is lost
+    signal(SIGCHLD, SIG_DFL); // if it is ignored, the command's exit status is lost
 }
 
-// ---- Updates -------------------------------------------------------------------------------------
+// ---- Updates ------------------------------------------------------------------------------------
 
 static bool run_command(struct agent *agent, const struct buffer *text)
 {
@@ -144,7 +145,8 @@ static bool run_command(struct agent *agent, const struct buffer *text)
     return status == 0;
 }
 
-// A failed command may have loaded the new text, so it stays owed when the old text is back.
+// Writes the text and runs the command. If the command fails, restores the old text. `owed` then
+// stays set, because the command may have loaded the new text.
 static bool update_open_file(struct agent *agent, const struct kept_file *file,
                              const struct buffer *text)
 {
@@ -163,7 +165,7 @@ static bool update_open_file(struct agent *agent, const struct kept_file *file,
 
 enum result { DONE, FAILED, POSTPONED };
 
-// Without a text the file stays as it is, but a command that is owed runs.
+// If `text` is NULL, leaves the file unchanged, but still runs the command if it is `owed`.
 static enum result update_file(struct agent *agent, const struct buffer *text)
 {
     struct kept_file file;
@@ -173,7 +175,7 @@ static enum result update_file(struct agent *agent, const struct buffer *text)
         return state == KEPT_FILE_BUSY ? POSTPONED : FAILED;
     agent->owed |= file.mark >= 0 ? file.was_marked : !agent->opened;
     agent->opened = true;
-    // Another agent may have written the new text, and run another command.
+    // Another agent may have written the new text and run its own command, so run ours too.
     if (text != NULL && file.has_old && buffer_equal(&file.old, text))
         agent->owed |= agent->done.known && !memo_is(&agent->done, text);
     if (text == NULL && file.has_old)
@@ -183,7 +185,8 @@ static enum result update_file(struct agent *agent, const struct buffer *text)
     return done ? DONE : FAILED;
 }
 
-// Without a file, a command that has failed is not run again: it may have sent a mail.
+// Without --into, a failed command is not retried, because it may have had effects, such as sending
+// a mail.
 static enum result use_text(struct agent *agent, const struct buffer *text)
 {
     enum result result = DONE;
@@ -201,7 +204,7 @@ static enum result use_text(struct agent *agent, const struct buffer *text)
     return result;
 }
 
-// Returns NULL if the filter fails.
+// Returns the value after --filter, or NULL if the filter fails.
 static const struct buffer *make_text(const struct agent *agent, struct buffer *filtered)
 {
     const char *filter = agent->options.filter;
@@ -238,7 +241,7 @@ static void update(struct agent *agent)
     struct buffer filtered = {0};
     const struct buffer *text = agent->usable ? make_text(agent, &filtered) : NULL;
 
-    // A change that leads to the text that has failed does not shorten the pause.
+    // A change that yields the same text as the failed update must not shorten the retry delay.
     if (text != NULL && memo_is(&agent->failed, text))
         agent->change_at = NEVER;
     bool is_new = agent->change_at != NEVER;
@@ -247,7 +250,7 @@ static void update(struct agent *agent)
     buffer_deinit(&filtered);
 }
 
-// ---- When an update is due -----------------------------------------------------------------------
+// ---- When an update is due ----------------------------------------------------------------------
 
 static int64_t due_at(const struct agent *agent)
 {
@@ -325,7 +328,8 @@ static void take_answer(struct agent *agent, const struct reply *reply)
 {
     bool first = !agent->outage.answered;
     int64_t now = now_ms();
-    // No request fails if a backup is restored while the command runs.
+    // Detect a restore by the jump of the zxid: no request fails if it happens while the command
+    // runs.
     bool restored = agent->zxid[0] != '\0' &&
                     strtoll(reply->zxid, NULL, 10) - strtoll(agent->zxid, NULL, 10) > RESTORE_JUMP;
 
@@ -333,14 +337,14 @@ static void take_answer(struct agent *agent, const struct reply *reply)
         agent->doubt_until = now + DOUBT_MS;
     if (outage_end(&agent->outage) && agent->believe_at != 0)
         agent->believe_at = agent->doubt_until;
-    agent->rests = agent->troubled; // a proxy may refuse every long poll
+    agent->rests = agent->troubled; // avoids a busy loop if a proxy refuses every long poll
     agent->troubled = false;
     memcpy(agent->zxid, reply->zxid, ZXID_MAX);
     if (reply->status != 204)
         take_value(agent, reply, first, now);
 }
 
-// ---- Polling -------------------------------------------------------------------------------------
+// ---- Polling ------------------------------------------------------------------------------------
 
 static bool is_answer(const struct reply *reply)
 {
@@ -348,14 +352,14 @@ static bool is_answer(const struct reply *reply)
            (reply->status == 200 || reply->status == 204 || reply->status == 404);
 }
 
-// The next request reads the value again, because the cluster may be another one by then.
+// Makes the next request read the value again, because the cluster may have been replaced by then.
 static void note_trouble(struct agent *agent)
 {
     agent->troubled = true;
     agent->zxid[0] = '\0';
 }
 
-// Asks for the value, or waits for its next change. `once`: does not try again or another node.
+// Reads the value, or waits for its next change. With `once`, makes one attempt on one node.
 static bool ask(struct agent *agent, bool once, struct reply *reply)
 {
     struct client *client = &agent->call->client;
@@ -381,8 +385,8 @@ static bool ask(struct agent *agent, bool once, struct reply *reply)
     return is_answer(reply);
 }
 
-// client_send hides short outages, but those can empty a group too. So a single attempt comes
-// first. It also meets the 412 of a cluster that has not reached the zxid.
+// Makes a single attempt first, because client_send hides short outages, and those can empty a
+// group too. That attempt also gets the 412 of a cluster that has not reached our zxid.
 static bool poll_value(struct agent *agent, struct reply *reply)
 {
     if (!agent->troubled && (agent->options.group || agent->zxid[0] != '\0')) {
@@ -393,7 +397,8 @@ static bool poll_value(struct agent *agent, struct reply *reply)
     return ask(agent, false, reply);
 }
 
-// Finds out whether the first value is the empty one of a parent. False: `reply` has the failure.
+// Sets *empty_parent if the first value is empty and the znode has children. Returns false if the
+// request fails; `reply` then holds the failure.
 static bool check_parent(struct agent *agent, struct reply *reply, bool *empty_parent)
 {
     struct buffer target = {0};

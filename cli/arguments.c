@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// getopt_long does the parsing; this makes its tables.
+// getopt_long_only does the parsing; this file builds its tables.
 #include "cli/arguments.h"
 
 #include <errno.h>
@@ -46,7 +46,7 @@ static void add_common(struct table *table, struct common *common, bool *help)
     add_rows(table, rows);
 }
 
-// ---- Help ----------------------------------------------------------------------------------------
+// ---- Help ---------------------------------------------------------------------------------------
 
 static void print_row(const struct argument *row)
 {
@@ -76,7 +76,7 @@ static void print_names(const struct table *table)
         printf("--%s\n", table->rows[i].name);
 }
 
-// ---- Values --------------------------------------------------------------------------------------
+// ---- Values -------------------------------------------------------------------------------------
 
 int64_t duration_parse(const char *text)
 {
@@ -125,7 +125,7 @@ static bool set_value(const struct argument *row, const char *text)
     UNREACHABLE();
 }
 
-// ---- Parsing -------------------------------------------------------------------------------------
+// ---- Parsing ------------------------------------------------------------------------------------
 
 struct getopt_tables {
     char letters[2 * ROWS_MAX + 2];
@@ -162,7 +162,8 @@ static const struct argument *find_row(const struct table *table, int found)
     return NULL;
 }
 
-// Of a command that must follow, the options are its own, with or without `--` before it.
+// Returns whether options end at the first operand. They do if the subcommand takes a command and
+// there is no `--`, because later options then belong to that command.
 static bool ends_with_operands(char **arguments, int least, int most)
 {
     for (; *arguments != NULL; arguments++) {
@@ -189,8 +190,8 @@ void arguments_explain_address(char *const *arguments)
     }
 }
 
-// After `--into $UNSET`, getopt takes the next argument for the value. `apart`: the value is an
-// argument of its own, so `--label=--json` remains possible.
+// Detects `--into $UNSET`, where getopt takes the next option as the value. `apart` is true if the
+// value is a separate argument, so `--label=--json` remains possible.
 static bool is_missing_value(const struct table *table, const char *value, bool apart)
 {
     if (strncmp(value, "--", 2) != 0)
@@ -208,8 +209,8 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
     int found;
 
     make_tables(table, &tables, ordered);
-    optind = 0; // starts afresh
-    // A single dash is enough for long names, too: `find -name`.
+    optind = 0; // resets getopt
+    // Long options also work with a single dash, as in `find -name`.
     while ((found = getopt_long_only(count, arguments, tables.letters, tables.names, NULL)) != -1) {
         const struct argument *row = find_row(table, found);
         if (row == NULL) {
@@ -227,7 +228,8 @@ static bool parse(const struct table *table, int count, char **arguments, bool o
     return true;
 }
 
-// `api` has a value only where it writes a znode.
+// Returns whether only the value is missing from the operands. `api` takes a value only if it
+// writes a znode.
 static bool lacks_value(const struct word *word, char *const *operands, int count)
 {
     if (strcmp(word->name, "put") == 0)
@@ -236,7 +238,8 @@ static bool lacks_value(const struct word *word, char *const *operands, int coun
            strncmp(operands[1], "/v1/znodes", strlen("/v1/znodes")) == 0;
 }
 
-// These stay options in the place of a value, where they would overwrite what they protect.
+// These are options even in the position of the value. Otherwise they would overwrite the data that
+// they are meant to protect.
 static bool is_never_a_value(const char *argument)
 {
     return strcmp(argument, "--") == 0 || strcmp(argument, "--new") == 0 ||
@@ -253,7 +256,7 @@ static bool ends_with_value(const struct word *word, const struct table *table, 
 
     if (is_never_a_value(arguments[count - 1]))
         return false;
-    char **others = memory_copy(arguments, (size_t)count * sizeof *others); // getopt sorts them
+    char **others = memory_copy(arguments, (size_t)count * sizeof *others); // getopt reorders them
     make_tables(table, &tables, false);
     optind = opterr = 0;
     do {

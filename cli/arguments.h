@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What stands behind a word of the command line. Each word has a table of its options; those that all words have are added
-// here. `--help` is made from the same tables.
+// Parses the options and operands of a subcommand. Each subcommand has a table of its options, and
+// this module adds the common ones. `--help` is generated from the same tables.
 #pragma once
 
 #include <stdbool.h>
@@ -12,12 +12,13 @@ enum argument_type {
     ARGUMENT_FLAG,   // bool
     ARGUMENT_TEXT,   // const char *
     ARGUMENT_NUMBER, // int64_t
-    ARGUMENT_DURATION, // int64_t, milliseconds; "500ms", "10s", "5m", "1h", "7d"; a bare number is seconds
+    // int64_t, milliseconds; "500ms", "10s", "5m", "1h", "7d"; a bare number is seconds.
+    ARGUMENT_DURATION,
 };
 
 struct argument {
-    char letter;      // 0: none
-    const char *name; // NULL: none, which ends a table
+    char letter;      // short option; 0: none
+    const char *name; // long option; NULL ends a table
     enum argument_type type;
     void *into;
     const char *value; // placeholder in the help; NULL for flags
@@ -29,19 +30,20 @@ struct call;
 // A subcommand. cli/words/words.c has the table of all.
 struct word {
     const char *name;
-    const char *operands; // as the usage shows them
+    const char *operands; // as shown in the usage line
     const char *about;    // one line without a full stop
     const char *details;  // whole lines of at most 80 columns; NULL: none
     enum status (*run)(struct call *call);
 };
 
-// As the only argument: prints the names of all options, for the completion of shells.
+// If this is the only argument, the subcommand prints the names of its options, for shell
+// completion.
 #define ARGUMENTS_LIST "__options"
 
-// What is the same for all words.
+// The options that all subcommands have.
 struct common {
-    bool json;          // the API's own objects
-    bool show_requests; // as curl lines
+    bool json;          // print the API's JSON objects
+    bool show_requests; // print requests as curl commands
     bool dry_run;
     bool yes;
     bool verbose;
@@ -49,22 +51,24 @@ struct common {
 };
 
 struct operands {
-    char **at; // behind them NULL
+    char **at; // NULL-terminated
     int count;
 };
 
 enum argument_end {
     ARGUMENTS_OK,
     ARGUMENTS_HELPED, // the help was printed
-    ARGUMENTS_WRONG,  // a sentence about it was
+    ARGUMENTS_WRONG,  // an error message was printed
 };
 
-// Options may stand anywhere up to `--`. The operands must be from least to most (-1: any number).
-// If the word lacks only its value, the last argument is that, even if it looks like an option.
+// Parses the arguments. Options may appear anywhere before `--`. The number of operands must be
+// from `least` to `most` (-1: no limit). If `put` or `api` lacks only its value, the last argument
+// is the value, even if it looks like an option.
 enum argument_end arguments_take(const struct word *word, char **arguments,
                                  const struct argument *rows, struct common *common,
                                  struct operands *operands, int least, int most);
-// If an argument is an option with which other clients name a server, says how to name nodes.
+// Prints a hint about CURLEW_URL if an argument is another client's option for the server address,
+// such as --endpoints.
 void arguments_explain_address(char *const *arguments);
-// "5m" in milliseconds; -1 if it is no duration.
+// Returns a duration such as "5m" in milliseconds, or -1 if the text is invalid.
 int64_t duration_parse(const char *text);

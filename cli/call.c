@@ -31,7 +31,8 @@ static bool is_agent(const struct call *call)
            (strcmp(name, "watch") == 0 || strcmp(name, "elect") == 0 || strcmp(name, "join") == 0);
 }
 
-// Reads a file every second. The pauses between the runs of a command double.
+// Rereads a token file every second, or reruns a token command with doubling pauses. Returns false
+// if time runs out.
 static bool wait_for_token(struct call *call)
 {
     struct token_source *source = call->settings.source;
@@ -83,7 +84,7 @@ bool call_parse(struct call *call, const struct argument *rows, int least, int m
 {
     call->began_ns = clock_monotonic_ns();
     call->start_most_ms = INT64_MAX;
-    call->after_dashes = count_after_dashes(call->arguments); // before getopt sorts them
+    call->after_dashes = count_after_dashes(call->arguments); // before getopt reorders them
     call->common = (struct common){.wait_ms = -1};
     enum argument_end end = arguments_take(call->word, call->arguments, rows, &call->common,
                                            &call->operands, least, most);
@@ -98,7 +99,8 @@ bool call_prepare(struct call *call)
 
     if (!load_settings(call))
         return false;
-    // A person is told at once that nobody is there; a script lives through a restart.
+    // At a terminal, fail immediately if no node is reachable. In a script, retry, so that it
+    // survives a restart of the nodes.
     const struct client_options options = {
         .wait_ms = wait_ms < UINT_MAX ? (unsigned)wait_ms : UINT_MAX,
         .patient = common->wait_ms >= 0 || isatty(STDERR_FILENO) == 0,
@@ -149,8 +151,9 @@ enum status call_fetch(struct call *call, const char *method, const char *target
     return status;
 }
 
-// Where a person answers; NULL if no question is asked. Standard input may be a pipe with data.
-// Scripts capture standard error, so without a terminal there only `confirm` asks.
+// Opens the terminal for a prompt; returns NULL if there is to be no prompt. Prompts do not use
+// standard input, which may be a pipe with data. If standard error is not a terminal, as in scripts
+// that capture it, only the setting `confirm` causes a prompt.
 static FILE *open_terminal(const struct call *call, bool ask)
 {
     bool asks = call->settings.confirm || (ask && isatty(STDERR_FILENO) == 1);

@@ -15,17 +15,17 @@
 #include "cli/json.h"
 
 enum {
-    CONNECT_MS = 1000, // while there are others to ask
-    HOLD_S = 2,        // likewise, for a node that has no leader
+    CONNECT_MS = 1000, // connect timeout while other nodes remain
+    HOLD_S = 2,        // how long a node without a leader may hold a request, if others remain
     HOLD_MAX_S = 60,
-    SLACK_MS = 1000, // by which a reply may be later than the node was asked for
+    SLACK_MS = 1000, // added to that time to get the reply timeout
     FENCE_MAX = 512,
-    PAUSE_MS = 100,       // between two rounds
-    LONG_WAIT_MS = 10000, // after this time the pause is:
+    PAUSE_MS = 100,       // between two rounds over all nodes
+    LONG_WAIT_MS = 10000, // after this time, LONG_PAUSE_MS applies
     LONG_PAUSE_MS = 1000,
     LIMITED_PAUSE_MS = 250, // after a 429 without Retry-After
     LIMITED_PAUSE_MAX_MS = 30000,
-    LOOK_MS = 20, // between two checks during a pause
+    LOOK_MS = 20, // interval for checking `stop` during a pause
 };
 #define MS_NS 1000000ull
 
@@ -53,7 +53,8 @@ bool request_changes(const struct request *request)
     return strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0;
 }
 
-// What answers a secret takes no key, since the secret would have to be kept: it is just asked for again.
+// Returns whether the request gets an Idempotency-Key. Requests whose replies can contain a secret
+// get none, because the service would have to store the secret. They are simply repeated.
 static bool takes_key(const struct request *request)
 {
     static const char *const keyless[] = {"/v1/sessions", "/v1/users", "/v1/tokens", "/v1/login"};
@@ -65,7 +66,7 @@ static bool takes_key(const struct request *request)
     return request_changes(request);
 }
 
-// ---- One attempt ---------------------------------------------------------------------------------
+// ---- One attempt --------------------------------------------------------------------------------
 
 static unsigned at_most(uint64_t value, unsigned most)
 {
@@ -91,8 +92,8 @@ static void attempt_node(struct client *client, const struct request *request, u
         attempt.silence_ms = at_most(attempt.silence_ms, client->options.node_ms);
     }
     exchange_run(client->exchange, request, &attempt, reply);
-    // The last attempt may have too little time to find the cause: then report the previous one. No
-    // reliable test: it depends on how many milliseconds are left for that attempt.
+    // The last attempt may have too little time to find the cause, so report the previous cause.
+    // This has no reliable test: it depends on how many milliseconds are left for that attempt.
     bool hurried = attempt.connect_ms < CONNECT_MS && client->settings->node_count == 1;
     if (hurried && reply->status == 0 && !reply->arrived && reason[0] != '\0') {
         snprintf(reply->trouble, sizeof reply->trouble, "%s", reason);
@@ -111,14 +112,14 @@ static bool is_done(const struct reply *reply)
     return reply->status >= 200 && reply->status < 300 && reply->whole;
 }
 
-// ---- Tokens and limits ---------------------------------------------------------------------------
+// ---- Tokens and limits --------------------------------------------------------------------------
 
 static bool is_stopped(const struct client *client)
 {
     return client->options.stop != NULL && atomic_load(client->options.stop);
 }
 
-// Returns false if the client was stopped.
+// Sleeps for `ms`. Returns false if the client was stopped.
 static bool pause_for(const struct client *client, unsigned ms)
 {
     const struct timespec look = {.tv_nsec = LOOK_MS * (long)MS_NS};
@@ -129,8 +130,8 @@ static bool pause_for(const struct client *client, unsigned ms)
     return !is_stopped(client);
 }
 
-// Pauses after a 429. Returns false immediately if no time would be left for another attempt.
-// The random part separates clients that were refused together.
+// Pauses after a 429. Returns false immediately if no time would be left for another attempt. The
+// jitter spreads out clients that were refused together.
 static bool wait_out_limit(const struct client *client, const struct reply *reply,
                            uint64_t until_ns)
 {
@@ -142,7 +143,7 @@ static bool wait_out_limit(const struct client *client, const struct reply *repl
     return clock_monotonic_ns() + (ms + PAUSE_MS) * MS_NS < until_ns && pause_for(client, ms);
 }
 
-// Takes the newest token of the source. Returns whether it differs from the previous one.
+// Copies the source's newest token. Returns whether it differs from the previous one.
 static bool take_token(struct client *client)
 {
     char newest[SECRET_MAX_BYTES] = "";
@@ -163,9 +164,9 @@ static bool names_entry(const struct request *request)
            strcmp(request->method, "POST") != 0;
 }
 
-// Each user has separate Idempotency-Keys, and a new token may belong to another user. A change in
-// doubt could then be applied twice, so it keeps its token. Requests for an entry are exempt,
-// and so is its stream, whose reader notices a second entry.
+// Returns whether retries must keep the current token. Idempotency-Keys are per user, and a new
+// token may belong to another user, so a change in doubt could be applied twice. Requests for a
+// lock or group entry are exempt. So is the entry's stream, whose reader detects a second entry.
 static bool keeps_token(const struct client *client, const struct request *request)
 {
     bool is_stream = request->key != NULL && request->sink != NULL;
@@ -173,7 +174,7 @@ static bool keeps_token(const struct client *client, const struct request *reque
     return client->in_doubt && takes_key(request) && !is_stream && !names_entry(request);
 }
 
-// Returns whether there is another token than the one that was refused.
+// Rereads the token after a 401. Returns whether the new one differs from the refused one.
 static bool renew_token(struct client *client, const struct request *request, uint64_t until_ns)
 {
     struct token_source *source = client->settings->source;
@@ -203,16 +204,18 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
     return is_done(reply);
 }
 
-// ---- Until the outcome is known ------------------------------------------------------------------
+// ---- Until the outcome is known -----------------------------------------------------------------
 
-// Whether the reply tells the outcome of a change of which an earlier attempt is in doubt: the service keeps these.
+// Returns whether the service stores outcomes with this status. Only those settle a change whose
+// earlier attempt is in doubt.
 static bool is_kept(long status)
 {
     return status < 300 || status == 400 || status == 404 || status == 409 || status == 412 ||
            status == 413 || status == 422;
 }
 
-// 502 is a proxy's word for a node that does not answer. 507 is said of the disk of one node: through others it can be written.
+// Returns whether the reply is final. A 502 comes from a proxy whose node does not answer. A 507
+// concerns the disk of one node, so another node may accept the write.
 static bool is_settled(const struct client *client, const struct reply *reply)
 {
     bool full = reply->status == 507 && client->settings->node_count > 1;
@@ -237,12 +240,12 @@ static void note_doubt(struct client *client, const struct request *request,
 enum round {
     ROUND_SETTLED,     // the reply is the outcome
     ROUND_OPEN,        // no node has reported an outcome
-    ROUND_UNREACHABLE, // no node could be connected
+    ROUND_UNREACHABLE, // no node accepted a connection
     ROUND_LIMITED,     // the reply is a 429
     ROUND_NO_TOKEN,    // the reply is a 401
 };
 
-// Asks each node once at most.
+// Tries each node at most once.
 static enum round ask_round(struct client *client, const struct request *request, uint64_t until_ns,
                             struct reply *reply)
 {
@@ -264,16 +267,15 @@ static enum round ask_round(struct client *client, const struct request *request
             return ROUND_SETTLED;
         note_doubt(client, request, reply);
         if (clock_monotonic_ns() >= until_ns || is_stopped(client)) {
-            client_next_node(client); // this one may hang for the next question, too
+            client_next_node(client); // this node may hang on the next request too
             return round;
         }
     }
     client->at = first;
-    return full && !client->in_doubt ? ROUND_SETTLED
-                                     : round; // no node has room: that is the answer
+    return full && !client->in_doubt ? ROUND_SETTLED : round; // a 507 from all nodes is final
 }
 
-// Pauses before the next round. Returns false if the client gives up.
+// Pauses before the next round. Returns false if there is to be no further round.
 static bool wait_for_round(struct client *client, enum round round, const struct reply *reply,
                            uint64_t began_ns)
 {
@@ -308,7 +310,7 @@ static bool send_until_known(struct client *client, const struct request *reques
     take_token(client);
     show(client, request, client->at);
     while ((round = ask_round(client, request, until_ns, reply)) != ROUND_SETTLED) {
-        // A second 401 is the answer, because a command may print a new, useless token each time.
+        // A second 401 is final, because a token command may print a new, invalid token each time.
         bool renews = round == ROUND_NO_TOKEN && (!renewed || client->in_doubt) &&
                       renew_token(client, request, until_ns);
         if ((!renews || renewed) && !wait_for_round(client, round, reply, began_ns))
@@ -319,9 +321,10 @@ static bool send_until_known(struct client *client, const struct request *reques
     return is_done(reply);
 }
 
-// ---- Below a lock --------------------------------------------------------------------------------
+// ---- Fencing under `curlew lock` ----------------------------------------------------------------
 
-// A place is proven and given back whatever has become of the locks around it.
+// Returns whether the request must carry the tokens of $CURLEW_FENCE. A lock entry is renewed and
+// released even if the enclosing locks are lost.
 static bool is_fenced(const struct request *request)
 {
     const char *tokens = getenv("CURLEW_FENCE");
@@ -330,7 +333,8 @@ static bool is_fenced(const struct request *request)
     return tokens != NULL && tokens[0] != '\0' && request_changes(request) && !own;
 }
 
-// CURLEW_LOCK begins with the cluster's id. False: nobody says which cluster this is.
+// Sets client->fence by comparing the cluster's id with the start of $CURLEW_LOCK. Returns false if
+// the request for the id fails.
 static bool know_fence(struct client *client, struct reply *reply)
 {
     const struct request request = {.method = "GET", .target = "/v1/cluster"};

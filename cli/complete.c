@@ -38,7 +38,8 @@ static void print_children(struct json_object *nodes)
     }
 }
 
-// The children of what stands before the last slash whose names begin with what is behind it.
+// Builds the request for the children of the path before the last slash whose names start with the
+// text after it.
 static void make_target(struct buffer *target, const char *typed)
 {
     const char *slash = strrchr(typed, '/');

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// What can follow on a command line, for the completion of shells.
+// Shell completion.
 #pragma once
 
 #include "cli/notify.h"
 
 #define COMPLETE "__complete"
 
-// `typed`: what stands behind `curlew`, of which the last word is incomplete, perhaps empty. Prints a line for each word that can
-// take its place. Says nothing of errors, and is back within a moment.
+// Prints the completions of the last argument, one per line. `typed` has the arguments after
+// `curlew`; the last one is incomplete and may be empty. Prints no errors, and uses a short
+// timeout.
 enum status complete(char **typed);

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "storage/state/path.h"
 
-// ---- Paths ---------------------------------------------------------------------------------------
+// ---- Paths --------------------------------------------------------------------------------------
 
 int copy_compare(const char *a, const char *b)
 {
@@ -49,7 +49,7 @@ const char *copy_path(struct buffer *into, const char *top, const char *path)
     return (const char *)into->data;
 }
 
-// ---- Items ---------------------------------------------------------------------------------------
+// ---- Items --------------------------------------------------------------------------------------
 
 void copy_keep_only(struct copy *copy, bool (*keeps)(const struct item *item))
 {
@@ -77,7 +77,8 @@ void copy_deinit(struct copy *copy)
     *copy = (struct copy){0};
 }
 
-// The item at the first `length` bytes of the path, or NULL. *at: where it is, or would be.
+// Returns the item whose path is the first `length` bytes of `path`. If there is none, returns NULL
+// and sets *at to the index at which to insert it.
 static struct item *search(const struct copy *copy, const char *path, size_t length, size_t *at)
 {
     *at = 0;
@@ -143,7 +144,8 @@ void copy_sort(struct copy *copy)
         qsort(copy->items, copy->count, sizeof *copy->items, compare_items);
 }
 
-// A parent is there already if the item before is that parent or below it.
+// Adds the missing ancestors as `implied`. An ancestor is already present if the previous item is
+// that ancestor or below it.
 void copy_add_parents(struct copy *copy)
 {
     for (size_t i = 0, count = copy->count; i < count; i++) {

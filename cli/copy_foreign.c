@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Exports of Consul, an array, and of etcd, an object with `kvs`. Both have their values in base64,
-// etcd also its keys.
+// Reads the exports of Consul (an array) and etcd (an object with `kvs`). Values are base64 in
+// both, and so are etcd's keys.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,7 +28,8 @@ static const char *take_entry(struct copy *copy, struct json_object *entry, stru
     return json_decode(value, &item->value) ? NULL : "has a value that is not base64";
 }
 
-// etcd omits empty values, but also all values with --keys-only: then it says nothing about them.
+// etcd omits empty values, and with --keys-only all values. So if no entry has a value, the values
+// count as unknown.
 const char *copy_take_foreign(struct copy *copy, struct json_object *value)
 {
     struct json_object *entries = json_is_null(value, "kvs") ? value : json_member(value, "kvs");

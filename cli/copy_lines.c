@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each line says how many children its znode has, so a reader notices a missing line, wherever it
-// was lost. The root also counts /zookeeper, which exports leave out.
+// The line of a parent states its number of children, so a reader detects a missing line anywhere.
+// The root's number includes /zookeeper, which exports leave out.
 #include "cli/copy_lines.h"
 
 #include <inttypes.h>
@@ -19,7 +19,7 @@
 
 enum { ATTEMPTS = 3, SILENCE_MS = 12000 };
 
-// ---- One line ------------------------------------------------------------------------------------
+// ---- One line -----------------------------------------------------------------------------------
 
 struct json_object *copy_line_of(const struct item *item, const char *path)
 {
@@ -70,7 +70,7 @@ const char *copy_take_line(struct item *item, struct json_object *line)
     return is_text && !utf8_valid(item->value.data, item->value.length) ? "is not UTF-8" : NULL;
 }
 
-// ---- All lines -----------------------------------------------------------------------------------
+// ---- All lines ----------------------------------------------------------------------------------
 
 static void count_children(struct copy *copy, const char *top)
 {
@@ -103,12 +103,13 @@ void copy_print(struct copy *copy, const char *top)
 struct reading {
     struct copy *copy;
     char *top;    // the path of the first line; NULL before it
-    bool counted; // the first line has a count of children
+    bool counted; // the first line states its number of children
     bool foreign;
-    const char *target; // where the copy will go; "": not known
+    const char *target; // the destination of the copy; "": unknown
 };
 
-// Pages and problems of the API have a path, too.
+// Adds one JSON value to the copy. Rejects the API's pages and problem objects, although they also
+// have a `path`.
 static const char *take_value(void *context, struct json_object *line)
 {
     struct reading *reading = context;
@@ -149,7 +150,7 @@ static enum status read_lines(const struct buffer *text, const char *target, str
         count_children(copy, reading.top);
     for (size_t i = 0; read && i < copy->count && copy->lack == NULL; i++) {
         const struct item *item = &copy->items[i];
-        int64_t own = i == 0 && reading.top != NULL && reading.top[0] == '\0'; // /zookeeper
+        int64_t own = i == 0 && reading.top != NULL && reading.top[0] == '\0'; // 1 for /zookeeper
         if (item->children < item->announced)
             copy->lack = memory_format("%s%s has %" PRId64 " children and %" PRId64 " of them came",
                                        reading.top, own ? "/" : item->path, item->announced - own,
@@ -168,7 +169,7 @@ enum status copy_read_input(const char *target, struct copy *copy)
     return status;
 }
 
-// ---- From a cluster ------------------------------------------------------------------------------
+// ---- From a cluster -----------------------------------------------------------------------------
 
 static bool take_bytes(void *text, const void *data, size_t length)
 {
@@ -176,7 +177,8 @@ static bool take_bytes(void *text, const void *data, size_t length)
     return true;
 }
 
-// A proxy can make a reply that broke off look complete.
+// Parses the export and checks that it is complete, because a proxy can make a truncated reply look
+// complete.
 static enum status take_export(const struct buffer *text, const char *top, struct copy *copy)
 {
     bool whole = read_lines(text, "", copy) == STATUS_DONE && copy->count > 0 && copy->lack == NULL;
@@ -185,7 +187,7 @@ static enum status take_export(const struct buffer *text, const char *top, struc
         whole = copy_can_have(copy->items[i].path);
     if (!whole)
         return complain(STATUS_NOBODY, "the export that the node has sent is cut off or broken");
-    copy->items[0].typed = top[strspn(top, "/")] != '\0'; // the root cannot be created again
+    copy->items[0].typed = top[strspn(top, "/")] != '\0'; // the root cannot be recreated
     copy->has_lists = copy->all_lists = true;
     return STATUS_DONE;
 }

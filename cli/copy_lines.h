@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies as JSON lines: from a cluster, from standard input, and to standard output.
+// Copies as JSON lines: reads them from a cluster or standard input, and prints them.
 #pragma once
 
 #include "cli/copy.h"
 
-// Takes the subtree at one moment, with what is live or may not be read as left out. The copy is
-// empty if there is no such znode.
+// Reads a consistent copy of the subtree. Znodes that are `live` or unreadable are marked as left
+// out. The copy is empty if `top` does not exist.
 enum status copy_load(struct call *call, const char *top, struct copy *copy);
-// Reads lines, whose first one is the top, or an export of Consul or etcd.
+// Reads standard input: JSON lines, of which the first is the top, or an export of Consul or etcd.
 enum status copy_read_input(const char *target, struct copy *copy);
 void copy_print(struct copy *copy, const char *top);
 
-// One line without `stat`. End it with json_object_put.
+// Returns the JSON line for an item, without `stat`. Release it with json_object_put.
 struct json_object *copy_line_of(const struct item *item, const char *path);
-// Sets what a line says. Returns NULL, or what is wrong with the line.
+// Fills in the item from a JSON line. Returns NULL, or what is wrong with the line.
 const char *copy_take_line(struct item *item, struct json_object *line);
-// The same for what `consul kv export` or `etcdctl get -w json` prints. Keys become paths.
+// Adds the output of `consul kv export` or `etcdctl get -w json` to the copy; keys become paths.
+// Returns NULL, or what is wrong with it.
 const char *copy_take_foreign(struct copy *copy, struct json_object *value);

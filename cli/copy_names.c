@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file has the name of its znode. Only what a reader would take for something else is
-// percent-encoded: a name that is left out or is one of our own, and a % that looks like an escape.
+// A file has the name of its znode. Only ambiguous names are percent-encoded: those that
+// name_is_left_out or name_is_own matches, and those with a % that looks like an escape.
 #include <ctype.h>
 #include <dirent.h>
 #include <fnmatch.h>
@@ -12,7 +12,7 @@
 #include "cli/copy_files.h"
 #include "cli/target.h"
 
-enum { RELATIVE_MAX = PATH_MAX - 1024 }; // the rest is for the name of the directory
+enum { RELATIVE_MAX = PATH_MAX - 1024 }; // leaves space for the directory's name
 
 // Kubernetes keeps the versions of a mounted ConfigMap under names that begin with two dots.
 bool name_is_left_out(const char *name)
@@ -68,8 +68,8 @@ bool name_fits(const char *path)
     return fits;
 }
 
-// In an export, a name is decoded only if encoding gives it again. So files that people add keep
-// their names.
+// Returns the item path for a file name. In an export, a name is decoded only if encoding the
+// result yields it again, so files added by hand keep their names.
 static char *decode(const char *parent, const char *name, bool exported)
 {
     struct buffer decoded = {0};
@@ -77,7 +77,8 @@ static char *decode(const char *parent, const char *name, bool exported)
     buffer_u8(&decoded, '/');
     for (const char *at = name; *at != '\0'; at += is_escape(at) ? 3 : 1) {
         uint8_t byte = is_escape(at) ? (uint8_t)strtoul((char[]){at[1], at[2], 0}, NULL, 16) : 0;
-        buffer_u8(&decoded, byte != 0 ? byte : is_escape(at) ? 1 : (uint8_t)*at); // %00: refused
+        // %00 becomes \1, which is invalid.
+        buffer_u8(&decoded, byte != 0 ? byte : is_escape(at) ? 1 : (uint8_t)*at);
     }
     char *again = name_encode(target_text(&decoded));
     bool decodes = !exported || strcmp(again + 1, name) == 0;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a directory as a copy. A file that is not taken stays in the copy as left out, so that
-// --delete spares its znode.
+// Reads a directory into a copy. A skipped file stays in the copy, marked as left out, so that
+// --delete does not delete its znode.
 #include <errno.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -16,21 +16,22 @@
 
 struct folder {
     struct copy *copy;
-    const struct folder *above; // NULL: it is the top
+    const struct folder *above; // NULL for the top
     const char *name;
-    const char *path; // of its item
-    char *real;       // its name without links
+    const char *path; // the path of its item
+    char *real;       // the result of realpath
     bool all;
     bool exported;    // it or a folder above has FILE_RECORD
-    bool complete;    // the last line of its FILE_RECORD says so
-    const char *part; // its name below the directory of that file; NULL: the file is in it
+    bool complete;    // its FILE_RECORD says that the export was finished
+    const char *part; // its path below the folder that has FILE_RECORD; NULL: it has the file
 };
 
 static enum status read_folder(struct folder *folder);
 
-// ---- Entries -------------------------------------------------------------------------------------
+// ---- Entries ------------------------------------------------------------------------------------
 
-// A link to `..` in the top would bring in all its neighbours, so "above" goes up to /.
+// Returns whether `file` resolves to a folder that is being read, or to any ancestor up to /. A
+// link to `..` in the top folder would otherwise import all its siblings.
 static bool leads_upwards(const struct folder *folder, const char *file)
 {
     char *real = realpath(file, NULL);
@@ -41,7 +42,8 @@ static bool leads_upwards(const struct folder *folder, const char *file)
     return real != NULL && folder != NULL;
 }
 
-// Returns why it is left out, or NULL. *kind is 0 if it cannot be looked at; then errno says why.
+// Returns why the entry is left out, or NULL. Sets *kind to the file type, or to 0 if stat fails;
+// errno then has the reason.
 static const char *look_at(const struct folder *folder, const struct entry *entry, mode_t *kind)
 {
     struct stat status;
@@ -63,7 +65,7 @@ static enum status read_value(const char *file, struct item *item)
     return source_read_file(file, &item->value) ? STATUS_DONE : STATUS_OUTPUT;
 }
 
-// A znode named .git is exported as %2Egit, which may lie beside the real .git.
+// A znode named .git is exported as %2Egit, so a real .git beside it maps to the same item.
 static enum status read_entry(void *context, const struct entry *entry)
 {
     const struct folder *folder = context;
@@ -73,7 +75,7 @@ static enum status read_entry(void *context, const struct entry *entry)
 
     if (left_out == NULL && kind == 0)
         return complain_of_file(file);
-    if (left_out == NULL && kind != S_IFDIR && kind != S_IFREG) // a pipe may never end
+    if (left_out == NULL && kind != S_IFDIR && kind != S_IFREG) // reading a pipe may never end
         return complain(STATUS_OUTPUT, "%s is neither a file nor a directory", brief(file).text);
     if (kind == S_IFREG && strcmp(entry->name, FILE_VALUE) == 0)
         return read_value(file, copy_put(folder->copy, folder->path));
@@ -98,9 +100,9 @@ static enum status read_entry(void *context, const struct entry *entry)
     return kind == S_IFREG ? read_value(file, item) : read_folder(&below);
 }
 
-// ---- Lines beside the files ----------------------------------------------------------------------
+// ---- FILE_RECORD and FILE_LISTS -----------------------------------------------------------------
 
-// Lines for files that people have removed since mean nothing.
+// Applies a line of FILE_RECORD. Ignores lines for files that were removed after the export.
 static const char *take_record(void *context, struct json_object *line)
 {
     struct folder *folder = context;
@@ -139,8 +141,9 @@ static const char *take_list(void *context, struct json_object *line)
     return NULL;
 }
 
-// The name of a regular file in the first `length` bytes of a directory, or NULL. Free it. A file
-// above the directory must have the same owner, because every user can write to /tmp.
+// Returns the path of the regular file `entry` in the directory named by the first `length` bytes
+// of `directory`, or NULL. The caller frees it. A file in an ancestor must have the same owner as
+// `directory`, because every user can write to /tmp.
 static char *find_file(const char *directory, size_t length, const char *entry)
 {
     char *file = memory_format("%.*s/%s", (int)length, directory, entry);
@@ -154,9 +157,10 @@ static char *find_file(const char *directory, size_t length, const char *entry)
     return NULL;
 }
 
-// ---- Folders -------------------------------------------------------------------------------------
+// ---- Folders ------------------------------------------------------------------------------------
 
-// The top may be a part of an export. Then what that export lacks is missing here, too.
+// The top may be a subdirectory of an export. Then it uses that export's FILE_RECORD, because
+// znodes that the export left out are missing here too.
 static enum status read_folder(struct folder *folder)
 {
     char *real = folder->real = realpath(folder->name, NULL);

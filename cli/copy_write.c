@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes a copy into a directory, which may hold an earlier one.
+// Writes a copy into a directory, which may contain an earlier copy.
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,9 +28,9 @@ static bool write_file(const char *directory, const char *name, const struct buf
     return written;
 }
 
-// ---- Files that the copy does not have -----------------------------------------------------------
+// ---- Files that are not in the copy -------------------------------------------------------------
 
-// Links are never followed.
+// Counts one entry, and removes it if it is surplus and `removes` is set. Never follows links.
 static enum status sweep(void *context, const struct entry *entry)
 {
     struct surplus *surplus = context;
@@ -65,7 +65,7 @@ bool copy_find_surplus(struct surplus *surplus)
            name_each(surplus->directory, "", true, sweep, surplus) == STATUS_DONE;
 }
 
-// ---- Values --------------------------------------------------------------------------------------
+// ---- Values -------------------------------------------------------------------------------------
 
 static bool has_file(const struct item *item)
 {
@@ -103,7 +103,8 @@ static bool write_item(const struct item *item, bool directory, const char *file
            write_file(file, directory ? "/" FILE_VALUE : "", &item->value);
 }
 
-// Two znodes share one file if there is a link, or if the file system ignores the case of names.
+// Reads the file back. Two znodes can share one file through a link, or if the file system ignores
+// case.
 static bool check_item(const struct item *item, const char *file)
 {
     char *value = memory_format("%s/" FILE_VALUE, file);
@@ -120,7 +121,7 @@ static bool check_item(const struct item *item, const char *file)
     return same;
 }
 
-// ---- Lines beside the files ----------------------------------------------------------------------
+// ---- FILE_RECORD and FILE_LISTS -----------------------------------------------------------------
 
 struct side_file {
     const struct copy *copy;
@@ -128,8 +129,8 @@ struct side_file {
     struct buffer lines;
 };
 
-// Files of an earlier copy that stay keep their lines. Otherwise an import would open them to
-// everybody, or make a lock that never ends.
+// Keeps the lines for files that remain from an earlier copy. Otherwise an import would create
+// those znodes without their access lists, or create a lock that never ends.
 static const char *keep_earlier(void *context, struct json_object *line)
 {
     struct side_file *side = context;
@@ -163,7 +164,7 @@ static bool write_lists(const struct copy *copy, const char *directory)
     return written;
 }
 
-// It has no time and no counter, so it changes only when the data does.
+// FILE_RECORD has no times or counters, so it changes only when the data does.
 static bool write_record(const struct copy *copy, const char *directory, bool complete)
 {
     struct side_file record = {.copy = copy, .directory = directory};
@@ -186,7 +187,8 @@ static bool write_record(const struct copy *copy, const char *directory, bool co
     return written;
 }
 
-// Lists come before values, so that no file of an unfinished export is without its list.
+// Writes the access lists before the values, so that no file of an unfinished export lacks its
+// list.
 bool copy_write_directory(const struct copy *copy, const char *directory, bool deletes)
 {
     struct surplus surplus = {copy, directory, .whole = true, .removes = true};

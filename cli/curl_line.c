@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The Idempotency-Key is left out: who pastes the line wants the request to happen again.
+// See the header. The Idempotency-Key is omitted, because a user who pastes the command wants the
+// request to be executed again.
 #include "cli/curl_line.h"
 
 #include <string.h>
@@ -8,7 +9,7 @@
 
 enum { SHOWN_MAX = 4096 };
 
-// In single quotes, where nothing but these has a meaning.
+// Prints the text in single quotes, in which only the single quote needs escaping.
 static void print_quoted(const char *text, size_t length, FILE *to)
 {
     fputc('\'', to);
@@ -27,7 +28,7 @@ static void print_option(const char *option, const char *value, FILE *to)
     print_quoted(value, strlen(value), to);
 }
 
-// What a shell cannot hold, or nobody wants to see, comes from standard input.
+// A body that is secret, large or binary, or that starts with @, is shown as `@-` (standard input).
 static void print_body(const struct request *request, FILE *to)
 {
     const char *body = request->body;

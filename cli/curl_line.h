@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A request as a line for a shell: what `--curl` shows. Secrets appear as the variables that would hold them.
+// Prints a request as a curl command, for `--curl`. The token appears as $CURLEW_TOKEN, and secret
+// bodies are omitted.
 #pragma once
 
 #include <stdio.h>

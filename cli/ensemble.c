@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The socket blocks: a command has nothing else to do.
+// See the header. The socket is blocking, because the program has nothing else to do.
 #include "cli/ensemble.h"
 
 #include <errno.h>
@@ -17,9 +17,9 @@
 enum {
     PORT = 2181,
     CONNECT_S = 5,
-    SILENCE_S = 30, // of a server that owes a reply; a new leader is found in less
+    SILENCE_S = 30, // reply timeout; electing a new leader takes less
     SESSION_MS = 30000,
-    REPLY_MAX = 256 << 20, // bytes; the list of some million children
+    REPLY_MAX = 256 << 20, // bytes; enough to list a few million children
     OP_AUTH = 100,
     OP_CLOSE = -11,
     XID_EVENT = -1,
@@ -27,7 +27,7 @@ enum {
     PASSWORD_BYTES = 16,
 };
 
-// ---- URLs ----------------------------------------------------------------------------------------
+// ---- URLs ---------------------------------------------------------------------------------------
 
 bool ensemble_is_url(const char *text)
 {
@@ -41,7 +41,7 @@ const char *ensemble_path(const char *url)
     return hosts + strcspn(hosts, "/");
 }
 
-// ---- Bytes ---------------------------------------------------------------------------------------
+// ---- Bytes --------------------------------------------------------------------------------------
 
 static enum status break_off(struct ensemble *ensemble, const char *why)
 {
@@ -93,7 +93,7 @@ static enum status receive_frame(struct ensemble *ensemble, struct reader *frame
     return status == STATUS_DONE ? receive(ensemble, (size_t)length, frame) : status;
 }
 
-// ---- Requests ------------------------------------------------------------------------------------
+// ---- Requests -----------------------------------------------------------------------------------
 
 static void begin(struct ensemble *ensemble, int32_t xid, int32_t type)
 {
@@ -133,7 +133,7 @@ enum status ensemble_reply(struct ensemble *ensemble, int32_t *error, struct rea
     return status;
 }
 
-// ---- Sessions ------------------------------------------------------------------------------------
+// ---- Sessions -----------------------------------------------------------------------------------
 
 static enum status greet(struct ensemble *ensemble)
 {
@@ -141,7 +141,7 @@ static enum status greet(struct ensemble *ensemble)
     struct reader reply;
 
     jute_put_int(&ensemble->out, 4 + 8 + 4 + 8 + 4 + PASSWORD_BYTES + 1);
-    jute_put_int(&ensemble->out, 0); // version of the protocol
+    jute_put_int(&ensemble->out, 0); // protocol version
     jute_put_long(&ensemble->out, 0);
     jute_put_int(&ensemble->out, SESSION_MS);
     jute_put_long(&ensemble->out, 0);
@@ -191,7 +191,7 @@ static int connect_to(const struct addrinfo *address)
         close(socket_);
         return -1;
     }
-    // Requests that follow others must not wait until the server has acknowledged those.
+    // Pipelined requests must not wait for the TCP acknowledgement of earlier ones.
     setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     wait.tv_sec = SILENCE_S;
     setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof wait);
@@ -217,7 +217,8 @@ static void try_server(struct ensemble *ensemble, const struct host_port *server
         freeaddrinfo(addresses);
 }
 
-// The next server is for those that do not answer: what one refuses, all do.
+// Tries the next server only if a server does not answer. Credentials that one refuses, all would
+// refuse.
 enum status ensemble_open(struct ensemble *ensemble, const char *url)
 {
     const char *at = url + strlen(SCHEME), *end = ensemble_path(url);

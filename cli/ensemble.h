@@ -1,30 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-// A session with servers that speak ZooKeeper's protocol. Requests are written one behind the other; replies come in their
-// order, so many can be under way. Whatever goes wrong is said in a sentence, once; then nothing more is sent or read.
+// A client session for ZooKeeper's protocol. Replies arrive in the order of the requests, so many
+// requests can be in flight. A connection failure is reported once on standard error; after that,
+// nothing is sent or read.
 #pragma once
 
 #include "base/host_port.h"
 #include "base/jute.h"
 #include "cli/copy.h"
 
-// "zookeeper://HOST[:PORT][,HOST[:PORT]]...[/PATH]". Digest credentials, NAME:PASSWORD, a line for each, are taken
-// from $CURLEW_ZOOKEEPER_AUTH, where other users of the machine do not see them.
+// Returns whether the text starts like "zookeeper://HOST[:PORT][,HOST[:PORT]]...[/PATH]". Digest
+// credentials (NAME:PASSWORD, one per line) come from $CURLEW_ZOOKEEPER_AUTH, where other users of
+// the machine cannot see them.
 bool ensemble_is_url(const char *text);
-// The part behind the hosts; "" if there is none.
+// Returns the part of the URL after the hosts; "" if there is none.
 const char *ensemble_path(const char *url);
 
-// Takes the subtree of the URL, not at one moment: stop the writers for that. Ephemeral znodes are
-// left out, and /zookeeper is not there. A znode that may not be read is an error.
+// Reads the subtree at the URL. The copy is consistent only if all writers are stopped. Ephemeral
+// znodes are marked as left out, and /zookeeper is omitted. An unreadable znode is an error.
 enum status ensemble_load(const char *url, struct copy *copy);
 
-enum { ENSEMBLE_FRAME_MAX = 0xfffff }; // bytes of a request that servers take by default
+enum { ENSEMBLE_FRAME_MAX = 0xfffff }; // default limit of servers for a request, in bytes
 
 struct ensemble {
-    char name[HOST_PORT_MAX]; // of the server
+    char name[HOST_PORT_MAX]; // HOST:PORT of the server
     int socket;               // -1: not connected
     int32_t xid;
-    struct buffer out; // what is not sent yet
-    size_t start;      // of the request that is being written
+    struct buffer out; // requests that are not sent yet
+    size_t start;      // offset in `out` of the request being built
     struct buffer in;  // the last reply
 };
 
@@ -38,11 +40,11 @@ enum ensemble_error {
     ENSEMBLE_INVALID_ACL = -114,
 };
 
-// Ended with ensemble_close, also when it has failed.
+// Connects and authenticates. Call ensemble_close afterwards, even after a failure.
 enum status ensemble_open(struct ensemble *ensemble, const char *url);
 void ensemble_close(struct ensemble *ensemble);
-// Begins a request; what it says follows in `out`.
+// Begins a request. Append its body to `out`, then call ensemble_end.
 void ensemble_begin(struct ensemble *ensemble, int32_t type);
 void ensemble_end(struct ensemble *ensemble);
-// Sends what was written, and waits for the next reply. *body: borrowed until the next one.
+// Sends the pending requests, and waits for the next reply. *body is valid until the next call.
 enum status ensemble_reply(struct ensemble *ensemble, int32_t *error, struct reader *body);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads a subtree of a ZooKeeper, parents first. Each znode takes three requests, for its children,
-// its value and its access list. Those of several znodes are under way at the same time.
+// Reads a subtree from ZooKeeper, parents first. Each znode takes three requests: for its children,
+// its value and its access list. The requests for several znodes are in flight at the same time.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@ enum {
     OP_GET_ACL = 6,
     OP_SYNC = 9,
     OP_GET_CHILDREN = 12, // with the stat
-    TEXT_BYTES = 4,       // of an empty one, with its length
+    TEXT_BYTES = 4,       // minimum size of a string: its length field
 };
 
 struct walk {
@@ -22,7 +22,7 @@ struct walk {
     char *top;
     struct copy *copy;
     struct buffer path;
-    size_t denied; // znodes that may not be read
+    size_t denied; // number of unreadable znodes
 };
 
 static void ask(struct walk *walk, int32_t type, const char *path)
@@ -62,7 +62,8 @@ static void read_children(struct walk *walk, const char *parent, struct reader *
     }
 }
 
-// The stat that counts is that of the value, so that a change is bound to what was compared.
+// Uses only the stat that comes with the value, so that a later change is conditional on the value
+// that was compared.
 static void read_reply(struct walk *walk, size_t at, int32_t type, struct reader *body)
 {
     struct item *item = &walk->copy->items[at];
@@ -79,7 +80,8 @@ static void read_reply(struct walk *walk, size_t at, int32_t type, struct reader
     read_stat(body, type == OP_GET_DATA ? item : &(struct item){0});
 }
 
-// A znode stays `valued` if all its replies are good. Without its list it would be open to all.
+// A znode stays `valued` only if all three requests succeed. Without its access list, its copy
+// would be open to all clients.
 static enum status take_reply(struct walk *walk, size_t at, int32_t type)
 {
     struct item *item = &walk->copy->items[at];
@@ -106,13 +108,13 @@ static enum status take_reply(struct walk *walk, size_t at, int32_t type)
                     brief(path).text, error);
 }
 
-// Requests go out many at a time, or each would cost a turn of both processes.
+// Sends requests in batches, because each would otherwise cost a wake-up of both processes.
 static enum status walk_tree(struct walk *walk)
 {
     static const int32_t types[] = {OP_GET_CHILDREN, OP_GET_DATA, OP_GET_ACL};
     struct copy *copy = walk->copy;
 
-    ask(walk, OP_SYNC, ""); // a server may be behind the others
+    ask(walk, OP_SYNC, ""); // this server may lag behind the others
     enum status status = ensemble_reply(&walk->ensemble, &(int32_t){0}, &(struct reader){0});
     copy_append(copy, "");
     for (size_t at = 0, sent = 0; at < copy->count && status == STATUS_DONE; at++) {

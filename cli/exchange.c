@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The connection is kept, so that the next request to the same node needs no new one.
+// See the header. The connection stays open for the next request to the same node.
 #include "cli/exchange.h"
 
 #include <curl/curl.h>
@@ -16,8 +16,8 @@
 #include "config.h"
 
 enum {
-    REPLY_MAX = 64 << 20, // of what is kept in memory: a page is much smaller
-    KEEPALIVE_S = 5,      // a host that has vanished is noticed while a reply is silent
+    REPLY_MAX = 64 << 20, // limit for a body in memory; a page of a list is much smaller
+    KEEPALIVE_S = 5,      // detects a dead host while a reply is idle
     HEADER_MAX = 2048,
 };
 
@@ -28,15 +28,15 @@ struct exchange {
     char error[CURL_ERROR_SIZE];
 };
 
-// What the callbacks of one transfer share.
+// The state that the callbacks of one transfer share.
 struct transfer {
     struct exchange *exchange;
     const struct request *request;
     struct reply *reply;
-    uint64_t heard_ns; // when there was something last
+    uint64_t heard_ns; // time of the last activity
     uint64_t silence_ns;
     const atomic_bool *stop;
-    curl_off_t moved; // bytes in both directions until then
+    curl_off_t moved; // bytes sent and received up to heard_ns
 };
 
 struct exchange *exchange_new(const struct settings *settings)
@@ -65,7 +65,7 @@ void reply_deinit(struct reply *reply)
     *reply = (struct reply){0};
 }
 
-// ---- What comes ----------------------------------------------------------------------------------
+// ---- Receiving ----------------------------------------------------------------------------------
 
 static bool is_good(CURL *curl)
 {
@@ -91,7 +91,7 @@ static size_t take_body(char *data, size_t size, size_t count, void *context)
     return length;
 }
 
-// Copies the value if the line is the header of that name, which ends with a colon.
+// Copies the value if the line is the header `name`. That name includes the colon.
 static void take_value(const char *line, size_t length, const char *name, char *into, size_t size)
 {
     size_t begin = strlen(name);
@@ -115,7 +115,8 @@ static size_t take_header(char *line, size_t size, size_t count, void *context)
     return size * count;
 }
 
-// libcurl calls it at least once a second; anything but 0 ends the transfer.
+// Enforces the idle timeout and `stop`. libcurl calls this at least once a second, and ends the
+// transfer if it returns nonzero.
 static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, curl_off_t up_total,
                          curl_off_t up)
 {
@@ -130,7 +131,7 @@ static int watch_silence(void *context, curl_off_t down_total, curl_off_t down, 
            clock_monotonic_ns() - transfer->heard_ns > transfer->silence_ns;
 }
 
-// ---- What goes -----------------------------------------------------------------------------------
+// ---- Sending ------------------------------------------------------------------------------------
 
 static struct curl_slist *add_header(struct curl_slist *headers, const char *begin, const char *end)
 {
@@ -171,8 +172,8 @@ static void set_request(CURL *curl, const struct request *request)
 
 static void set_limits(CURL *curl, const struct attempt *attempt)
 {
-    // Without this, libcurl ignores SIGPIPE during a transfer, and commands that start then inherit
-    // that. This program, too, has to end when the reader of its output has gone.
+    // Without this, libcurl ignores SIGPIPE during a transfer, and commands that start during one
+    // inherit that. This program must also end when the reader of its output exits.
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)attempt->connect_ms);
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
@@ -190,7 +191,7 @@ static void set_certificates(CURL *curl, const struct settings *settings)
         curl_easy_setopt(curl, CURLOPT_SSLKEY, settings->key);
 }
 
-// A proxy would ask its own machine for these.
+// Loopback addresses bypass proxies, because a proxy would connect to its own machine.
 static bool is_local(const char *url)
 {
     const char *host = strstr(url, "://") + 3;
@@ -223,7 +224,8 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
     return opened;
 }
 
-// Also for who has inherited the connection: the place of a lock would live as long as he does.
+// Also shuts the connection down for processes that have inherited it. Otherwise a lock entry would
+// last as long as they do.
 static int close_socket(void *context, curl_socket_t opened)
 {
     struct exchange *exchange = context;
@@ -255,7 +257,7 @@ static void set_callbacks(CURL *curl, struct transfer *transfer)
     curl_easy_setopt(curl, CURLOPT_CLOSESOCKETDATA, transfer->exchange);
 }
 
-// ---- Both ----------------------------------------------------------------------------------------
+// ---- Running a transfer -------------------------------------------------------------------------
 
 static void note_end(struct transfer *transfer, CURLcode code)
 {
@@ -288,7 +290,7 @@ static void note_end(struct transfer *transfer, CURLcode code)
         snprintf(reply->trouble, TROUBLE_MAX, "%s",
                  exchange->error[0] != '\0' ? exchange->error : curl_easy_strerror(code));
     if (code != CURLE_OK && !reply->delivered)
-        reply->status = 0; // half an answer is none
+        reply->status = 0; // a partial reply counts as no reply
     *buffer_reserve(&reply->body, 1) = '\0';
 }
 

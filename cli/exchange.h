@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One request to one node and its reply. The only place that knows libcurl: proxies, certificates and addresses are its
-// business.
+// Sends one request to one node and receives its reply. This is the only user of libcurl, which
+// handles proxies, certificates and name resolution.
 #pragma once
 
 #include <limits.h>
@@ -19,39 +19,40 @@ struct request {
     const char *target; // percent-encoded, with its query
     const void *body;   // NULL: none
     size_t length;
-    const char *key; // Idempotency-Key of a change that goes on; NULL: a new one
-    const char *headers[REQUEST_HEADERS_MAX]; // such as "If-Match: *"; NULL behind the last one
-    // Takes the bytes of a good reply as they come, where they are not kept; false ends the transfer.
+    const char *key;                          // Idempotency-Key to reuse; NULL: generate one
+    const char *headers[REQUEST_HEADERS_MAX]; // such as "If-Match: *"; NULL-terminated
+    // If set, receives the body of a 2xx reply as it arrives, instead of reply.body. It returns
+    // false to end the transfer.
     bool (*sink)(void *context, const void *data, size_t length);
     void *context;
-    bool secret;         // the body is shown to nobody
-    unsigned silence_ms; // for which the reply may be silent; 0: what is usual
-    bool prompt;         // it begins at once: the silence is that of what follows
+    bool secret;         // --curl must not print the body
+    unsigned silence_ms; // idle timeout for the reply; 0: that of the attempt
+    bool prompt;         // the reply starts promptly: silence_ms applies only after that
 };
 
 struct reply {
-    const char *node;   // the URL that was asked
-    long status;        // 0: there was no answer
-    struct buffer body; // as far as no sink took it; a NUL follows
+    const char *node;   // the node's URL
+    long status;        // 0: there was no reply
+    struct buffer body; // empty if a sink took it; followed by a NUL
     char etag[ETAG_MAX];
-    char zxid[ZXID_MAX];       // of the state that was read or written; "" where nobody says
+    char zxid[ZXID_MAX];       // the header X-Zxid; "": none
     unsigned retry_after_s;    // the header Retry-After; 0: none
-    bool arrived;              // the node may have got the request
+    bool arrived;              // the node may have received the request
     bool delivered;            // a sink took some of the reply
     bool whole;                // the reply was complete
-    bool misconfigured;        // there was no answer because of the URL or a certificate
-    char trouble[TROUBLE_MAX]; // why there was no answer, or none that was whole
+    bool misconfigured;        // the URL or a certificate caused the failure
+    char trouble[TROUBLE_MAX]; // why the reply is missing or incomplete
 };
 
-// What one attempt may take.
+// The parameters and timeouts of one attempt.
 struct attempt {
-    const char *node;        // its URL
+    const char *node;        // the node's URL
     const char *key;         // Idempotency-Key; NULL: none
-    const char *token;       // of the user; "": none
-    unsigned connect_ms;     // until it is connected
-    unsigned silence_ms;     // until the next byte
-    const atomic_bool *stop; // ends it within a second when it becomes true; NULL: nothing does
-    unsigned hold_s;         // for which a node without a leader may keep the request
+    const char *token;       // the user's token; "": none
+    unsigned connect_ms;     // connect timeout
+    unsigned silence_ms;     // idle timeout
+    const atomic_bool *stop; // cancels the attempt within a second; may be NULL
+    unsigned hold_s;         // how long a node without a leader may hold the request
 };
 
 struct exchange;
@@ -59,11 +60,12 @@ struct exchange;
 // The settings are borrowed for the life of the exchange.
 struct exchange *exchange_new(const struct settings *settings);
 void exchange_free(struct exchange *exchange);
-// Fills in a reply that is zeroed or was used before.
+// Runs the request and fills in `reply`, which must be zeroed or used before.
 void exchange_run(struct exchange *exchange, const struct request *request,
                   const struct attempt *attempt, struct reply *reply);
-// The descriptor of the connection that was opened last; -1 if none is open. It is closed when another program is run.
+// Returns the socket of the newest connection, or -1 if none is open. It is close-on-exec.
 int exchange_socket(const struct exchange *exchange);
-// The variable that names a proxy for a node, unless no_proxy excepts it. NULL: none does.
+// Returns the name of the environment variable that sets a proxy for this URL, or NULL. Does not
+// check no_proxy.
 const char *exchange_proxy(const char *url);
 void reply_deinit(struct reply *reply);

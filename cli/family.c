@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. /proc tells who has left the group.
+// See the header. Processes that have left the group are found through /proc.
 #include "cli/family.h"
 
 #include <dirent.h>
@@ -77,7 +77,7 @@ static bool has_marks(const struct family *family, pid_t pid)
     return found == 2;
 }
 
-// Whose parent has ended is nobody's descendant any more.
+// Finds descendants by their environment, because orphans cannot be found through their parents.
 static void add_marked(struct buffer *pids, const struct family *family)
 {
     struct dirent *process;
@@ -93,7 +93,8 @@ static void add_marked(struct buffer *pids, const struct family *family)
     closedir(processes);
 }
 
-// In a PID namespace without a /proc of its own the numbers there are those of strangers.
+// Returns whether /proc belongs to our PID namespace. If not, its pids are those of unrelated
+// processes.
 static bool knows_proc(void)
 {
     char own[NUMBER_BYTES] = "";
@@ -126,13 +127,15 @@ bool family_has_group(const struct family *family)
     return kill(-family->group, 0) == 0 || errno != ESRCH;
 }
 
-// Whoever may not be signalled, as what sudo(8) has started, is there all the same.
+// Sends the signal, and returns whether the process exists. EPERM, as for a child of sudo(8), means
+// that it does.
 static bool reaches(pid_t whom, int number)
 {
     return kill(whom, number) == 0 || errno == EPERM;
 }
 
-// All are listed before the first one gets it: whoever ends gives his children away. The group comes last, for the same reason.
+// Lists all processes before it signals any, because the children of a process that ends are
+// reparented. It signals the group last for the same reason.
 bool family_signal(const struct family *family, int number)
 {
     struct buffer pids = {0};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// All that a command has started: its process group, and who has left that, as what timeout(1) or a shell with job control starts does.
+// The descendants of a command: its process group, and processes that have left the group, such as
+// those started by timeout(1) or a shell with job control.
 #pragma once
 
 #include <stdbool.h>
@@ -8,19 +9,22 @@
 #include "base/bytes.h"
 
 struct family {
-    pid_t group;          // of the command; the caller sets it
-    pid_t head;           // whose descendants count
-    bool whole;           // false: nobody counts but the group
-    struct buffer spared; // pids that do not count, nor what is below them
-    // Variables that the command was given: who has both counts, wherever he stands. NULL: nobody does for that.
+    pid_t group;          // the command's process group; the caller sets it
+    pid_t head;           // the process whose descendants are tracked
+    bool whole;           // false: track only the process group
+    struct buffer spared; // pids that are excluded, with their descendants
+    // Two of the command's environment variables. A process that has both counts as a descendant,
+    // whatever its parent is. NULL: do not search by environment.
     const char *marks[2];
 };
 
-// Before the command starts: children that this process has by then are spared. If it is `whole`, this process is given all orphans from now on.
+// Call this before the command starts. Existing children of this process are excluded. With
+// `whole`, this process becomes a subreaper and inherits all orphaned descendants.
 void family_init(struct family *family, bool whole);
 void family_deinit(struct family *family);
 void family_spare(struct family *family, pid_t pid);
-// Whether there is anybody in the group, zombies included.
+// Returns whether the process group has any process, including zombies.
 bool family_has_group(const struct family *family);
-// Returns whether there is anybody, also such as may not be signalled. 0 is no signal, and only asks.
+// Signals all descendants. Returns whether there are any, including those that it may not signal.
+// Signal 0 only checks.
 bool family_signal(const struct family *family, int number);

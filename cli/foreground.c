@@ -14,7 +14,8 @@
 enum { LOOK_MS = 5 };
 #define MS_NS 1000000l
 
-// Who is in a pipeline leaves the terminal to the others, to a pager say, until the command asks for it.
+// In a pipeline, leave the terminal to the other processes, such as a pager, until the command
+// needs it.
 void foreground_init(struct foreground *foreground)
 {
     *foreground =
@@ -42,7 +43,7 @@ void foreground_lend(struct foreground *foreground)
     pid_t front = tcgetpgrp(foreground->terminal);
     if (front == foreground->job) {
         if (foreground->behind)
-            kill(0, SIGCONT); // who was stopped there for want of the terminal
+            kill(0, SIGCONT); // resumes processes that stopped for the terminal
         foreground->behind = false;
         foreground->lent = tcsetpgrp(foreground->terminal, foreground->group) == 0;
     }
@@ -52,7 +53,8 @@ void foreground_lend(struct foreground *foreground)
     }
 }
 
-// Whether the command has the terminal, or nobody who lives: a shell takes it when this program is stopped, and would end without it.
+// Returns whether the terminal belongs to the command or to a dead process group. If this program
+// was stopped, the shell has taken the terminal, and would exit if it lost it.
 static bool is_out(const struct foreground *foreground)
 {
     if (!foreground->lent)
@@ -79,7 +81,7 @@ bool foreground_lacks(struct foreground *foreground, int number)
     return true;
 }
 
-// Stops this program as SIGTSTP does, with the rest of its job if `all`.
+// Stops this program with SIGTSTP, and with `all` the rest of its job too.
 static void stop(bool all)
 {
     sigset_t set, before;
@@ -91,7 +93,8 @@ static void stop(bool all)
     sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
-// In a group of its own, so that it does not stand still like the others, and without what they have open.
+// Runs in a child process that resumes the job. The child has its own process group, so that it is
+// not stopped with the job, and closes the job's files.
 static _Noreturn void wake(const struct foreground *foreground, uint64_t until_ns)
 {
     const struct timespec look = {.tv_nsec = LOOK_MS * MS_NS};
@@ -113,13 +116,13 @@ void foreground_step_back(struct foreground *foreground, uint64_t patience_ns)
         tcsetpgrp(foreground->terminal, foreground->job);
     foreground->lent = false;
     if (!foreground_is_front(foreground))
-        return; // there is no shell that waits for this
+        return; // no shell is waiting for the job
     foreground->behind = true;
     pid_t waker = fork();
     if (waker == 0)
         wake(foreground, clock_monotonic_ns() + patience_ns);
     if (waker < 0)
-        return; // who would stand still for ever
+        return; // nothing would resume the job
     stop(all);
     kill(waker, SIGKILL);
     waitpid(waker, NULL, 0);

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may do what: grants as people write them, `/web=write`, and tokens.
+// Parses and prints grants such as `/web=write`, and generates tokens.
 #pragma once
 
 #include "cli/json.h"
 
 enum { TOKEN_MAX = 64 };
 
-// Reads the arguments up to NULL; with none there are no grants. NULL: a sentence has said which is none.
+// Parses NULL-terminated arguments, which may be none, into a JSON object. Returns NULL after
+// reporting an invalid grant.
 struct json_object *grants_read(char *const *arguments);
-// A line for each: the path and the level, with a tab between.
+// Prints one line per grant: the path, a tab and the level.
 void grants_print(struct json_object *grants);
-// Makes the text of a token here, so that the request which brings it may be repeated.
+// Generates a token on the client, so that the request that registers it can be repeated safely.
 void token_make(char into[TOKEN_MAX]);

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The command has a process group of its own, and inherits the connection that the place hangs on: if this program is
-// killed, the lock stays taken for as long as one of its processes lives. A second guard, a process and a session of its own, ends the
-// command when the proofs run out, also while this program is stopped, busy or dead. The command begins when both guard it.
+// See the header. The command has its own process group, and inherits the connection that the lock
+// entry is tied to. So if this program is killed, the lock stays taken while one of the command's
+// processes lives.
+//
+// This process is the first guard. The second guard is a separate process in its own session. It
+// kills the command when the last proof of the lock (see cli/place.h) is too old, even if this
+// program is stopped, busy or dead. The command starts only when both guards run.
 #include "cli/guarded.h"
 
 #include <errno.h>
@@ -28,11 +32,11 @@ enum {
     NO_PROGRAM = 127,
     SIGNALLED = 128,
     LOOK_MS = 250,
-    CLUSTER_ID_LENGTH = 32, // with which the name of a lock begins
+    CLUSTER_ID_LENGTH = 32, // a lock's name begins with the cluster id
 };
 #define MS_NS        1000000ull
 #define MERCY_NS     (2000 * MS_NS) // between SIGTERM and SIGKILL once the lock is lost
-#define LINGERING_NS (1000 * MS_NS) // after which one is told that the command was not all
+#define LINGERING_NS (1000 * MS_NS) // wait before reporting processes that outlive the command
 
 static const int awaited[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGTSTP};
 
@@ -40,20 +44,20 @@ struct run {
     const struct place *place;
     uint64_t timeout_ns;
     struct family family;
-    atomic_bool *cut; // the second guard has ended the command; in memory that processes share
-    int gate[2];      // a pipe: the command begins with a byte, and ends if none can come any more
-    pid_t second;     // guard; 0: there is none
-    struct buffer lock, fence; // variables that the command is given, as strings
+    atomic_bool *cut;          // the second guard has killed the command; in shared memory
+    int gate[2];               // pipe: a byte starts the command, and end of file kills it
+    pid_t second;              // pid of the second guard; 0: there is none
+    struct buffer lock, fence; // CURLEW_LOCK and CURLEW_FENCE, as NAME=VALUE strings
     struct foreground foreground;
-    int status;         // of the command, once it has ended
-    uint64_t ended_ns;  // when it has; 0: it runs
-    uint64_t warned_ns; // when SIGTERM was sent because of the lock; 0: not
-    bool unwanted;      // somebody has asked this program to end
-    bool told_rest;     // who has left the group, to end
-    bool lingers;       // the command has ended, and what it has started runs on
+    int status;         // the command's wait status, once it has ended
+    uint64_t ended_ns;  // when the command ended; 0: it is running
+    uint64_t warned_ns; // when SIGTERM was sent because of the lock; 0: never
+    bool unwanted;      // a signal has asked this program to end
+    bool told_rest;     // the processes outside the group were sent SIGTERM
+    bool lingers;       // processes that outlive the command were reported
 };
 
-// As nohup(1) asks for, and shells for what they start in the background.
+// nohup(1) ignores signals, and so do shells for their background jobs.
 static bool is_ignored(int number)
 {
     struct sigaction action;
@@ -65,7 +69,7 @@ void guarded_block(sigset_t *waited, sigset_t *before)
 {
     sigset_t unasked;
 
-    signal(SIGCHLD, SIG_DFL); // where it is ignored nobody learns how the command has ended
+    signal(SIGCHLD, SIG_DFL); // if it is ignored, the command's exit status is lost
     sigemptyset(waited);
     sigaddset(waited, SIGCHLD);
     sigaddset(waited, PLACE_SIGNAL);
@@ -74,7 +78,8 @@ void guarded_block(sigset_t *waited, sigset_t *before)
             sigaddset(waited, awaited[i]);
     }
     sigprocmask(SIG_BLOCK, waited, before);
-    // What the terminal sends to the whole job when another one in it wants to read: who guards does not stand still.
+    // The terminal sends these to the whole job when another of its processes wants the terminal. A
+    // guard must never be stopped.
     sigemptyset(&unasked);
     sigaddset(&unasked, SIGTTIN);
     sigaddset(&unasked, SIGTTOU);
@@ -93,9 +98,11 @@ void guarded_die(int number)
     _exit(SIGNALLED + number);
 }
 
-// ---- The environment -----------------------------------------------------------------------------
+// ---- The environment ----------------------------------------------------------------------------
 
-// Outer locks first; the service takes so many. To another cluster their tokens are those of places that have ended.
+// Builds CURLEW_FENCE: the tokens of the enclosing locks, then ours. The service limits their
+// number. Tokens of another cluster are dropped, because this cluster would treat them as lost
+// locks.
 static void make_fence(const struct place *place, const char *lock, struct buffer *into)
 {
     const char *outer = getenv("CURLEW_FENCE"), *outer_lock = getenv("CURLEW_LOCK");
@@ -113,7 +120,8 @@ static bool is_named(const char *variable, const char *name)
     return strncmp(variable, name, strlen(name)) == 0 && variable[strlen(name)] == '=';
 }
 
-// The environment of this program with two variables more, or without them. Ended with free.
+// Returns this program's environment with CURLEW_LOCK and CURLEW_FENCE replaced, or removed if
+// NULL. The caller frees the array.
 static char **make_environment(char *lock, char *fence)
 {
     size_t count = 0, kept = 0;
@@ -132,15 +140,16 @@ static char **make_environment(char *lock, char *fence)
     return made;
 }
 
-// ---- Deadlines -----------------------------------------------------------------------------------
+// ---- Deadlines ----------------------------------------------------------------------------------
 
-// Somewhat before the timeout is over, since to die takes time, too.
+// Returns the proof age at which the command is killed. That is before the timeout, because a
+// process takes time to die.
 static uint64_t last_moment(const struct run *run)
 {
     return run->timeout_ns / 8 * 7;
 }
 
-// How long one may look away.
+// Returns how long a guard may sleep before its next check.
 static struct timespec until_next_look(const struct run *run)
 {
     uint64_t age = place_proof_age_ns(run->place), left = LOOK_MS * MS_NS;
@@ -153,7 +162,7 @@ static struct timespec until_next_look(const struct run *run)
     return (struct timespec){.tv_nsec = (long)left};
 }
 
-// ---- The start -----------------------------------------------------------------------------------
+// ---- The start ----------------------------------------------------------------------------------
 
 void guarded_exec(char *const *command, char *const *environment, const sigset_t *mask)
 {
@@ -199,14 +208,15 @@ static pid_t start(const struct guarded *guarded, struct run *run, const sigset_
     if (child == 0)
         become(guarded, run, parent, environment, mask);
     if (child > 0)
-        setpgid(child, child); // whoever of the two is first
+        setpgid(child, child); // the child does this too; either may run first
     free(environment);
     return child;
 }
 
-// ---- The second guard ----------------------------------------------------------------------------
+// ---- The second guard ---------------------------------------------------------------------------
 
-// What the command has started is found by its environment from now on: a shell dies with the first guard, and leaves it to others.
+// Runs when the first guard has died. The second then finds the command's descendants by their
+// environment too, because a shell dies with the first guard and orphans its children.
 static void take_over(struct run *run)
 {
     run->family.head = run->family.group;
@@ -214,21 +224,25 @@ static void take_over(struct run *run)
     run->family.marks[1] = (const char *)run->fence.data;
 }
 
-// It has nothing open, so nobody takes it for the command, and signals for this program's group or terminal pass it by. Without the
-// first one the command has little time: nobody proves its place any more, and the connection may be one that it does not have. Below
-// another lock it has none: that one may be what has ended the first guard.
+// The second guard. It closes all files, so that it does not keep the command's pipes or connection
+// open. It has its own session, so signals for this program's group or terminal do not reach it.
+//
+// If the first guard dies, the command gets only MERCY_NS: nothing renews the lock, and the command
+// may not have the current connection. Under an enclosing lock it gets no time, because the loss of
+// that lock may be what ended the first guard.
 static _Noreturn void stand_guard(struct run *run, pid_t first)
 {
     const uint64_t mercy_ns = getenv("CURLEW_LOCK") != NULL ? 0 : MERCY_NS;
     uint64_t alone_ns = 0;
 
     setsid();
-    // Not before: what stops the first one's group would stop this one, too.
+    // Open the gate only after setsid. Until then, a stop of the first guard's group would stop
+    // this process too.
     if (write(run->gate[1], "", 1) != 1)
         _exit(GUARDED_FAILED);
     closefrom(0);
     family_spare(&run->family, getpid());
-    // The first guard ends this one.
+    // Normally the first guard kills this process.
     while (alone_ns == 0 || family_signal(&run->family, 0)) {
         uint64_t now = clock_monotonic_ns();
         if (alone_ns == 0 && getppid() != first) {
@@ -241,7 +255,7 @@ static _Noreturn void stand_guard(struct run *run, pid_t first)
             family_signal(&run->family, SIGKILL);
             if (alone_ns != 0)
                 break;
-            // Else it would stand there with its connection, and the lock with that.
+            // A stopped first guard would keep its connection open, and with it the lock.
             kill(first, SIGCONT);
         }
         const struct timespec look = until_next_look(run);
@@ -270,7 +284,8 @@ static void dismiss_second(const struct run *run)
     waitpid(run->second, NULL, 0);
 }
 
-// The second guard opens the gate. Whoever dies before both stand shuts it.
+// Starts the command and the second guard, which opens the gate. If a guard dies before that, the
+// gate closes and the command does not run.
 static bool begin(const struct guarded *guarded, struct run *run, const sigset_t *mask)
 {
     if (run->cut == MAP_FAILED || pipe2(run->gate, O_CLOEXEC) != 0)
@@ -285,7 +300,7 @@ static bool begin(const struct guarded *guarded, struct run *run, const sigset_t
     return begun;
 }
 
-// ---- While it runs -------------------------------------------------------------------------------
+// ---- While the command runs ---------------------------------------------------------------------
 
 static void warn(struct run *run, bool lost)
 {
@@ -298,13 +313,16 @@ static void warn(struct run *run, bool lost)
     kill(-run->family.group, SIGCONT);
 }
 
-// A command that ends by itself may leave something behind. One that was ended may not: that would go on without the lock.
+// Returns whether a signal or the loss of the lock ends the command. Then none of its descendants
+// may survive, because they would run without the lock. A command that exits by itself may leave
+// some.
 static bool was_ended(const struct run *run)
 {
     return run->warned_ns != 0 || run->unwanted || (run->ended_ns != 0 && WIFSIGNALED(run->status));
 }
 
-// Who has left the group is asked when that has ended: until then somebody may pass it on, as a `curlew lock` below this one does.
+// Sends SIGTERM to the descendants outside the group, but only once the group is empty. Until then
+// a process in the group, such as a nested `curlew lock`, may forward the signal.
 static void end_rest(struct run *run)
 {
     if (run->told_rest || !was_ended(run) || family_has_group(&run->family))
@@ -314,8 +332,8 @@ static void end_rest(struct run *run)
     family_signal(&run->family, SIGCONT);
 }
 
-// Ends the command when the proofs run out: politely after three quarters of the timeout, and for certain before the service
-// gives the lock to somebody else.
+// Ends the command if the lock is lost or its last proof is too old. Sends SIGTERM after three
+// quarters of the timeout, and SIGKILL before the service can give the lock to another client.
 static void guard(struct run *run)
 {
     uint64_t age = place_proof_age_ns(run->place);
@@ -330,14 +348,14 @@ static void guard(struct run *run)
         family_signal(&run->family, SIGKILL);
 }
 
-// Who stands still cannot hold a lock.
+// Resumes the stopped command, because a lock holder must not be suspended.
 static void go_on(const struct run *run)
 {
     fputs("curlew: what holds a lock cannot stand still: the command goes on\n", stderr);
     kill(-run->family.group, SIGCONT);
 }
 
-// A person at the terminal wants it back: the job goes on in the background.
+// Handles Ctrl-Z: returns the terminal to the shell, and lets the job continue in the background.
 static void step_back(struct run *run)
 {
     uint64_t patience_ns = run->timeout_ns / 4;
@@ -358,7 +376,7 @@ static void take_stop(struct run *run, pid_t stopped, int number)
         fputs("curlew: the command waits for the terminal, which `fg` gives it\n", stderr);
 }
 
-// The command, and all orphans that it has left.
+// Reaps the command and the orphans that it has left, and handles their stops.
 static void collect(struct run *run)
 {
     int status;
@@ -377,7 +395,8 @@ static void collect(struct run *run)
     }
 }
 
-// The lock is given back when the last process of the group has ended; where the command was ended, when nobody at all is left.
+// Returns whether the lock can be released. That requires an empty process group or, if the command
+// was ended, no descendants at all. With -o, only the command itself counts.
 static bool is_over(const struct run *run)
 {
     if (run->ended_ns == 0 || !run->family.whole)
@@ -410,7 +429,7 @@ static void pass_on(struct run *run, int number)
         run->told_rest = false;
     }
     if (ends && run->ended_ns != 0)
-        number = SIGTERM; // what shells start in the background ignores Ctrl-C
+        number = SIGTERM; // a shell's background jobs ignore SIGINT
     kill(-run->family.group, number);
     if (ends || number == SIGHUP)
         kill(-run->family.group, SIGCONT);
@@ -435,12 +454,12 @@ static void wait_for_end(struct run *run, const sigset_t *waited)
 
 static int judge(const struct run *run)
 {
-    bool late = atomic_load(run->cut); // this program stood still
+    bool late = atomic_load(run->cut); // the second guard has killed the command
 
     if (late && run->warned_ns == 0)
         fputs("curlew: the lock could not be proven in time: the command was ended\n", stderr);
     if (late || run->warned_ns != 0) {
-        family_signal(&run->family, SIGKILL); // what it has left behind
+        family_signal(&run->family, SIGKILL); // kill its remaining descendants
         return run->unwanted ? GUARDED_DISMISSED : GUARDED_LOST;
     }
     if (WIFSIGNALED(run->status) && WTERMSIG(run->status) == SIGINT &&

@@ -1,29 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-// A command that runs only while a place exists: it is ended before anybody else can hold the lock.
+// Runs a command only while a lock is held. The command is ended before another client can get the
+// lock.
 #pragma once
 
 #include "cli/place.h"
 
 enum {
     GUARDED_LOST = 123,        // the lock was lost, and the command was ended
-    GUARDED_FAILED = 125,      // it could not be started, as env(1) says
-    GUARDED_INTERRUPTED = 256, // by Ctrl-C: foreground_interrupt tells the rest of the job
-    GUARDED_DISMISSED = 257,   // as GUARDED_LOST, when somebody had asked this program to end
+    GUARDED_FAILED = 125,      // the command could not be started; the status of env(1)
+    GUARDED_INTERRUPTED = 256, // by Ctrl-C; the caller calls foreground_interrupt
+    GUARDED_DISMISSED = 257,   // like GUARDED_LOST, after a signal asked this program to end
 };
 
 struct guarded {
-    char *const *command; // NULL ends it
-    const char *lock;     // cluster and path, which the command finds in CURLEW_LOCK
-    bool free; // the command gets neither token nor connection: it may start what lives on
+    char *const *command; // NULL-terminated
+    const char *lock;     // cluster id and path, passed to the command in CURLEW_LOCK
+    bool free;            // the command gets neither token nor connection, so it may start daemons
 };
 
-// The signals that guarded_run waits for, PLACE_SIGNAL among them, and none that is ignored. Blocks them, and those that a terminal sends to the
-// background; `before` gets the mask of the caller, which the command will have.
+// Sets `waited` to the signals that guarded_run waits for, including PLACE_SIGNAL but no ignored
+// ones. Blocks them, and also SIGTTIN and SIGTTOU. Stores the previous mask, which the command will
+// get, in `before`.
 void guarded_block(sigset_t *waited, sigset_t *before);
 // Ends this program as the signal would, even as process 1.
 _Noreturn void guarded_die(int number);
 // Replaces this process with the command, or exits with 126 or 127 as a shell does.
 _Noreturn void guarded_exec(char *const *command, char *const *environment, const sigset_t *mask);
-// Runs the command. Requires that the place is held. Returns its status as a shell tells it, or one of the above.
+// Runs the command; the lock must be held. Returns the command's exit status as a shell reports it,
+// or a GUARDED_* value.
 int guarded_run(const struct guarded *guarded, struct place *place, int64_t timeout_ms,
                 const sigset_t *waited, const sigset_t *before);

@@ -79,7 +79,7 @@ void json_add_flag(struct json_object *object, const char *name)
     json_object_object_add(object, name, json_object_new_boolean(true));
 }
 
-// ---- Values --------------------------------------------------------------------------------------
+// ---- Values -------------------------------------------------------------------------------------
 
 bool json_decode(const char *text, struct buffer *into)
 {
@@ -108,7 +108,7 @@ bool json_value(struct json_object *object, struct buffer *into)
     return true;
 }
 
-// Large text is encoded, too: escapes could make it several times as long.
+// Large texts also use base64, because JSON escapes could multiply their length.
 void json_add_value(struct json_object *object, const struct buffer *value)
 {
     gnutls_datum_t plain = {value->data, (unsigned)value->length}, encoded = {0};
@@ -138,9 +138,9 @@ void json_append(struct buffer *into, struct json_object *object, const char *en
     json_object_put(object);
 }
 
-// ---- Several values ------------------------------------------------------------------------------
+// ---- Several values -----------------------------------------------------------------------------
 
-// Passes over blanks, comments that begin with #, and byte order marks.
+// Returns the length of the white space character, # comment or byte order mark at `at`, or 0.
 static size_t gap_at(const char *at, size_t left)
 {
     const char *newline = *at == '#' ? memchr(at, '\n', left) : NULL;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Members of the API's replies. What is missing, or of another type, is "", 0 or NULL: a newer service may leave it out.
+// JSON helpers for the API's replies. The getters return "", 0 or NULL for a member that is missing
+// or has an unusable type, because a newer service may omit it.
 #pragma once
 
 #include <json-c/json.h>
@@ -8,7 +9,7 @@
 
 #include "base/bytes.h"
 
-// NULL if the text is no JSON. Ended with json_object_put.
+// Parses the text; returns NULL if it is not JSON. Release the result with json_object_put.
 struct json_object *json_read(const void *text, size_t length);
 // All of these accept NULL for the object.
 struct json_object *json_member(struct json_object *object, const char *name);
@@ -16,15 +17,16 @@ const char *json_text(struct json_object *object, const char *name);
 int64_t json_number(struct json_object *object, const char *name);
 bool json_flag(struct json_object *object, const char *name);
 bool json_is_null(struct json_object *object, const char *name);
-// The number of items; 0 if it is no array.
+// Returns the number of items, or 0 if it is not an array.
 size_t json_length(struct json_object *array);
-// Appends the bytes of a value that is told as `data` and `encoding`. False: they say no value.
+// Appends the value that the members `data` and `encoding` contain. Returns false if they are
+// invalid.
 bool json_value(struct json_object *object, struct buffer *into);
-// Adds bytes as `data` and `encoding`.
+// Adds the value as the members `data` and `encoding`.
 void json_add_value(struct json_object *object, const struct buffer *value);
-// Appends the bytes of base64. False: it is none.
+// Decodes base64 and appends the bytes. Returns false if the text is invalid.
 bool json_decode(const char *text, struct buffer *into);
-// Whether json_text would cut the member short.
+// Returns whether the member contains a NUL, at which the result of json_text would end.
 bool json_has_nul(struct json_object *object, const char *name);
 void json_add_text(struct json_object *object, const char *name, const char *text);
 void json_add_number(struct json_object *object, const char *name, int64_t number);
@@ -32,11 +34,12 @@ void json_add_flag(struct json_object *object, const char *name);
 // Appends the object and `end`, and releases the object.
 void json_append(struct buffer *into, struct json_object *object, const char *end);
 
-// Visits the values of a text, however they are laid out. `visit` returns NULL, or what is wrong;
-// `expected` is what is wrong with a line that is no JSON. False: a sentence has named the line.
+// json_read_each calls `visit` for each JSON value in a text, whatever the line breaks. `visit`
+// returns NULL or an error text; `expected` is the error text for input that is not JSON. After an
+// error, the readers report it with its line number and return false.
 typedef const char *(*json_visit)(void *context, struct json_object *value);
 bool json_read_each(const struct buffer *text, const char *file, const char *expected,
                     json_visit visit, void *context);
 bool json_read_file(const char *file, const char *expected, json_visit visit, void *context);
-// As the API has written it, on a line of its own.
+// Prints the object on one line, in the API's compact form.
 void json_print(struct json_object *object);

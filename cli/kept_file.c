@@ -23,16 +23,16 @@ static void report(const struct kept_file *file)
     notify("%s cannot be replaced: %s", file->name, strerror(errno));
 }
 
-// Whether errno says that waiting will not help, as it may when the disk is full.
+// Returns whether errno is a permanent refusal, unlike a full disk, where a retry may help.
 static bool is_forbidden(void)
 {
     return errno == EACCES || errno == EPERM || errno == EROFS || errno == EBUSY ||
            errno == ENAMETOOLONG;
 }
 
-// ---- Names ---------------------------------------------------------------------------------------
+// ---- Names --------------------------------------------------------------------------------------
 
-// With the last slash.
+// Returns the length of the directory part, including the last slash.
 static int directory_length(const char *path)
 {
     const char *slash = strrchr(path, '/');
@@ -86,7 +86,7 @@ static bool flush_directory(const struct kept_file *file)
     return flushed;
 }
 
-// ---- The mark ------------------------------------------------------------------------------------
+// ---- The mark -----------------------------------------------------------------------------------
 
 // Other users cannot open the mark, so they cannot hold its lock and stop the agent.
 static enum kept_file_state take_mark(struct kept_file *file)
@@ -102,7 +102,7 @@ static enum kept_file_state take_mark(struct kept_file *file)
         file->mark = open(name, flags);
     if (file->mark < 0 && !file->was_marked)
         return is_forbidden() ? KEPT_FILE_OPEN : KEPT_FILE_FAILED;
-    if (file->mark < 0) // it is gone again, or belongs to another user
+    if (file->mark < 0) // it was just removed, or belongs to another user
         return errno == ENOENT ? KEPT_FILE_BUSY : KEPT_FILE_OPEN;
     // The agent that held the lock may have removed the mark since it was opened.
     if ((flock(file->mark, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
@@ -138,7 +138,7 @@ void kept_file_close(struct kept_file *file, bool owed)
     close(file->mark);
 }
 
-// ---- Attributes ----------------------------------------------------------------------------------
+// ---- Attributes ---------------------------------------------------------------------------------
 
 // A security label that is already right is not set, because that may be forbidden.
 static bool copy_attribute(const char *from, int to, const char *name)
@@ -146,7 +146,7 @@ static bool copy_attribute(const char *from, int to, const char *name)
     static char value[ATTRIBUTE_MAX], there[ATTRIBUTE_MAX];
 
     if (strcmp(name, "security.ima") == 0 || strcmp(name, "security.evm") == 0)
-        return true; // checksums of the old file
+        return true; // these are checksums of the old file
     ssize_t length = getxattr(from, name, value, sizeof value);
     if (length < 0)
         return errno == ENODATA || errno == ENOTSUP;
@@ -155,7 +155,8 @@ static bool copy_attribute(const char *from, int to, const char *name)
            fsetxattr(to, name, value, (size_t)length, 0) == 0;
 }
 
-// Copies as much as it may, and returns whether that was everything.
+// Copies the owner, mode and extended attributes as far as permitted. Returns whether it copied
+// all.
 static bool copy_attributes(const char *from, const struct stat *old, int to)
 {
     static char names[ATTRIBUTE_MAX];
@@ -173,7 +174,7 @@ static bool copy_attributes(const char *from, const struct stat *old, int to)
     return fchmod(to, old->st_mode & 07777) == 0 && all;
 }
 
-// ---- Writing -------------------------------------------------------------------------------------
+// ---- Writing ------------------------------------------------------------------------------------
 
 static bool fill(int to, const struct buffer *text)
 {
@@ -204,7 +205,8 @@ static bool write_in_place(const struct kept_file *file, const struct buffer *te
     return written;
 }
 
-// A file that cannot be written in place either is replaced with the attributes that can be kept.
+// Gives the new file the old one's attributes, and flushes it. If some cannot be copied, fails with
+// EPERM, so that the caller writes in place. If that is not permitted either, it accepts the loss.
 static bool prepare(const struct kept_file *file, const struct stat *old, int to)
 {
     if (old == NULL || copy_attributes(file->path, old, to) || access(file->path, W_OK) != 0)
@@ -219,7 +221,7 @@ static bool replace(const struct kept_file *file, const struct buffer *text)
     struct stat old;
     bool exists = stat(file->path, &old) == 0;
 
-    // Under the lock the name is always the same, so killed agents leave at most one such file.
+    // Under the lock, the temporary name is fixed, so killed agents leave at most one such file.
     if (file->mark < 0)
         snprintf(suffix, sizeof suffix, "-%d", (int)getpid());
     name_beside(file, suffix, name);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The file of `curlew watch --into`, for the time of one update.
+// The file of `curlew watch --into`, opened for one update.
 //
-// The empty file `.NAME.curlew` beside it is the mark: the command has not yet succeeded for the
-// file's text. An agent also locks the mark during an update, so agents of one file take turns.
+// The mark is an empty file `.NAME.curlew` beside it. It exists until the command has succeeded for
+// the file's text. An agent also locks the mark during an update, so agents that share a file
+// update it one at a time.
 #pragma once
 
 #include <limits.h>
@@ -12,8 +13,8 @@
 
 struct kept_file {
     const char *name;    // as the user gave it; borrowed
-    char path[PATH_MAX]; // where its links lead
-    int mark;            // open and locked; -1: no mark can be made
+    char path[PATH_MAX]; // `name`, with symbolic links resolved
+    int mark;            // open and locked; -1: the mark cannot be created or opened
     bool was_marked;     // an earlier update has left the mark
     bool has_old;        // the file exists and could be read
     struct buffer old;   // its text before the update
@@ -25,11 +26,11 @@ enum kept_file_state {
     KEPT_FILE_FAILED, // the reason is on standard error
 };
 
-// Makes and locks the mark, and reads the file. Call kept_file_close only after KEPT_FILE_OPEN.
+// Creates and locks the mark, and reads the file. Call kept_file_close only after KEPT_FILE_OPEN.
 enum kept_file_state kept_file_open(struct kept_file *file, const char *name);
-// Puts the mark and then the text on the disk. The file keeps its owner, mode and extended
-// attributes. It is replaced atomically if that is possible, and otherwise written in place.
-// False: the reason is on standard error.
+// Flushes the mark, then writes and flushes the text. The file keeps its owner, mode and extended
+// attributes. It is replaced atomically if possible, and otherwise written in place. Returns false
+// after reporting an error.
 bool kept_file_write(const struct kept_file *file, const struct buffer *text);
-// Removes the mark, unless the command is still `owed`.
+// Unlocks the mark. Also removes it, unless the command still has to run (`owed`).
 void kept_file_close(struct kept_file *file, bool owed);

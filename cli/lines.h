@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lines of files that people edit: the settings and token files.
+// Line parsing for files that people edit: the settings and token files.
 #pragma once
 
 #include <stdbool.h>
@@ -17,7 +17,8 @@ static inline char *line_trim(char *text)
     return text;
 }
 
-// A comment begins with # or ;, and then a blank or nothing: a token may begin with either.
+// Returns whether the line is empty or a comment. A comment begins with # or ; followed by white
+// space or nothing, because a token may begin with either character.
 static inline bool line_is_blank(const char *line)
 {
     return line[0] == '\0' || (strchr("#;", line[0]) != NULL && strchr(" \t", line[1]) != NULL);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew: the service from a shell. `curlew [@CLUSTER] WORD ...` runs the function that the table in cli/words/words.c names for the word.
+// curlew, the command-line client. `curlew [@CLUSTER] SUBCOMMAND ...` runs the subcommand's
+// function from the table in cli/words/words.c.
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -37,7 +38,7 @@ static enum status run_word(const char *cluster, const struct word *word, char *
     return output_finish() ? status : STATUS_OUTPUT;
 }
 
-// For the habits from etcdctl, consul and zkCli. NULL: there is no advice.
+// Returns the equivalent of a subcommand of etcdctl, consul or zkCli, or NULL if there is none.
 static const char *advice_for(const char *asked)
 {
     static const char *const guesses[][2] = {
@@ -71,7 +72,7 @@ static enum status refuse(const char *asked)
     return STATUS_USAGE;
 }
 
-// `curlew help WORD` is `curlew WORD --help`.
+// `curlew help SUBCOMMAND` is the same as `curlew SUBCOMMAND --help`.
 static enum status help(char **arguments)
 {
     const struct word *word = arguments[1] != NULL ? words_find(arguments[1]) : NULL;
@@ -86,7 +87,7 @@ static enum status help(char **arguments)
     return STATUS_DONE;
 }
 
-// Options may also stand before the word, where many type them: they are moved behind it.
+// Moves the subcommand to the front, because many users type options before it.
 static void word_first(char **arguments)
 {
     size_t options = 0;
@@ -101,10 +102,11 @@ static void word_first(char **arguments)
     arguments[0] = word;
 }
 
-// What was closed by whoever called stays unusable: a connection in its place would get the output.
+// Fills closed standard descriptors with /dev/null, opened so that using them still fails.
+// Otherwise a socket could get such a number and receive the output.
 static void fill_gaps(void)
 {
-    static const int useless[] = {O_WRONLY, O_RDONLY, O_WRONLY}; // input, output, errors
+    static const int useless[] = {O_WRONLY, O_RDONLY, O_WRONLY}; // stdin, stdout, stderr
 
     for (int i = 0; i < 3; i++) {
         if (fcntl(i, F_GETFD) < 0 && open("/dev/null", useless[i]) < 0)
@@ -133,7 +135,7 @@ static void handle_signals_as_process_one(void)
 
 int main(int count, char **arguments)
 {
-    static char name[] = "curlew"; // begins the sentences of getopt
+    static char name[] = "curlew"; // the prefix of getopt's messages
     const char *cluster = count > 1 && arguments[1][0] == '@' ? arguments[1] + 1 : NULL;
     char **rest = arguments + (cluster != NULL ? 2 : 1);
 

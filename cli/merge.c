@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Everything that can be known to fail is found before the first change.
+// See the header. All failures that can be predicted are detected before the first change.
 #include "cli/merge.h"
 
 #include <stdlib.h>
@@ -15,10 +15,10 @@
 #define UNCHANGED "Nothing was changed"
 
 enum {
-    TRIALS_MAX = 300,     // of access lists; others are refused when their turn comes
-    LARGE_VALUE = 900000, // bytes; smaller values are taken everywhere
-    BODY_MAX = 1000000,   // bytes of a value that a node imports by default
-    COUNT_MAX = 10000000, // children that are created to count them: minutes
+    TRIALS_MAX = 300,     // access lists to test; further ones fail only when they are sent
+    LARGE_VALUE = 900000, // bytes; every target accepts smaller values
+    BODY_MAX = 1000000,   // bytes; the largest value that a node imports by default
+    COUNT_MAX = 10000000, // limit for count_up, which takes minutes to reach it
 };
 
 static const struct item blank = {.null = true};
@@ -40,7 +40,7 @@ enum status merge_conflict(const struct merge *merge, const char *whole_path)
                     brief(whole_path).text, before);
 }
 
-// ---- Sending -------------------------------------------------------------------------------------
+// ---- Sending ------------------------------------------------------------------------------------
 
 static enum status flush(struct merge *merge)
 {
@@ -52,7 +52,8 @@ static enum status flush(struct merge *merge)
     return status;
 }
 
-// Adds steps that must be in one transaction. What is pending is sent first if they do not fit.
+// Adds steps that must be in one transaction. Sends the pending steps first if the new ones do not
+// fit.
 static enum status enqueue(struct merge *merge, const struct step *steps, size_t count)
 {
     size_t before = merge->ops.length;
@@ -71,7 +72,8 @@ static enum status enqueue(struct merge *merge, const struct step *steps, size_t
     return STATUS_DONE;
 }
 
-// ZooKeeper takes no number for the next sequential child: it counts the children that are created.
+// Advances a znode's sequence counter by creating and deleting children, because ZooKeeper cannot
+// set the counter.
 static enum status count_up(struct merge *merge, const struct step *step)
 {
     char *child = memory_format("%s/curlew-counts-up", step->path);
@@ -108,10 +110,10 @@ static enum status send_plan(struct merge *merge)
     return status;
 }
 
-// ---- Trials --------------------------------------------------------------------------------------
+// ---- Trials -------------------------------------------------------------------------------------
 
-// Creates a znode like that of the step, and uses it as the plan will. The last operation creates
-// it again, so the transaction fails and changes nothing.
+// Runs a trial: creates a test znode like that of the step, and uses it as the plan will. The last
+// operation creates it a second time, so the transaction fails and changes nothing.
 static enum status try_step(struct merge *merge, const struct step *step)
 {
     const struct item *item = step->wanted;
@@ -138,7 +140,8 @@ static bool is_same_trial(const struct step *a, const struct step *b)
            acl_same(a->wanted->acl, b->wanted->acl);
 }
 
-// Tries each access list, which may shut the client out, and the largest value.
+// Runs a trial for each access list, because it may lock this client out, and for the largest
+// value.
 static enum status try_plan(struct merge *merge)
 {
     const struct step *tried[TRIALS_MAX], *largest = &(struct step){.wanted = &blank};
@@ -163,10 +166,10 @@ static enum status try_plan(struct merge *merge)
     return status;
 }
 
-// ---- Comparing -----------------------------------------------------------------------------------
+// ---- Comparing ----------------------------------------------------------------------------------
 
-// The format whose rules for paths the cluster has. A cluster that refuses a long name has the first
-// one. After any other failure the result is `unknown`.
+// Returns the format whose path rules the cluster applies. A cluster that refuses a long name has
+// FORMAT_FIRST. Returns `unknown` after any other failure.
 static uint32_t ask_format(struct merge *merge, uint32_t unknown)
 {
     char *target = memory_format("/v1/whoami?path=/%0*d", ZNODE_NAME_MAX + 1, 0);
@@ -183,7 +186,8 @@ static uint32_t ask_format(struct merge *merge, uint32_t unknown)
 
 static enum status check_items(struct merge *merge)
 {
-    // The cluster is not asked until a path needs it. A failure shows again in the next request.
+    // Ask for the cluster's format only when a path needs it. If that fails, the next request
+    // reports the failure.
     uint32_t format = merge->ensemble == NULL ? 0 : FORMAT_NEWEST;
     size_t wrong = 0;
 
@@ -199,7 +203,7 @@ static enum status check_items(struct merge *merge)
                 "no digest is told of the access list for %s: that needs the right to set it at "
                 "the source. " UNCHANGED "; --drop-acl copies without lists",
                 brief(path).text);
-        // The newest rules come first, so that no message points to a format that does not help.
+        // Check the newest rules first, so that no message suggests a format that would not help.
         if (path_validate(path, strlen(path), FORMAT_NEWEST, &reason) == ERROR_OK &&
             path_validate(path, strlen(path), FORMAT_FIRST, NULL) != ERROR_OK) {
             format = format != 0 ? format : ask_format(merge, FORMAT_NEWEST);
@@ -213,8 +217,9 @@ static enum status check_items(struct merge *merge)
     return wrong > 0 ? STATUS_USAGE : STATUS_DONE;
 }
 
-// The part of a znode in the ZooKeeper that keeps its subtree out of the cluster; NULL: none.
-// `wanted` is the cluster's znode at that path, or NULL. *format is 0 until a path needs it.
+// Returns which part of a ZooKeeper znode (value, name or access list) the cluster cannot store, or
+// NULL. Such a znode keeps its whole subtree out of the cluster. `wanted` is the cluster's znode at
+// that path, or NULL. *format is 0 until a path needs it.
 static const char *misfit(struct merge *merge, const struct item *there, const struct item *wanted,
                           uint32_t *format)
 {
@@ -233,7 +238,8 @@ static const char *misfit(struct merge *merge, const struct item *there, const s
     return merge->drops_lists || acl_fits(there->acl) ? NULL : "access list";
 }
 
-// Puts ZooKeeper's list into the copy if the cluster cannot have had it. Returns whether it did.
+// Puts ZooKeeper's access list into the copy if the cluster could not have stored it. Returns
+// whether it did.
 static bool keep_list(struct merge *merge, const struct item *there, struct item *wanted)
 {
     if (merge->drops_lists || there->acl == NULL || acl_same(there->acl, wanted->acl) ||
@@ -244,11 +250,11 @@ static bool keep_list(struct merge *merge, const struct item *there, struct item
     return true;
 }
 
-// The cluster lacks what it could not take from a ZooKeeper. No client has deleted or replaced
-// that, so the way back leaves it as it is.
+// Protects data in ZooKeeper that the cluster could not store. The cluster lacks it although no
+// client deleted or replaced it, so an export back to ZooKeeper must leave it unchanged.
 static void spare_misfits(struct merge *merge)
 {
-    const char *spared = NULL; // the last subtree
+    const char *spared = NULL; // top of the last protected subtree
     uint32_t format = 0;
     size_t count = 0;
 
@@ -316,7 +322,8 @@ static enum status compare(struct merge *merge)
     return STATUS_DONE;
 }
 
-// An empty source is mostly a mistake: a disk that is not mounted, or the wrong cluster.
+// Refuses plans that cannot work, and deletions from an empty source. An empty source is usually a
+// mistake, such as an unmounted disk or the wrong cluster.
 static enum status check_plan(struct merge *merge)
 {
     const struct plan *plan = &merge->plan;
@@ -340,7 +347,8 @@ static enum status check_plan(struct merge *merge)
     return STATUS_DONE;
 }
 
-// Prints values, then deletions, then lists. Returns how many differences there are.
+// Prints at most `most` differences: values, then deletions, then access lists. Returns their total
+// number.
 static size_t print_plan(struct merge *merge, FILE *to, size_t most)
 {
     const struct plan *plan = &merge->plan;
@@ -357,7 +365,7 @@ static size_t print_plan(struct merge *merge, FILE *to, size_t most)
     return count;
 }
 
-// ---- All of it -----------------------------------------------------------------------------------
+// ---- Running a merge ----------------------------------------------------------------------------
 
 static enum status check_result(struct merge *merge)
 {
@@ -402,7 +410,7 @@ static enum status carry_out(struct merge *merge)
     if (status == STATUS_DONE)
         status = send_plan(merge);
     if (merge->ensemble != NULL)
-        ensemble_close(merge->ensemble); // reading both sides can take longer than a session lives
+        ensemble_close(merge->ensemble); // reading both sides can outlast the session timeout
     if (status != STATUS_DONE || !merge->checks)
         return status;
     for (size_t i = 0; i < plan->deletions && i < COPY_SHOWN_MAX; i++)

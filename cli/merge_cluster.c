@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Steps as requests of the HTTP API. Each change names the mzxid that was compared.
+// Sends the steps of a merge to the HTTP API. Each change is conditional on the version that was
+// compared: the mzxid, or the aversion for an access list.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,7 +46,8 @@ static void encode(struct merge *merge, const struct step *step)
     json_append(&merge->ops, op, "");
 }
 
-// A quota may have no room for a trial, and yet for the change.
+// Reports a failed request and returns the status. An exceeded quota does not fail a trial, because
+// the real change may still fit.
 static enum status judge(struct merge *merge, const struct request *request,
                          const struct reply *reply, struct json_object *problem)
 {
@@ -104,5 +106,5 @@ static enum status send_pending(struct merge *merge)
     return status;
 }
 
-// The size is what a node takes in one transaction by default.
+// The size is a node's default limit for one transaction.
 const struct merge_target merge_cluster = {1000000, true, load, encode, send_pending};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Steps as requests of ZooKeeper's protocol. Its transactions know no mzxid, so each change names
-// the version that was compared.
+// Sends the steps of a merge in ZooKeeper's protocol. Its transactions cannot check an mzxid, so
+// each change is conditional on the version that was compared.
 #include <inttypes.h>
 #include <string.h>
 
@@ -14,8 +14,8 @@ enum {
     OP_SET_ACL = 7,
     OP_CHECK = 13,
     OP_MULTI = 14,
-    OP_ERROR = -1,       // of an operation in the reply to a transaction
-    HEADERS_BYTES = 100, // at most, of an operation around its path and value
+    OP_ERROR = -1,       // type of an operation in the reply to a failed transaction
+    HEADERS_BYTES = 100, // upper bound for an operation without its path and value
 };
 
 static enum status load(struct merge *merge, struct copy *copy)
@@ -30,7 +30,7 @@ static void put_header(struct buffer *into, int32_t type, bool last)
     jute_put_int(into, -1);
 }
 
-// A trial has no value, because a server closes the connection if one is too large.
+// A trial sends no value, because ZooKeeper closes the connection if a value is too large.
 static void encode(struct merge *merge, const struct step *step)
 {
     static const int32_t types[] = {[STEP_CREATE] = OP_CREATE,
@@ -58,7 +58,7 @@ static void encode(struct merge *merge, const struct step *step)
             ops, (int32_t)(step->kind == STEP_LIST ? step->there->aversion : step->there->stamp));
 }
 
-// Creates what is missing above the top.
+// Creates the missing ancestors of `top`.
 static enum status make_parents(struct ensemble *ensemble, const char *top)
 {
     enum status status = STATUS_DONE;

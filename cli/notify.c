@@ -36,7 +36,7 @@ void notify(const char *format, ...)
     buffer_deinit(&shown);
 }
 
-// Moves a cut forward to the start of a character of UTF-8.
+// Advances `cut` to the start of a UTF-8 character.
 static const char *skip_continuation(const char *cut)
 {
     for (int i = 0; i < 3 && (*cut & 0xc0) == 0x80; i++)

@@ -4,23 +4,24 @@
 
 enum status {
     STATUS_DONE = 0,
-    STATUS_NO = 1,   // not there, different, not all well
-    STATUS_LATE = 2, // another client was first, and nothing happened
+    STATUS_NO = 1,   // not found, different, or unhealthy
+    STATUS_LATE = 2, // conflict with another client; nothing was changed
     STATUS_USAGE = 64,
-    STATUS_NOBODY = 69, // no node could answer, and nothing happened
+    STATUS_NOBODY = 69, // no node could answer; nothing was changed
     STATUS_OUTPUT = 74, // a file or the output cannot be read or written
     STATUS_UNKNOWN = 75,
     STATUS_DENIED = 77,
 };
 
-// Prints a line on standard error, after "curlew: ". Bytes that are no text are shown as \xNN.
+// Prints a line on standard error, after "curlew: ". Unprintable bytes are shown as \xNN.
 void notify(const char *format, ...) __attribute__((format(printf, 1, 2)));
-// The same, as an expression whose value is the status.
+// Calls notify, and evaluates to `status`.
 #define complain(status, ...) (notify(__VA_ARGS__), (status))
-// A path for a message. A long one loses its middle, so that the rest of the message is seen.
+// A path shortened for a message. A long path loses its middle, so that the rest of the message
+// stays visible.
 struct brief {
     char text[160];
 };
 struct brief brief(const char *path);
-// Names the file and what errno says. Returns STATUS_OUTPUT.
+// Prints the file name and the text for errno. Returns STATUS_OUTPUT.
 enum status complain_of_file(const char *name);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. The pauses double and have a random part, so that agents do not return together.
+// See the header. The pauses double and have jitter, so that agents do not all retry together.
 #include "cli/outage.h"
 
 #include "base/random.h"
@@ -7,10 +7,10 @@
 enum {
     FIRST_PAUSE_MS = 1000,
     LAST_PAUSE_MS = 30000,
-    TOKEN_PAUSE_MS = 4000, // the longest after a 401, so that a new token file takes effect soon
+    TOKEN_PAUSE_MS = 4000, // longest pause after a 401, so that a new token file is used soon
 };
 
-// An operator must do something different for each of these.
+// The causes of an outage. Each needs a different action from the operator.
 enum cause { CAUSE_AWAY = 1, CAUSE_SETTINGS = 2, CAUSE_TOKEN = 4, CAUSE_GRANTS = 8 };
 
 static enum cause cause_of(const struct reply *reply)
@@ -20,7 +20,8 @@ static enum cause cause_of(const struct reply *reply)
     return reply->misconfigured ? CAUSE_SETTINGS : CAUSE_AWAY;
 }
 
-// A refusal at the start is usually a mistake. Later, an operator may be changing something.
+// Returns whether the failure may be temporary. A refusal at the start is usually a mistake. Later,
+// an operator may be changing something.
 static bool may_pass(const struct outage *outage, const struct settings *settings,
                      const struct reply *reply)
 {

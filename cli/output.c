@@ -60,9 +60,9 @@ bool output_finish(void)
     return false;
 }
 
-// ---- Text of others ------------------------------------------------------------------------------
+// ---- Untrusted text -----------------------------------------------------------------------------
 
-// C0, DEL, and C1, which is 0xC2 0x80 to 0xC2 0x9F in UTF-8.
+// Matches C0, DEL, and C1 (0xC2 0x80 to 0xC2 0x9F in UTF-8).
 static bool is_control(const unsigned char *at, const unsigned char *end)
 {
     return *at < 0x20 || *at == 0x7f || (*at == 0xc2 && at + 1 < end && at[1] < 0xa0);
@@ -102,10 +102,10 @@ bool output_is_plain(const char *text, size_t length)
     return at == end;
 }
 
-// ---- Widths --------------------------------------------------------------------------------------
+// ---- Widths -------------------------------------------------------------------------------------
 
-// Moves *at past one character, and returns its columns: 2 for most Chinese characters, 0 for a
-// combining accent. Without the locale C.UTF-8, each character counts as 1.
+// Moves *at past one character, and returns its width in columns: 2 for most Chinese characters, 0
+// for a combining accent. Without the locale C.UTF-8, each character counts as 1.
 static int pass_character(const char **at, const char *end)
 {
     static locale_t unicode;
@@ -125,7 +125,7 @@ static int pass_character(const char **at, const char *end)
     return width < 0 ? 1 : width;
 }
 
-// Returns how many bytes fit into *room columns, and subtracts their columns.
+// Returns how many bytes fit into *room columns, and subtracts their width from *room.
 static size_t fit(const char *text, size_t length, int *room)
 {
     const char *at = text, *end = text + length;
@@ -170,7 +170,7 @@ int output_cut(const char *text, size_t length, bool more, int room)
     return room - left;
 }
 
-// ---- Tables --------------------------------------------------------------------------------------
+// ---- Tables -------------------------------------------------------------------------------------
 
 void table_init(struct table *table, const struct output *output, const char *const *headings)
 {
@@ -233,7 +233,7 @@ void table_bytes(struct table *table, int64_t bytes)
     table_text(table, text);
 }
 
-// "12 min"; "3 days".
+// Formats a duration such as "12 min" or "3 days".
 static void duration_text(int64_t ms, char into[CELL_MAX])
 {
     int64_t s = ms / 1000;
@@ -267,12 +267,12 @@ void table_moment(struct table *table, int64_t since_1970_ms)
     struct tm parts;
 
     int64_t age = (int64_t)clock_wall_ms() - since_1970_ms;
-    if (since_1970_ms == 0) { // what was there from the beginning
+    if (since_1970_ms == 0) { // no time, as for znodes that have always existed
         table_text(table, "");
         return;
     }
     if (table->output->terminal && age < 1000) {
-        snprintf(text, sizeof text, "now"); // or later, where clocks differ
+        snprintf(text, sizeof text, "now"); // or in the future, if clocks differ
     } else if (table->output->terminal) {
         duration_text(age, text);
         memcpy(text + strlen(text), " ago", sizeof " ago");

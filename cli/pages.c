@@ -7,7 +7,7 @@
 
 #include "cli/target.h"
 
-// Returns how many items there were.
+// Calls the callbacks for one page. Returns its number of items.
 static int64_t take_page(const struct pages *pages, struct json_object *page)
 {
     struct json_object *items = json_member(page, pages->member);

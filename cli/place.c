@@ -22,16 +22,16 @@
 #include "cli/target.h"
 
 enum {
-    SILENCE_MS = 12000, // there is a sign of life every 5 s while it waits, and each second later
-    BEATS_MS = 10000,   // a member hears six heartbeats within this, or within a shorter timeout
+    SILENCE_MS = 12000, // the stream sends a line every 5 s while waiting, then every second
+    BEATS_MS = 10000,   // a member gets six heartbeats in this time, or in a shorter timeout
     PAUSE_MS = 100,
-    REFUSED_MS = 30000,    // pause of a member after a refusal that does not pass by itself
+    REFUSED_MS = 30000,    // a member's pause after a permanent refusal
     WAIT_MAX_MS = 3600000, // the longest wait that the service accepts
     POLL_MS = 30000,
-    DURATION_MAX = 999999999, // the API takes nine digits
-    LOOK_S = 1,               // the clock of a wait stands still while the machine sleeps
-    PROOFS = 3,               // in each timeout
-    NODE_PART = 6,            // of it: one that hangs leaves time for the others
+    DURATION_MAX = 999999999, // the API accepts nine digits
+    LOOK_S = 1,               // longest single wait; its clock stops while the machine sleeps
+    PROOFS = 3,               // proofs per timeout
+    NODE_PART = 6, // a node gets 1/6 of the timeout, to leave time for others if it hangs
 };
 #define MS_NS 1000000ull
 
@@ -40,30 +40,30 @@ enum finding { ENTRY_UNKNOWN, ENTRY_EXISTS, ENTRY_ENDED };
 struct place {
     struct call *call;
     const struct place_wish *wish;
-    pthread_t owner; // who is woken
+    pthread_t owner; // the thread that gets PLACE_SIGNAL
     pthread_t line, prover;
-    struct client *stream, proofs, own; // for `line`, `prover` and `owner`
-    char key[KEY_MAX];                  // with which the same place is found again
+    struct client *stream, proofs, own; // for the threads `line`, `prover` and `owner`
+    char key[KEY_MAX]; // Idempotency-Key, which finds the same entry after a reconnect
     struct buffer target;
-    struct buffer piece; // of the next line of the stream
-    struct reply reply;  // of the stream
-    uint64_t stray;      // the token of a second entry that a holder has made; 0: none
-    bool displaced;      // a holder cannot get its stream back
+    struct buffer piece; // the incomplete last line of the stream
+    struct reply reply;  // the stream's reply
+    uint64_t stray;      // token of a second entry that a holder created by accident; 0: none
+    bool displaced;      // this holder cannot reopen its stream
     bool proving;
     bool entered;      // the service has accepted the entry
-    uint64_t heard_ns; // when the last stream ended; for `lock` also an attempt without an answer
-    // With keep_ms: the ttl first began before `taken_ns`, and last began after `ttl_ns`.
+    uint64_t heard_ns; // when the last stream ended; for `lock` also an attempt without a reply
+    // With keep_ms: the ttl first started before `taken_ns`, and last started after `ttl_ns`.
     uint64_t ttl_ns, taken_ns;
-    bool renewed; // the ttl may have begun again
+    bool renewed; // the ttl may have been restarted
     enum status failure;
-    bool told;     // that it waits
-    bool replaced; // by a late request of its own
+    bool told;     // tell_waiting has run
+    bool replaced; // a delayed request of this process has replaced the stream
     sem_t left;    // wakes both threads
     atomic_bool leaving;
-    atomic_bool asked; // for a kept lock, and not refused
+    atomic_bool asked; // a kept lock was requested, and not refused
     atomic_uint state; // enum place_state
     _Atomic uint64_t token;
-    _Atomic uint64_t *proven_ns; // in memory that processes share
+    _Atomic uint64_t *proven_ns; // when the last proof was requested; in shared memory
 };
 
 enum place_state place_state(const struct place *place)
@@ -76,7 +76,7 @@ uint64_t place_token(const struct place *place)
     return atomic_load(&place->token);
 }
 
-// The clock is read last: a proof that came in between would lie in its future.
+// Reads the clock last. Otherwise a concurrent proof could be later than the time that was read.
 uint64_t place_proof_age_ns(const struct place *place)
 {
     uint64_t proven_ns = atomic_load(place->proven_ns);
@@ -110,7 +110,7 @@ static void change_state(struct place *place, enum place_state state)
     pthread_kill(place->owner, PLACE_SIGNAL);
 }
 
-// The place has ended, or nobody lets it begin.
+// Moves a held entry to PLACE_LOST, and a waiting one to the state `before`.
 static void end_place(struct place *place, enum place_state before)
 {
     enum place_state now = place_state(place);
@@ -132,13 +132,15 @@ static void name_entries(const struct place *place, struct buffer *target)
     target_path(target, place->wish->member ? "/v1/groups" : "/v1/locks", place->wish->path);
 }
 
-// ERROR_COUNT if the reply is no problem of the service, such as an error page of a proxy.
+// Returns ERROR_COUNT if the reply is not a problem object of the service, such as a proxy's error
+// page.
 static enum error error_of(const struct reply *reply)
 {
     return error_by_slug(problem_slug(reply).text);
 }
 
-// Only the service can say whether an entry exists: the status alone may come from a proxy.
+// Checks the body, because only the service knows whether an entry exists: the status alone may
+// come from a proxy.
 static enum finding read_finding(const struct reply *reply, uint64_t token)
 {
     struct json_object *entry = json_read(reply->body.data, reply->body.length);
@@ -177,7 +179,7 @@ static void remove_stray(struct place *place, struct client *client)
         place->stray = 0;
 }
 
-// ---- Proofs --------------------------------------------------------------------------------------
+// ---- Proofs -------------------------------------------------------------------------------------
 
 static void wait_to_leave(struct place *place, uint64_t ns)
 {
@@ -198,8 +200,10 @@ static void pause_for(struct place *place, int64_t ms)
         wait_to_leave(place, until_ns - now);
 }
 
-// A proof counts from when its request was sent, and promises the whole timeout. A renewal restarts
-// the whole ttl of a kept lock, so that is only read for as long as its ttl covers the promise.
+// Confirms that the entry exists. Returns PLACE_HELD, PLACE_LOST, or PLACE_WAITS if that is
+// unknown. A proof is valid for the whole timeout, counted from when its request was sent. A
+// renewal would restart the whole ttl of a kept lock, so such a lock is only read while its ttl
+// covers the timeout.
 static enum place_state prove(struct place *place)
 {
     const struct place_wish *wish = place->wish;
@@ -217,7 +221,7 @@ static enum place_state prove(struct place *place)
     }
     if (finding == ENTRY_ENDED)
         return PLACE_LOST;
-    wait_to_leave(place, PAUSE_MS * MS_NS); // a refusal comes at once, and so would the next one
+    wait_to_leave(place, PAUSE_MS * MS_NS); // avoids a busy loop if requests fail immediately
     return PLACE_WAITS;
 }
 
@@ -238,9 +242,9 @@ static void *prove_on(void *context)
     return NULL;
 }
 
-// ---- The line ------------------------------------------------------------------------------------
+// ---- The entry's stream -------------------------------------------------------------------------
 
-// It counts as held once it is proven: what is started has the whole timeout.
+// The lock counts as held only after a first proof, so that the command starts with a full timeout.
 static void take_hold(struct place *place, uint64_t token)
 {
     if (place_state(place) != PLACE_WAITS)
@@ -261,7 +265,7 @@ static void take_hold(struct place *place, uint64_t token)
     change_state(place, place->proving ? PLACE_HELD : PLACE_FAILED);
 }
 
-// Once, and to a person only: a job of cron would mail it.
+// Prints this only once, and only at a terminal, because cron would mail it.
 static void tell_waiting(struct place *place)
 {
     if (!place->told && isatty(STDERR_FILENO) == 1)
@@ -297,8 +301,9 @@ static bool holds_lock(const struct place *place)
     return !place->wish->member && place_state(place) == PLACE_HELD;
 }
 
-// Each user has separate keys, so the token of another user makes a second entry. A holder must
-// stay with its first one. Other clients continue with the second, and the first one expires.
+// Records the token of the stream's entry. Idempotency-Keys are per user, so reconnecting as
+// another user creates a second entry. A holder must keep its first entry; the result is then
+// false. Other clients continue with the second entry, and the first one expires.
 static bool accept_entry(struct place *place)
 {
     uint64_t token = strtoull(place->reply.zxid, NULL, 10);
@@ -344,7 +349,8 @@ static bool is_denied(const struct reply *reply)
     return reply->status == 401 || reply->status == 403;
 }
 
-// Whether the cluster is away or busy. At the start, a refusal by a proxy is more likely a wrong URL.
+// Returns whether the cluster is unreachable or busy. A proxy's refusal counts only once the entry
+// exists; at the start it more likely means a wrong URL.
 static bool is_trouble(const struct place *place, const struct reply *reply)
 {
     return reply->status < 400 || reply->status >= 500 || reply->status == 408 ||
@@ -352,7 +358,7 @@ static bool is_trouble(const struct place *place, const struct reply *reply)
            (place->entered && !is_denied(reply) && error_of(reply) == ERROR_COUNT);
 }
 
-// Returns the pause before the next request in milliseconds, or -1 if there shall be none.
+// Returns the pause before the next request in milliseconds, or -1 to stop retrying.
 static int64_t pause_after(struct place *place, const struct reply *reply)
 {
     const struct place_wish *wish = place->wish;
@@ -360,15 +366,16 @@ static int64_t pause_after(struct place *place, const struct reply *reply)
     bool trouble = is_trouble(place, reply);
 
     if (wish->outage == NULL) {
-        // For a holder, only the proofs decide. A waiting lock has --wait to get a new token.
+        // For a holder, only the proofs decide. A waiting client has the time of --wait to get a
+        // new access token.
         bool hopes = place_state(place) == PLACE_HELD || silent_ms < place->own.options.wait_ms;
         return place->entered && (trouble || (is_denied(reply) && hopes)) ? PAUSE_MS : -1;
     }
-    // Once a 401 has been waited out, the end of --wait must not make it a refusal.
+    // If a 401 is already being retried, it must not become final when --wait expires.
     bool awaits_token = reply->status == 401 && wish->outage->pause_ms != 0;
     wish->outage->answered |= wish->tireless && !reply->misconfigured && (trouble || awaits_token);
     int64_t pause_ms = outage_pause_ms(wish->outage, place->call, reply);
-    // An entry that may still exist must be found again within its timeout. That starts again when
+    // If the entry may still exist, reconnect well within its timeout. That timeout restarts when
     // the cluster is back.
     int64_t most_ms = (wish->timeout_ms < BEATS_MS ? wish->timeout_ms : BEATS_MS) / 4;
     bool may_exist = place->entered && (trouble || silent_ms < (uint64_t)wish->timeout_ms);
@@ -395,13 +402,14 @@ static int64_t judge_failure(struct place *place, const struct request *request,
     }
     if (!place->entered)
         change_state(place, PLACE_FAILED);
-    make_key(place); // the refusal may be stored under the old one
+    make_key(place); // the refusal may be stored under the old key
     return REFUSED_MS;
 }
 
-// Returns the pause before the next request. A reply that ends normally says that the entry has
-// ended, but a holder believes only an event or a proof. Only this process knows the key, so a
-// connection that has replaced this one is an earlier request of its own, which a node has read late.
+// Handles the end of the stream, and returns the pause before the next request. A reply that ends
+// normally means that the entry has ended, but a holder trusts only an event or a proof. Only this
+// process knows the key, so a connection that has replaced this one is its own earlier request,
+// which a node has read late.
 static int64_t judge_end(struct place *place, const struct request *request,
                          const struct reply *reply)
 {
@@ -426,7 +434,7 @@ static int64_t judge_end(struct place *place, const struct request *request,
     return PAUSE_MS;
 }
 
-// Makes the place, or finds it again.
+// Builds the request that creates the entry. Repeating it finds the same entry.
 static struct request make_request(struct place *place)
 {
     const struct place_wish *wish = place->wish;
@@ -442,14 +450,15 @@ static struct request make_request(struct place *place)
     request.sink = take_bytes;
     request.context = place;
     request.prompt = true;
-    // Nothing else renews a member, so it must leave a hanging node within its timeout.
+    // Only the stream renews a member, so it must leave a hanging node within its timeout.
     request.silence_ms = !wish->member                 ? SILENCE_MS
                          : wish->timeout_ms < BEATS_MS ? (unsigned)wish->timeout_ms / 2
                                                        : BEATS_MS / 2;
     return request;
 }
 
-// Without a stream, the proofs keep the lock. A poll notices its removal long before they would.
+// Watches the entry of a holder without a stream. The proofs keep the lock, but a long poll notices
+// its removal much sooner.
 static void poll_entry(struct place *place)
 {
     uint64_t since = place_token(place);
@@ -502,11 +511,11 @@ static void *stand_in_line(void *context)
     return NULL;
 }
 
-// ---- A lock that is kept -------------------------------------------------------------------------
+// ---- Kept locks (--keep) ------------------------------------------------------------------------
 
-// The lock of a machine that started at the same time expires after keep_ms. So this one asks only
-// during the first half of that time, and trusts only a reply that comes within the whole of it.
-// Returns false if it is too late.
+// Requests a kept lock; returns false if it is too late. The lock of a machine that started at the
+// same time expires after keep_ms. So this process sends requests only in the first half of that
+// time, and trusts only a reply that arrives within keep_ms.
 static bool ask_for_kept(struct place *place, const struct request *request)
 {
     const uint64_t began_ns = place->call->began_ns, keep_ms = (uint64_t)place->wish->keep_ms;
@@ -550,7 +559,7 @@ static void *take_kept(void *context)
     return NULL;
 }
 
-// ---- Taking and leaving --------------------------------------------------------------------------
+// ---- Taking and leaving -------------------------------------------------------------------------
 
 static void add_duration(struct place *place, const char *name, int64_t ms)
 {
@@ -560,8 +569,8 @@ static void add_duration(struct place *place, const char *name, int64_t ms)
                   fits ? "ms" : "s");
 }
 
-// A proof is good for the whole timeout, even if a proxy has closed the connection: hence the grace
-// of a lock. A member has none, so that it is gone as soon as this process is.
+// A proof must be valid for the whole timeout even if a proxy has closed the connection, so a lock
+// has a grace period. A member has none, so that it disappears as soon as this process ends.
 static void make_target(struct place *place)
 {
     const struct place_wish *wish = place->wish;
@@ -602,7 +611,8 @@ struct place *place_take(struct call *call, const struct place_wish *wish)
     sem_init(&place->left, 0, 0);
     make_key(place);
     make_target(place);
-    // The stream gets a new client in the call, because messages about failures describe that one.
+    // The stream uses call->client, because call_fail reports the state of that client. The
+    // caller's client moves to `own`.
     place->own = call->client;
     place->stream = &call->client;
     quiet.stop = &place->leaving;
@@ -625,7 +635,8 @@ static bool is_enough(void *context, const void *data, size_t length)
     return false;
 }
 
-// For an entry whose first reply has not come yet. The zxid of a repeated request is its token.
+// Returns the token of an entry whose first reply has not arrived, or 0. It repeats the request,
+// whose X-Zxid is the token.
 static uint64_t find_token(struct place *place)
 {
     struct request request = make_request(place);
@@ -648,7 +659,7 @@ static void give_back(struct place *place)
                place->wish->keep_ms != 0 ? "the time of --keep" : "its timeout");
 }
 
-// A renewal has moved the end of the ttl, so the entry is deleted when it would have expired.
+// A renewal has extended the ttl, so wait until the entry would have expired, and delete it.
 static void end_kept(struct place *place)
 {
     const struct timespec look = {.tv_nsec = PAUSE_MS * (long)MS_NS};
@@ -666,14 +677,14 @@ void place_leave(struct place *place, bool reached)
     atomic_store(&place->leaving, true);
     sem_post(&place->left);
     sem_post(&place->left);
-    // This ends the poll of a kept lock, and frees a member even if the next request hangs.
+    // This ends the poll of a kept lock, and removes a member even if the next request hangs.
     if (kept || member)
         shutdown(exchange_socket(place->stream->exchange), SHUT_RDWR);
     else if (reached && state == PLACE_WAITS && place_token(place) == 0)
         atomic_store(&place->token, find_token(place));
     if (reached && !kept && (state == PLACE_WAITS || state == PLACE_HELD))
         give_back(place);
-    pthread_join(place->line, NULL); // which may just begin the other
+    pthread_join(place->line, NULL); // first, because it may still start the prover
     if (place->proving)
         pthread_join(place->prover, NULL);
     if (kept && place->renewed && place_state(place) == PLACE_HELD)

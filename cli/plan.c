@@ -14,13 +14,14 @@ struct pair {
     struct item *wanted;      // NULL: none
     const struct item *there; // NULL: none
     bool spared;              // it is left out on one side, or is below such a znode
-    bool created;             // by this plan, perhaps again
+    bool created;             // this plan creates or recreates it
     bool other_list;
 };
 
-// ---- Pairs ---------------------------------------------------------------------------------------
+// ---- Pairs --------------------------------------------------------------------------------------
 
-// Macs write "ü" as two characters. GnuTLS composes them, because passwords need that, too.
+// Warns if the other copy has the same path in composed Unicode form; macOS writes "ü" as two
+// characters. The password normalization of GnuTLS does the composing.
 static void warn_of_twin(const char *path, const struct copy *other)
 {
     gnutls_datum_t composed = {0};
@@ -72,21 +73,23 @@ static bool has_other_value(const struct pair *pair)
                               (wanted->exact && wanted->null != there->null));
 }
 
-// A znode whose digests are hidden could not be created again with its list.
+// Returns whether the znode must be recreated because its ttl or container flag differs. A znode
+// with masked digests is excluded, because its access list could not be restored.
 static bool ends_otherwise(const struct item *wanted, const struct item *there)
 {
     return wanted->typed && there->typed && !is_left_out(there) && acl_is_whole(there->acl) &&
            (wanted->container != there->container || wanted->ttl_ms != there->ttl_ms);
 }
 
-// Whether the new value is for fewer readers than the old one, and so has to wait for its list.
+// Returns whether the new value has fewer readers than the old one, and so must be set after its
+// access list.
 static bool is_hidden(const struct pair *pair)
 {
     return pair->other_list && has_other_value(pair) &&
            acl_hides(pair->wanted->acl, pair->there->acl);
 }
 
-// ---- Steps ---------------------------------------------------------------------------------------
+// ---- Steps --------------------------------------------------------------------------------------
 
 static struct step *add(struct plan *plan, enum step_kind kind, char sign, const struct pair *pair)
 {
@@ -95,7 +98,8 @@ static struct step *add(struct plan *plan, enum step_kind kind, char sign, const
     return &plan->steps[plan->count++];
 }
 
-// Each child that the plan creates counts by itself.
+// Returns how far the sequence counter must be advanced. Each child that the plan creates already
+// adds one.
 static int64_t uncounted_of(const struct pair *pair)
 {
     int64_t counted = pair->wanted->created + (pair->created ? 0 : pair->there->sequence);
@@ -103,7 +107,8 @@ static int64_t uncounted_of(const struct pair *pair)
     return pair->wanted->sequence > counted ? pair->wanted->sequence - counted : 0;
 }
 
-// A value that waits for its list comes after the children.
+// The counter excludes the children that the plan creates later. A value that waits for its access
+// list is set after them.
 static void add_write(struct plan *plan, enum step_kind kind, char sign, const struct pair *pair)
 {
     struct step *step = add(plan, kind, sign, pair);
@@ -112,7 +117,8 @@ static void add_write(struct plan *plan, enum step_kind kind, char sign, const s
     step->sequence = pair->wanted->sequence - (is_hidden(pair) ? 0 : pair->wanted->created);
 }
 
-// Runs backwards, so the fate of all children is known at their parent.
+// Adds the deletions, and decides which znodes to create. Runs backwards, so that all children are
+// decided before their parent.
 static void decide(struct plan *plan, struct pair *pairs, size_t count, const struct copy *wanted,
                    bool deletes)
 {
@@ -141,7 +147,8 @@ static void decide(struct plan *plan, struct pair *pairs, size_t count, const st
     }
 }
 
-// No operation changes how a znode ends, so it is created again, with its list and its count.
+// No operation changes a znode's ttl or container flag. An existing znode is therefore deleted and
+// recreated, with its access list and sequence counter.
 static void add_creation(struct plan *plan, const struct pair *pair, bool all_lists)
 {
     struct item *wanted = pair->wanted;
@@ -156,7 +163,8 @@ static void add_creation(struct plan *plan, const struct pair *pair, bool all_li
     add_write(plan, STEP_CREATE, pair->there != NULL ? '~' : '+', pair);
 }
 
-// A list is set on condition of its own version only, so a check tests that the znode is the same.
+// Setting an access list checks only the list's version, so a STEP_CHECK verifies that the znode
+// itself is unchanged.
 static void add_changes(struct plan *plan, struct pair *pair, bool all_lists)
 {
     const struct item *wanted = pair->wanted, *there = pair->there;

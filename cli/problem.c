@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. A slug is looked up in the service's own table; one that this program does not know goes by its HTTP status.
+// See the header. Slugs are looked up in base/errors.h. For an unknown slug, the HTTP status
+// decides.
 #include "cli/problem.h"
 
 #include <inttypes.h>
@@ -56,7 +57,7 @@ enum status problem_status(const struct client *client, const struct request *re
     return status_of_http(error < ERROR_COUNT ? error_entry(error)->status : reply->status);
 }
 
-// ---- Sentences -----------------------------------------------------------------------------------
+// ---- Messages -----------------------------------------------------------------------------------
 
 void problem_name_undo(int64_t first_zxid, const char *path)
 {
@@ -65,7 +66,7 @@ void problem_name_undo(int64_t first_zxid, const char *path)
                first_zxid - 1, path[0] != '\0' ? brief(path).text : "/");
 }
 
-// `end` finishes the sentence.
+// Prints why the request has failed, followed by `end`.
 static void tell_cause(const struct settings *settings, const struct reply *reply,
                        struct json_object *problem, const char *end)
 {
@@ -86,7 +87,7 @@ static void tell_cause(const struct settings *settings, const struct reply *repl
         fprintf(stderr, "curlew: %s%s\n", detail, end);
 }
 
-// Names the settings that may be the cause.
+// Prints hints about settings that may be the cause.
 static void tell_settings(const struct settings *settings, const struct reply *reply,
                           struct json_object *problem)
 {

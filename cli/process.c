@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. Input and output lie in memory files, so neither side waits for the other.
+// See the header. Input and output use memfd files instead of pipes, so neither process blocks on
+// the other.
 #include "cli/process.h"
 
 #include <errno.h>
@@ -55,7 +56,7 @@ static int run(char *const *command, int input, int output)
         become(command, input, output);
     if (child < 0)
         return PROCESS_FAILED;
-    // The command may wait until an orphan is gone, such as the service that it restarts.
+    // Reap orphans too: the command may wait until one is gone, such as a service that it restarts.
     pid_t ended;
     do {
         ended = waitpid(reaps_orphans ? -1 : child, &status, 0);

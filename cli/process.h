@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Other programs: editors, filters, and what a change sets going.
+// Runs other programs: editors, filters, and the command of `curlew watch`.
 #pragma once
 
 #include <stdbool.h>
 
 #include "base/bytes.h"
 
-enum { PROCESS_FAILED = 125 }; // it could not be started, as env(1) says
+enum { PROCESS_FAILED = 125 }; // the command could not be started; the status of env(1)
 
-// Runs the command, which NULL ends, and waits for it. `input` is its standard input, NULL: ours. `output` takes its standard
-// output, NULL: it is ours. Returns its exit status as a shell tells it: 127 if there is no such program, 128 and more for a
-// signal.
+// Runs the NULL-terminated command and waits for it. `input` is its standard input, and `output`
+// receives its standard output; with NULL it inherits ours. Returns its exit status as a shell
+// reports it: 127 if the program does not exist, 128 + N for signal N.
 int process_run(char *const *command, const struct buffer *input, struct buffer *output);
-// Runs a line of a shell with these arguments behind it, as $1 and on.
+// Like process_run, for a shell command line. `first` becomes $1, and may be NULL.
 int process_shell(const char *line, const char *first, const struct buffer *input,
                   struct buffer *output);
 // Reaps all children that have ended: process 1 of a container inherits the orphans. From the first

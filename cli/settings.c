@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One table of settings for both sources. To add one: a field in struct settings and a row here.
+// One table describes the settings for both the environment and the file. To add a setting, add a
+// field to struct settings and a row to `rows`.
 #include "cli/settings.h"
 
 #include <errno.h>
@@ -22,7 +23,7 @@ enum { LINE_MAX_BYTES = 4096 };
 
 typedef enum error (*setter)(struct settings *settings, const char *value, struct failure *failure);
 
-// ---- Values --------------------------------------------------------------------------------------
+// ---- Values -------------------------------------------------------------------------------------
 
 static void cut_comment(char *line)
 {
@@ -38,7 +39,7 @@ static bool has_other_scheme(const char *node)
            strncasecmp(node, "https://", 8) != 0;
 }
 
-// "n1" is http://n1:2181; what names a scheme is complete.
+// Expands "n1" to http://n1:2181. A URL with a scheme gets no default port.
 static char *url_of(const char *node)
 {
     char url[LINE_MAX_BYTES];
@@ -149,7 +150,7 @@ static enum error set_confirm(struct settings *settings, const char *value, stru
     return ERROR_OK;
 }
 
-// ---- The table -----------------------------------------------------------------------------------
+// ---- The table ----------------------------------------------------------------------------------
 
 static const struct row {
     const char *name;     // in the file
@@ -181,7 +182,7 @@ static enum error set_from_environment(struct settings *settings, struct failure
     return error == ERROR_OK ? read_token(settings, failure) : error;
 }
 
-// ---- The file ------------------------------------------------------------------------------------
+// ---- The file -----------------------------------------------------------------------------------
 
 static void file_name(char *into, size_t size)
 {
@@ -193,7 +194,8 @@ static void file_name(char *into, size_t size)
         snprintf(into, size, "%s/.config/curlew/config", home != NULL ? home : "");
 }
 
-// "~/" is the home. A relative name that is not in the current directory is beside the settings.
+// Resolves a file name from the settings. "~/" is the home directory. A relative name that is not
+// in the current directory is relative to the settings file.
 static char *find_file(const char *name)
 {
     const char *home = getenv("HOME");
@@ -207,7 +209,7 @@ static char *find_file(const char *name)
     return memory_format("%s/%s", dirname(own), name);
 }
 
-// The shell of a command knows its own comments.
+// A comment after a token command is left for the shell to handle.
 static enum error set_row(const struct row *row, char *value, struct settings *settings,
                           struct failure *failure)
 {
@@ -241,7 +243,7 @@ static bool is_section(char *line, const char *name)
            strcmp(line + 1 + strlen(name), "]") == 0;
 }
 
-// Reads the lines of one section. `*found` tells whether there is one.
+// Reads the section `name`. Sets *found if it exists.
 static enum error read_section(FILE *file, const char *name, struct settings *settings, bool *found,
                                struct failure *failure)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which cluster is meant, and how one gets in: from the environment, or for `@NAME` from the section of that name in
-// ~/.config/curlew/config. Secrets come from files and commands only.
+// The cluster's addresses and credentials. They come from the environment or, for `@NAME`, from
+// that section of ~/.config/curlew/config. Secrets come only from files and commands.
 #pragma once
 
 #include <stdbool.h>
@@ -11,21 +11,22 @@
 enum { SETTINGS_NODES_MAX = 16 };
 
 struct settings {
-    char *nodes[SETTINGS_NODES_MAX]; // URLs without a slash at their end, in the order of asking
+    char *nodes[SETTINGS_NODES_MAX]; // URLs without a trailing slash, in the order to try
     unsigned node_count;
-    char *authority; // PEM certificates that a node's must descend from; NULL: those of the system
-    char *certificate; // PEM certificate to show, and its key; NULL: none
+    char *authority;   // PEM file of the trusted CAs; NULL: the system's
+    char *certificate; // client certificate, and its key below (PEM files); NULL: none
     char *key;
-    char *token;                 // the first one; NULL: none
+    char *token;                 // the first token read; NULL: none
     struct token_source *source; // has the newest token; NULL: none
-    bool confirm;                // each change is asked about on a terminal
+    bool confirm;                // ask at a terminal before each change
 };
 
-// `name`: of the cluster, NULL for that of the environment. Errors, with a sentence: USAGE;
-// UNAUTHENTICATED if only the token is missing, and its source may have one later.
+// Loads the settings of the cluster `name`, or those of the environment if it is NULL.
+// Errors, with a text in `failure`: USAGE; UNAUTHENTICATED if only the token is missing, and its
+// source may have one later.
 enum error settings_load(const char *name, struct settings *settings, struct failure *failure);
 // Sets `token` from the source. Returns whether there is one.
 bool settings_take_token(struct settings *settings);
-// Prints the names that `@` may stand before, a line each, as far as they begin like this.
+// Prints "@NAME", one per line, for each cluster whose name starts with `begin`.
 void settings_list(const char *begin);
 void settings_deinit(struct settings *settings);

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { PIECE = 64 << 10, SOURCE_MAX = 64 << 20 }; // far above what the service takes
+enum { PIECE = 64 << 10, SOURCE_MAX = 64 << 20 }; // far above the service's limit for a value
 
 static bool read_all(FILE *file, const char *name, size_t most, struct buffer *into)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Bytes that the command line names: a text, `@FILE`, or `-` and `@-` for standard input.
+// Reads a value that the command line names: a literal text, `@FILE`, or `-` or `@-` for standard
+// input.
 #pragma once
 
 #include <stdbool.h>
@@ -7,11 +8,11 @@
 
 #include "base/bytes.h"
 
-// NULL is no bytes. False: a sentence has said why they cannot be read.
+// Appends the value, or nothing if `source` is NULL. Returns false after reporting an error.
 bool source_read(const char *source, struct buffer *into);
-// Returns whether all of it was written, perhaps nothing.
+// Writes the buffer, which may be empty, to the file. Returns whether it wrote everything.
 bool source_copy(const struct buffer *from, FILE *to);
-// Reads standard input to its end, however much it is: of many values.
+// Reads all of standard input. There is no size limit, because it may contain many values.
 bool source_read_lines(struct buffer *into);
-// Reads a whole file.
+// Reads a whole file of at most 64 MiB. Returns false after reporting an error.
 bool source_read_file(const char *name, struct buffer *into);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. Where a stream breaks, the next one begins behind the last id.
+// See the header. If a stream breaks, the next one resumes after the last event id.
 #include "cli/stream.h"
 
 #include <stdio.h>
@@ -9,21 +9,22 @@
 #include "cli/outage.h"
 
 enum {
-    SILENCE_MS = 12000, // there is a sign of life every 5 s
+    SILENCE_MS = 12000, // the service sends a line at least every 5 s
     PAUSE_MS = 200,
-    LINE_MAX_BYTES = 16 << 20, // far above a value in JSON
+    LINE_MAX_BYTES = 16 << 20, // far above the size of a value in JSON
     POSITION_MAX = 128,
 };
 
 struct progress {
     const struct stream *stream;
-    struct buffer line;          // what has come of the next one
-    char position[POSITION_MAX]; // header that tells where to go on; "" at the beginning
+    struct buffer line;          // the incomplete last line
+    char position[POSITION_MAX]; // the Last-Event-ID header; "" before the first id
     struct outage outage;
     bool ended;
 };
 
-// Only a stream with a position can return what happened during an outage.
+// Ends an outage. Warns if the stream has no position, because it then misses the changes made
+// during the outage.
 static void note_answer(struct progress *progress)
 {
     if (outage_end(&progress->outage) && progress->position[0] == '\0')
@@ -63,7 +64,7 @@ static bool take_bytes(void *context, const void *data, size_t length)
     return !progress->ended;
 }
 
-// What broke before it had said where to go on begins anew.
+// Delivers a `reset` event, for a stream that broke before its first id and so must start over.
 static void begin_anew(const struct progress *progress)
 {
     struct json_object *event = json_object_new_object();

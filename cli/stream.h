@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Follows /v1/watch: event by event, and through the end of any node, without losing one.
+// Follows /v1/watch event by event. If a node fails, it resumes on another one without losing an
+// event.
 #pragma once
 
 #include "cli/call.h"
@@ -7,11 +8,12 @@
 
 struct stream {
     const char *target; // with a query
-    // Returns whether to go on. A `reset` says that all begins anew, as it does in the API.
+    // Called for each event; it returns whether to continue. A `reset` event means that the stream
+    // starts over, as in the API.
     bool (*event)(void *context, struct json_object *event);
     void *context;
-    bool lasting; // it waits out outages, as cli/outage.h decides
+    bool lasting; // retry during outages, as cli/outage.h decides
 };
 
-// STATUS_DONE: `event` has ended it.
+// Returns STATUS_DONE if `event` has ended the stream, or else the status of the failure.
 enum status stream_follow(struct call *call, const struct stream *stream);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Targets of requests: "/v1/znodes/a%20b?view=stat".
+// Builds request targets such as "/v1/znodes/a%20b?view=stat".
 #pragma once
 
 #include "base/bytes.h"
 
-// Begins a target. The path may lack its first slash and have one too many at its end, as people type it.
+// Sets the target to `resource` and the encoded path. Accepts a path as users type it: without a
+// leading slash, or with trailing ones.
 void target_path(struct buffer *target, const char *resource, const char *path);
-// Adds text as the value of a parameter.
+// Appends the text, percent-encoded as the value of a query parameter.
 void target_value(struct buffer *target, const char *text);
-// Valid until the buffer changes.
+// Returns the buffer as a string, which is valid until the buffer changes.
 const char *target_text(struct buffer *target);

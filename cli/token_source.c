@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header. A command that runs again has a supervisor process. That process enforces the
-// time limit even after this program has ended. It also judges the exit status, because another
-// thread of this program may collect any child.
+// See the header. Every run of a token command after the first has a supervisor process. The
+// supervisor enforces the time limit even after this program has ended. It also checks the exit
+// status, because another thread of this program may reap any child.
 #include "cli/token_source.h"
 
 #include <errno.h>
@@ -24,7 +24,7 @@ enum { LINES_MAX = 100, COMMAND_MAX_S = 10, OUTPUT = 3 };
 struct token_source {
     char *name;
     enum token_origin origin;
-    pthread_mutex_t mutex; // for all that follows
+    pthread_mutex_t mutex; // protects the following members
     char token[SECRET_MAX_BYTES];
     struct failure failure;
     uint64_t read_ns; // when the last renewal ended; 0: there was none
@@ -74,7 +74,7 @@ struct failure token_source_failure(struct token_source *source)
     return failure;
 }
 
-// ---- Reading -------------------------------------------------------------------------------------
+// ---- Reading ------------------------------------------------------------------------------------
 
 static enum error take_token(struct token_source *source, FILE *from, struct failure *failure)
 {
@@ -95,7 +95,7 @@ static enum error take_token(struct token_source *source, FILE *from, struct fai
     return ERROR_OK;
 }
 
-// Closes the descriptor. -1 stands for a call that has failed and set errno.
+// Reads the token from the descriptor, and closes it. For -1, fails with the current errno.
 static enum error read_descriptor(struct token_source *source, int descriptor,
                                   struct failure *failure)
 {
@@ -143,10 +143,10 @@ enum error token_source_read(struct token_source *source, struct failure *failur
     return error == ERROR_OK || source->origin == TOKEN_FIXED ? error : ERROR_UNAUTHENTICATED;
 }
 
-// ---- Reading again -------------------------------------------------------------------------------
+// ---- Reading again ------------------------------------------------------------------------------
 
-// Runs after a fork beside other threads, so it makes only system calls. The command gets no
-// terminal, no input and no connection of this program. If it fails, its output is discarded.
+// Runs after a fork of a multithreaded process, so it makes only system calls. The command gets no
+// terminal, no input and none of this program's connections. If it fails, its output is discarded.
 static _Noreturn void supervise(const char *command, const int ends[2])
 {
     const struct timespec limit = {.tv_sec = COMMAND_MAX_S};
@@ -182,7 +182,8 @@ static _Noreturn void supervise(const char *command, const int ends[2])
     _exit(0);
 }
 
-// Returns whether the command has ended, or could not start.
+// Starts the command, or checks on the running one. Returns whether it has ended or could not
+// start.
 static bool run_command(struct token_source *source)
 {
     int ends[2];

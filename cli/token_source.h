@@ -11,19 +11,19 @@ enum { SECRET_MAX_BYTES = 1024 };
 
 struct token_source;
 
-// `name` is a file, or a command line for the shell. Nothing is read yet.
+// Creates a source, but does not read it. `name` is a file, or a command line for the shell.
 struct token_source *token_source_new(const char *name, bool is_command);
 void token_source_free(struct token_source *source);
 
-// The first read. A command may ask a person for a password, and has no time limit.
+// Reads the token for the first time. A command may prompt for a password, and has no time limit.
 // Errors: UNAUTHENTICATED if a later read may succeed, otherwise USAGE.
 enum error token_source_read(struct token_source *source, struct failure *failure);
-// Reads the token again, unless a read has ended after `since_ns`. It never waits: call it again
-// until it returns true. Reads are a second apart, and one that fails keeps the old token.
+// Reads the token again, unless a read has ended after `since_ns`. Never blocks: call it repeatedly
+// until it returns true. Reads are at least a second apart, and a failed one keeps the old token.
 bool token_source_renew(struct token_source *source, uint64_t since_ns);
 // Copies the newest token; "" if there is none yet.
 void token_source_copy(struct token_source *source, char into[SECRET_MAX_BYTES]);
-// Why the last token_source_renew found no token; the text is empty if it found one.
+// Returns why the last token_source_renew found no token. The text is empty if it found one.
 struct failure token_source_failure(struct token_source *source);
 
 enum token_origin {
