@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew api: any request, with the nodes, credentials and retries of all other words.
+// curlew api: sends any request, with the same nodes, credentials and retries as the other
+// subcommands.
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +9,7 @@
 
 #define SNAPSHOT "/v1/snapshot"
 
-enum { SILENCE_MS = 12000 }; // streams, such as that of a lock, have a sign of life every 5 s
+enum { SILENCE_MS = 12000 }; // streams, such as a lock's, send a line at least every 5 s
 
 static enum status ask(struct call *call, struct request *request)
 {
@@ -23,7 +24,8 @@ static enum status ask(struct call *call, struct request *request)
     return status;
 }
 
-// A long poll, and a backup, for which a checkpoint may have to be written. All else is soon answered, or by another node.
+// Returns whether the reply may be slow to start: that of a long poll, or of a backup, which may
+// need a new checkpoint. Other requests move to the next node if one is slow.
 static bool begins_late(const char *target)
 {
     return strstr(target, "wait=") != NULL || strncmp(target, SNAPSHOT, strlen(SNAPSHOT)) == 0;

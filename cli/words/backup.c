@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew backup: all that the cluster holds in one file, which gets its name when it is whole.
+// curlew backup: writes all data of the cluster to one file. The file gets its final name only when
+// it is complete.
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -26,7 +27,7 @@ static bool take_bytes(void *context, const void *data, size_t length)
     return false;
 }
 
-// A pipe cannot be synced.
+// Downloads the backup and syncs the file. Ignores EINVAL, because a pipe cannot be synced.
 static enum status save(struct call *call, const char *name, FILE *file)
 {
     struct destination destination = {.file = file};
@@ -45,19 +46,21 @@ static enum status save(struct call *call, const char *name, FILE *file)
     if (destination.error != 0)
         errno = destination.error;
     if (file == stdout && !output_flush())
-        return STATUS_OUTPUT; // main says why
+        return STATUS_OUTPUT; // main reports the reason
     return complain_of_file(name);
 }
 
-// Two at once would write into one file. The lock ends with the process, so what was left behind is in nobody's way.
+// Opens and locks the temporary file, so that two concurrent backups cannot both write to it. The
+// lock ends with the process, so a leftover file is no obstacle.
 static FILE *open_part(const char *part)
 {
-    int file = open(part, O_WRONLY | O_CREAT | O_CLOEXEC, 0600); // all data, whatever lists it has
+    int file = open(part, O_WRONLY | O_CREAT | O_CLOEXEC, 0600); // it has all data, even protected
     struct stat opened, named;
 
     if (file < 0)
         return NULL;
-    // Where nothing can be locked it goes without. Who had the lock may have given the file its name meanwhile.
+    // Continue without a lock if the file system has none. Compare the inodes, because the previous
+    // lock holder may have renamed the file since the open.
     bool ours = (flock(file, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
                 fstat(file, &opened) == 0 && stat(part, &named) == 0 &&
                 opened.st_ino == named.st_ino;
@@ -95,6 +98,6 @@ enum status word_backup(struct call *call)
         status = complain_of_file(name);
     if (status != STATUS_DONE)
         unlink(part);
-    fclose(file); // and the lock
+    fclose(file); // also releases the lock
     return status;
 }

@@ -24,7 +24,7 @@ const char *changes_mark(const char *kind)
     return NULL;
 }
 
-// Returns the columns that it has used.
+// Returns the number of columns printed.
 static int print_time(const struct call *call, int64_t ms)
 {
     time_t seconds = (time_t)(ms / 1000), now = time(NULL);
@@ -43,7 +43,7 @@ static int print_time(const struct call *call, int64_t ms)
     return printf("%s", text);
 }
 
-// What is not known is -1: of what is gone, and in the history, which tells no sizes.
+// Returns -1 if the number is missing, as it is for deleted znodes and for sizes in the history.
 static int64_t number_of(struct json_object *change, const char *name)
 {
     struct json_object *stat = json_member(change, "stat");
@@ -52,7 +52,7 @@ static int64_t number_of(struct json_object *change, const char *name)
     return number != NULL ? json_object_get_int64(number) : -1;
 }
 
-// All columns, also where there is nothing to say.
+// Prints the columns for a pipe, with "-" for unknown values.
 static void print_columns(int64_t version, int64_t size, const char *user)
 {
     const int64_t numbers[] = {version, size};
@@ -67,7 +67,7 @@ static void print_columns(int64_t version, int64_t size, const char *user)
     output_text(user[0] != '\0' ? user : "-", user[0] != '\0' ? strlen(user) : 1);
 }
 
-// Prints " = VALUE", cut at the end of the line. Returns the columns that are left.
+// Prints " = VALUE", truncated at the end of the line. Returns the number of columns left.
 static int print_value(struct json_object *change, int used)
 {
     const char *value = json_text(change, "data");
@@ -76,12 +76,12 @@ static int print_value(struct json_object *change, int used)
         return INT_MAX;
     int columns = output_columns();
     int room = (columns > 0 ? columns : UNKNOWN_COLUMNS) - used - printf(" = ");
-    if (room < VALUE_COLUMNS_MIN) // a second line is better than a member without its address
+    if (room < VALUE_COLUMNS_MIN) // wrap the line rather than hide a member's address
         room = VALUE_COLUMNS_MIN;
     return room - output_cut(value, strlen(value), false, room);
 }
 
-// Prints nothing if the words need more than `room` columns.
+// Prints version, size and user for a terminal, or nothing if they need more than `room` columns.
 static void print_words(int64_t version, int64_t size, const char *user, int room)
 {
     struct buffer words = {0};
@@ -115,7 +115,7 @@ void changes_print(const struct call *call, struct json_object *change, bool wit
     int used = print_time(call, json_number(change, "time"));
     used += printf(terminal ? "  %s  " : "\t%s\t", mark) + output_width(path, strlen(path));
     output_text(path, strlen(path));
-    if (terminal) // `log` has the zxid. Its `data` is the replaced value, so that is not shown.
+    if (terminal) // `log` sets with_zxid. Its `data` is the old value, so do not show that.
         print_words(version, size, json_text(change, "user"),
                     with_zxid ? INT_MAX : print_value(change, used));
     else
@@ -125,7 +125,7 @@ void changes_print(const struct call *call, struct json_object *change, bool wit
     putchar('\n');
 }
 
-// ---- What happens from now on --------------------------------------------------------------------
+// ---- Following new changes ----------------------------------------------------------------------
 
 static const char *why_missing(const char *reason)
 {

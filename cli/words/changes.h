@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// A line for each change of a znode: of those that have been, in curlew log, and of those that come, in curlew watch.
+// Prints one line per change of a znode: past changes for `curlew log`, and new ones for `curlew
+// watch`.
 #pragma once
 
 #include "cli/call.h"
 #include "cli/json.h"
 
-// The mark of an `event`, such as "+" for "created". NULL for those that a person need not see.
+// Returns the mark for a kind of event, such as "+" for "created", or NULL if such events are not
+// shown.
 const char *changes_mark(const char *kind);
-// Prints an event of a stream or a change of the history; nothing for what a person need not know of.
-// A terminal also gets the value, if the event has one.
+// Prints a stream event or a change from the history, unless it has no mark. At a terminal, also
+// prints the value of a stream event that has one.
 void changes_print(const struct call *call, struct json_object *change, bool with_zxid);
-// Prints what changes from now on, until it is refused or the output ends.
+// Prints new changes as they happen, until a request fails permanently or the output is closed.
 enum status changes_follow(struct call *call, const char *path, bool recursive);

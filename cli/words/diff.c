@@ -14,7 +14,7 @@
 
 #define FILE_URL "file://"
 
-// "@prod:/config": another cluster, asked as the call asks its own.
+// Loads a subtree of another cluster, such as "@prod:/config", with the client options of the call.
 static enum status load_other(const struct call *call, const char *source, struct copy *copy)
 {
     const char *colon = strchr(source, ':');
@@ -51,8 +51,8 @@ static enum status load_side(struct call *call, const char *source, struct copy 
                                false, copy);
 }
 
-// Only names, values and lists are compared. Without an empty file of lists, diff would not show
-// a list that only the other side has.
+// Writes one side into the directory, with only its names, values and access lists. Always creates
+// FILE_LISTS, or diff would not show a list that only the other side has.
 static bool lay_out(struct copy *copy, const char *directory, char side, bool lists)
 {
     char *name = memory_format("%s/%c", directory, side);
@@ -72,7 +72,7 @@ static bool lay_out(struct copy *copy, const char *directory, char side, bool li
     return written;
 }
 
-// A shell removes the files when its input ends, so also if this process is killed.
+// A helper shell removes the temporary files when its input ends, even if this process is killed.
 static enum status compare(struct copy *sides)
 {
     char directory[] = "/tmp/curlew-diff-XXXXXX", line[128];

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew edit: a value in one's editor, written back only if nobody else has written meanwhile. What was typed is never lost: its file
-// stays, and is named, until it is stored.
+// curlew edit: opens a value in the user's editor, and stores it only if no other client has
+// changed it in the meantime. Edits are never lost: if they are not stored, the temporary file
+// stays and its name is printed.
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -22,14 +23,14 @@ struct edit {
     const char *path;
     struct buffer target;
     struct buffer base;            // the value that the editor began with
-    char condition[ETAG_MAX + 32]; // which the znode must fulfil to be written
+    char condition[ETAG_MAX + 32]; // the precondition header for the write
     char file[NAME_MAX_BYTES];
     bool stored;
 };
 
-// ---- Files ---------------------------------------------------------------------------------------
+// ---- Files --------------------------------------------------------------------------------------
 
-// Values are nobody else's to read, also beside the file that is edited, in a directory that all share.
+// Creates the file readable only by its owner, because the temporary directory is shared.
 static bool write_file(const char *name, const char *mode, const struct buffer *value)
 {
     mode_t usual = umask(077);
@@ -54,7 +55,7 @@ static bool is_json(const struct buffer *value)
     return valid;
 }
 
-// Editors choose their colours by the end of the name.
+// Returns a suffix for the temporary file, from which editors choose their syntax highlighting.
 static const char *suffix_of(const struct edit *edit)
 {
     const char *name = strrchr(edit->path, '/'), *dot = name != NULL ? strrchr(name, '.') : NULL;
@@ -72,7 +73,7 @@ static bool make_file(struct edit *edit)
 
     snprintf(edit->file, sizeof edit->file, "%.*s/curlew-XXXXXX%s", NAME_MAX_BYTES / 2,
              directory != NULL && directory[0] != '\0' ? directory : "/tmp", suffix);
-    int file = mkstemps(edit->file, (int)strlen(suffix)); // of mode 0600
+    int file = mkstemps(edit->file, (int)strlen(suffix)); // mode 0600
     if (file < 0) {
         fprintf(stderr, "curlew: %s cannot be made: %s\n", edit->file, strerror(errno));
         return false;
@@ -84,9 +85,10 @@ static bool make_file(struct edit *edit)
     return written;
 }
 
-// ---- The znode -----------------------------------------------------------------------------------
+// ---- The znode ----------------------------------------------------------------------------------
 
-// What is not there begins empty, and is created.
+// Reads the value and sets `condition`. A missing znode starts empty, and is created when it is
+// stored.
 static enum status load(struct edit *edit, struct buffer *value)
 {
     struct request request = {.method = "GET", .target = target_text(&edit->target)};
@@ -106,7 +108,7 @@ static enum status load(struct edit *edit, struct buffer *value)
     return status;
 }
 
-// `*late`: somebody else has written meanwhile.
+// Writes the value. Sets *late if another client has changed the znode in the meantime.
 static enum status store(struct edit *edit, const struct buffer *value, bool *late)
 {
     struct buffer target = {0};
@@ -129,9 +131,10 @@ static enum status store(struct edit *edit, const struct buffer *value, bool *la
     return status;
 }
 
-// ---- Questions -----------------------------------------------------------------------------------
+// ---- Questions ----------------------------------------------------------------------------------
 
-// Returns the letter of the answer, the last one of `letters` if nobody can be asked.
+// Prompts, and returns the letter of the answer. Without a terminal or an answer, returns the last
+// of `letters`.
 static char ask(const char *question, const char *letters)
 {
     char line[64];
@@ -160,8 +163,8 @@ static void show_difference(const struct edit *edit, const struct buffer *theirs
     unlink(base);
 }
 
-// Puts what both have changed into the file. Where that is the same lines it has marks, as git makes them. False: it has what was
-// written, and nothing of the other one.
+// Merges the other client's changes into the file; git marks the conflicts. Returns false if that
+// fails; the file then has only the user's edits.
 static bool merge(const struct edit *edit, const struct buffer *theirs)
 {
     static char git[] = "git", word[] = "merge-file", print[] = "-p", label[] = "-L",
@@ -183,14 +186,15 @@ static bool merge(const struct edit *edit, const struct buffer *theirs)
     return merged;
 }
 
-// ---- The word ------------------------------------------------------------------------------------
+// ---- The subcommand -----------------------------------------------------------------------------
 
 static void leave_it_to_the_editor(int number)
 {
     (void)number;
 }
 
-// Ctrl-C in the editor is for the editor alone, which gets the signal as it was: a handler ends with exec.
+// Runs the editor so that Ctrl-C affects only the editor. Uses a handler instead of SIG_IGN,
+// because exec resets a handler.
 static int run_editor(const char *line, const char *file)
 {
     const struct sigaction leave = {.sa_handler = leave_it_to_the_editor, .sa_flags = SA_RESTART};
@@ -211,7 +215,7 @@ static int open_editor(const struct edit *edit)
 
     if (visual != NULL && visual[0] != '\0')
         editor = visual;
-    // The shell between must live through it, too.
+    // The shell that starts the editor must survive Ctrl-C too.
     snprintf(line, sizeof line, "trap : INT QUIT; %s \"$1\"",
              editor != NULL && editor[0] != '\0' ? editor : "vi");
     return run_editor(line, edit->file);
@@ -219,7 +223,8 @@ static int open_editor(const struct edit *edit)
 
 enum next { NEXT_EDIT, NEXT_STORE, NEXT_END };
 
-// Somebody else was first: whether to edit, to store or to end now.
+// Handles a conflict with another client: shows its change, and asks whether to merge, overwrite or
+// leave.
 static enum next settle(struct edit *edit, enum status *status)
 {
     struct buffer theirs = {0};
@@ -246,7 +251,8 @@ static bool ends_line(const struct buffer *value)
     return value->length > 0 && value->data[value->length - 1] == '\n';
 }
 
-// Editors end the last line, which the value may not have done.
+// Reads the edited file. Drops the final newline, which editors add, if the original value had
+// none.
 static bool read_back(const struct edit *edit, struct buffer *value)
 {
     buffer_clear(value);
@@ -264,7 +270,8 @@ static bool has_marks(const struct buffer *value)
     return value->length > 0 && memmem(value->data, value->length, mark, sizeof mark - 1) != NULL;
 }
 
-// Whoever leaves the editor as he leaves any other is not taken at his word where that would break something.
+// Returns why the edited value looks broken, or NULL. Users close an editor out of habit, so such a
+// value needs a confirmation.
 static const char *doubt(const struct edit *edit, const struct buffer *value)
 {
     if (has_marks(value) && !has_marks(&edit->base))
@@ -272,7 +279,7 @@ static const char *doubt(const struct edit *edit, const struct buffer *value)
     return is_json(&edit->base) && !is_json(value) ? "this was JSON and is no longer" : NULL;
 }
 
-// What to do with what was typed.
+// Decides whether to store the edited value, edit it again, or end.
 static enum next judge(const struct edit *edit, const struct buffer *value)
 {
     char question[NAME_MAX_BYTES];
@@ -305,7 +312,7 @@ static enum next try_to_store(struct edit *edit, const struct buffer *value, enu
     return late ? settle(edit, status) : NEXT_END;
 }
 
-// Returns when the value is stored or given up.
+// Returns when the value is stored or the edit is abandoned.
 static enum status edit_until_done(struct edit *edit, struct buffer *value)
 {
     enum status status = STATUS_DONE;

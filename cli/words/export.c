@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew export: a subtree as files, as JSON lines, or in a ZooKeeper.
+// curlew export: copies a subtree to files, to JSON lines or to ZooKeeper.
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,7 +14,8 @@ static bool is_lasting(const struct item *item)
     return !item->live;
 }
 
-// A ZooKeeper has no way to mark what is left out.
+// For an export to ZooKeeper, an unreadable znode is an error, because ZooKeeper cannot mark it as
+// left out.
 static enum status load(const struct merge *merge, struct copy *copy)
 {
     enum status status = copy_load(merge->call, merge->source_top, copy);
@@ -48,7 +49,7 @@ static enum status write_files(struct call *call, const struct copy *copy, const
                       !call_permits(call, false, "write %zu znodes to %s", copy->count, directory))
         return call_declined(call);
     if (call->settings.token != NULL || call->settings.certificate != NULL)
-        mkdir(directory, 0700); // what needed a token is not for all users of this machine
+        mkdir(directory, 0700); // data that needed credentials stays private
     if (!copy_write_directory(copy, directory, deletes))
         return STATUS_OUTPUT;
     if (!deletes && surplus.count > 0)

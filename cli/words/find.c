@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew find: the znodes of a subtree whose name matches, that contain a text, or that were set
-// recently.
+// curlew find: lists the znodes of a subtree whose name matches, that contain a text, or that were
+// set recently.
 #include <stdio.h>
 #include <string.h>
 
@@ -15,9 +15,9 @@
 struct search {
     struct call *call;
     const char *name, *text; // NULL: any
-    struct needle needle;    // of `text`
+    struct needle needle;    // built from `text`
     int64_t after_ms;        // since 1970
-    bool of_grants;          // the subtrees are those of the user's grants, and may not exist
+    bool of_grants;          // searching the paths of the user's grants, which may not exist
     bool found;
     bool node_is_old;
 };
@@ -52,7 +52,7 @@ static bool explains(void *context, const struct reply *reply)
 {
     struct search *search = context;
 
-    // The problem of release 0.2.0 names the unknown parameter only in its sentence.
+    // Release 0.2.0 names the unknown parameter only in the text of its error.
     search->node_is_old =
         reply->status == 400 && reply->body.length > 0 &&
         strstr((const char *)reply->body.data, "no query parameter \\\"contains\\\"") != NULL;
@@ -89,15 +89,15 @@ static enum status search_subtree(struct search *search, const char *path)
     return search->node_is_old ? STATUS_NOBODY : status;
 }
 
-// ---- Everything that the user may read -----------------------------------------------------------
+// ---- Everything that the user may read ----------------------------------------------------------
 
 static bool allows_reading(struct json_object *grants, const char *path)
 {
     return strcmp(json_text(grants, path), "none") != 0;
 }
 
-// Whether the grant needs a search of its own. A list includes the grants below its top, but nothing
-// below a grant of `none`. So the nearest grant above decides.
+// Returns whether the grant needs its own search. A listing includes the grants below its top, but
+// nothing below a grant of `none`. So the nearest grant above decides.
 static bool begins_subtree(struct json_object *grants, const char *path)
 {
     const char *above = "";
@@ -112,7 +112,7 @@ static bool begins_subtree(struct json_object *grants, const char *path)
     return allows_reading(grants, path) && (above[0] == '\0' || !allows_reading(grants, above));
 }
 
-// An access list can refuse the top of one subtree. The others are still searched.
+// If an access list denies the top of one subtree, the other subtrees are still searched.
 static enum status search_grants(struct search *search, struct json_object *grants)
 {
     enum status result = STATUS_DONE;
@@ -140,7 +140,7 @@ static enum status search_readable(struct search *search)
     struct json_object *grants = json_member(identity, "grants");
     if (status == STATUS_DONE && json_object_is_type(grants, json_type_object))
         status = search_grants(search, grants);
-    if (status == STATUS_DONE && !search->of_grants) // no grant: the node says what is missing
+    if (status == STATUS_DONE && !search->of_grants) // no grant: let the node report the error
         status = search_subtree(search, "/");
     json_object_put(identity);
     return status;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew get: the value of a znode, byte for byte.
+// curlew get: prints the value of a znode, byte for byte.
 #include "cli/target.h"
 #include "cli/words/words.h"
 

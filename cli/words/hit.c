@@ -12,7 +12,7 @@
 
 #define COLOUR_MATCH "1;31"
 
-enum { CONTEXT_COLUMNS_MIN = 16 }; // around a match, even if the line breaks then
+enum { CONTEXT_COLUMNS_MIN = 16 }; // shown around a match, even if the line then wraps
 
 // Prints the text with its match marked. Shortens both sides of the match to fit `room` columns.
 static void print_marked(const struct output *output, const char *text, size_t length,

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The line for a znode that `curlew find --text` has found.
+// Prints the line for a znode that `curlew find --text` has found.
 #pragma once
 
 #include "base/needle.h"
 #include "cli/json.h"
 #include "cli/output.h"
 
-// `node` is an item of a list with `contains`, and `wanted` is the text of that parameter.
+// `node` is an item of a listing with the parameter `contains`, and `wanted` is that parameter's
+// text.
 void hit_print(const struct output *output, struct json_object *node, const struct needle *wanted);

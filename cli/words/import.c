@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew import: makes a subtree like files, JSON lines or a subtree of a ZooKeeper.
+// curlew import: copies files, JSON lines or a subtree of ZooKeeper into a subtree of the cluster.
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew join: a value is a member of a group while a command runs. Unlike the command of a lock, it
-// needs no guard, so it stays in the process group of this program and shares its terminal.
+// curlew join: keeps a value as a member of a group while a command runs. Unlike the command of a
+// lock, this one needs no guard. So it stays in this program's process group and shares its
+// terminal.
 #include <errno.h>
 #include <pthread.h>
 #include <string.h>
@@ -15,8 +16,8 @@
 
 enum {
     VALUE_MAX = 4096,
-    START_MS = 2000, // for which the command waits for the first answer, without --wait
-    LEAVE_MS = 700,  // for which the cluster may take to confirm that the member has left
+    START_MS = 2000, // how long the command waits for the membership, without --wait
+    LEAVE_MS = 700,  // how long to wait for the cluster to confirm that the member has left
     LOOK_MS = 100,
     SIGNALLED = 128,
 };
@@ -25,8 +26,8 @@ enum {
 struct join {
     struct place_wish wish;
     struct outage outage;
-    struct place *place; // NULL: it has left
-    bool abandoned;      // a thread still tries to leave
+    struct place *place; // NULL after leaving
+    bool abandoned;      // a thread is still trying to leave
     sigset_t waited, before;
 };
 
@@ -56,7 +57,8 @@ static void leave(struct join *join)
     join->place = NULL;
 }
 
-// Any signal from outside ends this program while it has no command.
+// Waits until the command may start or joining fails; without a command, only until joining fails.
+// An external signal during this wait ends the program.
 static void wait_without_command(struct join *join, uint64_t until_ns)
 {
     const struct timespec look = {.tv_nsec = LOOK_MS * MS_NS};
@@ -80,7 +82,8 @@ static pid_t start(const struct join *join, char *const *command)
 
     if (child != 0)
         return child;
-    // Without this program, the command would run on and never be a member again.
+    // If this program dies, end the command: it would otherwise keep running without being a
+    // member.
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent)
         _exit(GUARDED_FAILED);
@@ -127,7 +130,7 @@ static int run_command(struct join *join, char *const *command)
     int status = wait_for_command(join, child);
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGINT) {
         leave(join);
-        guarded_die(SIGINT); // so that Ctrl-C also ends a script around this program
+        guarded_die(SIGINT); // so that Ctrl-C also ends a calling script
     }
     return WIFSIGNALED(status) ? SIGNALLED + WTERMSIG(status) : WEXITSTATUS(status);
 }
@@ -136,7 +139,8 @@ static enum status run(struct call *call, struct join *join, char *const *comman
 {
     int64_t start_ms = call->common.wait_ms < 0 ? START_MS : call->client.options.wait_ms;
 
-    // Ctrl-Z and the like stop this program together with its command.
+    // Leave SIGTSTP, SIGTTIN and SIGTTOU unblocked, so that they stop this program together with
+    // its command.
     guarded_block(&join->waited, &join->before);
     sigdelset(&join->waited, SIGTSTP);
     sigset_t blocked;
@@ -151,11 +155,12 @@ static enum status run(struct call *call, struct join *join, char *const *comman
         state == PLACE_FAILED ? (int)place_failure(join->place) : run_command(join, command);
     leave(join);
     if (join->abandoned)
-        _exit(status); // the thread uses the call
+        _exit(status); // the thread still uses the call
     return (enum status)status;
 }
 
-// The service checks this too, but the command starts even if no node answers.
+// Returns what is wrong with the arguments, or NULL. The service checks them too, but the command
+// starts even if no node answers.
 static const char *check(const struct place_wish *wish)
 {
     size_t length = 0;

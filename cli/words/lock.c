@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew lock and elect: flock(1) for a cluster. The command runs while a place in the line of the lock is held.
+// curlew lock and curlew elect: flock(1) for a cluster. The command runs while this client's entry
+// holds the lock.
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -24,29 +25,30 @@ enum {
 };
 #define MS_NS       1000000ull
 #define YEAR_MS     (365 * 86400000ll)
-#define FAREWELL_NS (2000 * MS_NS) // for which who is asked to end gives a place back
-// Two signals within this are one wish: timeout(1) sends two, as does a window that is closed.
+#define FAREWELL_NS (2000 * MS_NS) // time allowed for releasing the entry after a signal
+// Two signals within this time count as one: timeout(1) sends two, and so does closing a terminal
+// window.
 #define AT_ONCE_NS  (200 * MS_NS)
-// For which who is sent to the background waits for a shell that sees it.
+// After Ctrl-Z, the job stays stopped for at most this long, so that the shell can notice the stop.
 #define STANDING_NS (2000 * MS_NS)
 
 struct lock {
     struct call *call;
     struct place_wish wish;
     struct guarded guarded;
-    int64_t taken_status; // when others have it
+    int64_t taken_status; // exit status if other clients hold the lock
     bool at_once;
-    uint64_t until_ns;    // how long it may wait; UINT64_MAX: for ever
-    bool again;           // queues again when it was lost
-    struct outage outage; // if it does
-    sigset_t waited;      // signals
-    sigset_t before;      // what was blocked
+    uint64_t until_ns;    // deadline for getting the lock; UINT64_MAX: none
+    bool again;           // `elect`: queue again after losing the lock
+    struct outage outage; // used only with `again`
+    sigset_t waited;      // the signals that this program waits for
+    sigset_t before;      // the original signal mask
     int ending;           // the signal that has asked this program to end; 0: none
-    uint64_t asked_ns;    // when it came
+    uint64_t asked_ns;    // when that signal arrived
     char name[LOCK_MAX];
 };
 
-// What others see of the holder.
+// Builds the entry's value, which shows other clients who holds the lock.
 static struct json_object *describe(char *const *command)
 {
     const char *user = getenv("LOGNAME");
@@ -65,7 +67,8 @@ static struct json_object *describe(char *const *command)
 
 static const struct request about_cluster = {.method = "GET", .target = "/v1/cluster"};
 
-// The cluster's id and the path: a token says nothing to another cluster.
+// Sets the lock's name to the cluster id and the path, because a token is valid only in its own
+// cluster.
 static bool name_lock(struct lock *lock, struct client *client, struct reply *reply)
 {
     if (!client_send(client, &about_cluster, reply))
@@ -77,8 +80,8 @@ static bool name_lock(struct lock *lock, struct client *client, struct reply *re
     return true;
 }
 
-// An election may start before the service. Its outage ends only once it is in the queue, so that a
-// missing grant still counts as a refusal at the start.
+// Gets the cluster id. `elect` retries, because it may start before the service. Its outage ends
+// only once it is in the queue, so that a missing grant still counts as a refusal at the start.
 static bool reach_cluster(struct lock *lock)
 {
     struct reply reply = {0};
@@ -109,9 +112,10 @@ static void rename_lock(struct lock *lock, struct place *place)
     reply_deinit(&reply);
 }
 
-// ---- Signals -------------------------------------------------------------------------------------
+// ---- Signals ------------------------------------------------------------------------------------
 
-// Who stood still in the line would be given the lock, and keep it from all behind him. The job waits on in the background.
+// Handles Ctrl-Z while waiting: the job continues in the background. A stopped process would still
+// get the lock, and block all clients after it in the queue.
 static void step_back(void)
 {
     struct foreground foreground;
@@ -122,7 +126,8 @@ static void step_back(void)
     fputs("curlew: who waits for a lock cannot stand still: it waits on\n", stderr);
 }
 
-// Returns whether a signal has come within the time. A second request to end takes effect immediately.
+// Waits for a signal and handles it. Returns whether one arrived in time. A second request to end
+// takes effect immediately.
 static bool take_signal(struct lock *lock, uint64_t within_ns)
 {
     const struct timespec time = {.tv_sec = (time_t)(within_ns / (1000 * MS_NS)),
@@ -142,8 +147,8 @@ static bool take_signal(struct lock *lock, uint64_t within_ns)
     return true;
 }
 
-// The service says when the time to wait is over, unless it hangs or cannot be reached. The request
-// for a kept lock has its own deadline, and its reply must not be missed.
+// Returns whether the service is late in ending the wait, because it hangs or is unreachable. A
+// kept lock is never overdue: its request has its own deadline, and its reply must not be missed.
 static bool is_overdue(const struct lock *lock)
 {
     if (lock->until_ns == UINT64_MAX || lock->wish.keep_ms != 0)
@@ -151,8 +156,8 @@ static bool is_overdue(const struct lock *lock)
     return clock_monotonic_ns() >= lock->until_ns + lock->call->client.options.wait_ms * MS_NS;
 }
 
-// Until the lock is held, or never will be, or a signal ends the wait. Nothing may block between
-// the return and the start of the command.
+// Waits until the lock is held, the attempt has failed, or a signal ends the wait. Nothing may
+// block between the return and the start of the command.
 static enum place_state wait_for_lock(struct lock *lock, struct place *place)
 {
     while (place_state(place) == PLACE_WAITS && lock->ending == 0 && !is_overdue(lock))
@@ -166,9 +171,9 @@ static enum place_state wait_for_lock(struct lock *lock, struct place *place)
     return place_state(place);
 }
 
-// ---- The end -------------------------------------------------------------------------------------
+// ---- Releasing the lock -------------------------------------------------------------------------
 
-// A place that is given back, in a thread of its own: nobody may answer.
+// The release of an entry. It runs in its own thread, because the cluster may not answer.
 struct farewell {
     struct place *place;
     bool reached;
@@ -203,8 +208,8 @@ static void leave_in_time(struct lock *lock, struct place *place, bool reached)
     pthread_join(thread, NULL);
 }
 
-// An entry can end while it waits: the network was cut for longer than its timeout, or the longest
-// wait of the service is over. Returns whether there is time to take another one.
+// Updates the remaining wait, and returns whether there is time to queue again. A waiting entry can
+// end if the network is down for longer than its timeout, or if the service's longest wait is over.
 static bool waits_on(struct lock *lock)
 {
     uint64_t now = clock_monotonic_ns();
@@ -223,7 +228,7 @@ static void warn_if_kept(const struct lock *lock, const struct place *place)
             lock->wish.path);
 }
 
-// Only to a person: cron would mail it.
+// Reports why a --keep job is skipped. Does so only at a terminal, because cron would mail it.
 static void explain_skip(struct lock *lock)
 {
     if (lock->wish.keep_ms == 0 || isatty(STDERR_FILENO) != 1)
@@ -269,7 +274,8 @@ static int run_once(struct lock *lock)
     return status;
 }
 
-// Who leads stands in line again when he has lost the lock, perhaps after days, and may wait as long as the first time.
+// Starts the time limit for waiting. When `elect` loses the lock, perhaps after days, it gets the
+// full limit again.
 static void begin_wait(struct lock *lock, int64_t wait_ms, uint64_t from_ns)
 {
     lock->wish.wait_ms = wait_ms;
@@ -316,7 +322,8 @@ static enum status run(struct lock *lock)
     return (enum status)(status == NOT_HELD ? lock->taken_status : status);
 }
 
-// A machine that asks for longer than the lock is kept could run the job a second time.
+// Returns what is wrong with the options for --keep, or NULL. A machine that retries for longer
+// than the lock is kept could run the job a second time.
 static const char *check_keep(const struct lock *lock)
 {
     const struct place_wish *wish = &lock->wish;
@@ -354,7 +361,7 @@ static void set_defaults(struct lock *lock)
         wish->outage = &lock->outage;
 }
 
-// What cannot be meant is refused, and not taken for something else.
+// Reports invalid options instead of guessing what they mean. Returns whether all are valid.
 static bool is_right(const struct lock *lock)
 {
     const char *wrong = NULL;
@@ -396,7 +403,7 @@ static enum status take_arguments(struct lock *lock)
     };
     enum status status;
 
-    // An election has no --keep.
+    // `elect` has no --keep, which is the first row.
     if (!call_parse(lock->call, lock->again ? rows + 1 : rows, 2, -1, &status))
         return status;
     wish->path = lock->call->operands.at[0];

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew log: what has changed lately, newest first, deletions included. It also erases the history.
+// curlew log: lists recent changes, including deletions, newest first. It can also erase the
+// history.
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,7 +15,7 @@ struct listing {
     struct call *call;
     struct buffer target;
     int64_t from;   // all changes after this zxid are printed
-    int64_t oldest; // zxid of the last line
+    int64_t oldest; // zxid of the last printed line
     bool complete;
 };
 
@@ -31,12 +32,13 @@ static void end_page(void *context, struct json_object *page)
     struct listing *listing = context;
 
     listing->from = json_number(page, "from");
-    if (listing->from >= listing->oldest) // the history has lost changes since they were printed
+    if (listing->from >= listing->oldest) // the history was trimmed past the printed lines
         listing->from = listing->oldest - 1;
     listing->complete = json_flag(page, "complete");
 }
 
-// Whether the node lists what came before the target's changes. One of release 0.2.0 does not.
+// Extends the target to request the changes up to `from`. Returns whether the node supports that;
+// release 0.2.0 does not.
 static bool continues(struct listing *listing)
 {
     struct reply reply = {0};
@@ -48,7 +50,8 @@ static bool continues(struct listing *listing)
     return known;
 }
 
-// Where one history of the cluster ends, another one may go back further.
+// Lists the changes. The cluster keeps several histories; where one ends, another may go back
+// further.
 static enum status list(struct call *call, const char *path, int64_t since_ms)
 {
     struct listing listing = {.call = call, .from = INT64_MAX, .oldest = INT64_MAX};
@@ -58,7 +61,7 @@ static enum status list(struct call *call, const char *path, int64_t since_ms)
     int64_t end;
 
     target_path(&listing.target, "/v1/history", path);
-    if (since_ms % 1000 == 0 && since_ms > 0) // a time has nine digits at most
+    if (since_ms % 1000 == 0 && since_ms > 0) // the API accepts at most nine digits
         buffer_printf(&listing.target, "?since=%" PRId64 "s", since_ms / 1000);
     else
         buffer_printf(&listing.target, "?since=%" PRId64 "ms", since_ms > 0 ? since_ms : 1);
@@ -76,7 +79,7 @@ static enum status list(struct call *call, const char *path, int64_t since_ms)
     return status;
 }
 
-// Without a path, it erases all changes.
+// Erases the old values at and below `path`, or the whole history if it is NULL.
 static enum status erase(struct call *call, const char *path)
 {
     struct buffer target = {0};

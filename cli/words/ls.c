@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew ls: the names of a znode's children; with -l also what is known of each.
+// curlew ls: lists the names of a znode's children, and with -l their details.
 #include <stdio.h>
 #include <string.h>
 
@@ -17,7 +17,7 @@ static const char *name_of(struct json_object *node)
     return slash != NULL ? slash + 1 : "";
 }
 
-// What has children is worth another `ls`.
+// Highlights znodes that have children.
 static void print_coloured(void *context, struct json_object *node)
 {
     const char *name = name_of(node);

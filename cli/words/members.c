@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew members: who belongs to the cluster, who comes and who goes.
+// curlew members: lists, adds and removes the members of the cluster, and sets their preferred
+// roles.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -51,7 +52,7 @@ static enum status list(struct call *call)
     return status;
 }
 
-// Sends {"NAME":"VALUE"}, or nothing for a NULL.
+// Sends a request with the body {"NAME":"VALUE"}, or without a body if `name` is NULL.
 static enum status send(struct call *call, const char *method, const char *target, const char *name,
                         const char *value)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew put: sets the value of a znode or creates it, with what is missing above it.
+// curlew put: sets the value of a znode. Creates the znode and its parents if they are missing.
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -15,7 +15,8 @@
 
 enum { ANY_VERSION = -1, ATTEMPTS = 100, INPUT_MS = 200 };
 
-// A typo in a path makes a new znode, which whoever has typed it sees here.
+// At a terminal, reports whether the znode was created or changed, because a typo in the path
+// creates a new znode.
 static void tell(const struct call *call, const struct reply *reply)
 {
     struct json_object *written = json_read(reply->body.data, reply->body.length);
@@ -50,7 +51,8 @@ static bool write_value(struct call *call, int64_t version, const char *conditio
     return written;
 }
 
-// Finds the condition under which a write without a value empties nothing.
+// For a write without a value: refuses if the znode has a value, and otherwise sets a precondition
+// that keeps the write from erasing one.
 static enum status look(struct call *call, char *condition, size_t size)
 {
     const char *path = call->operands.at[0];
@@ -81,7 +83,8 @@ static enum status look(struct call *call, char *condition, size_t size)
     return status;
 }
 
-// Without a value the write is bound to what was seen, and is tried again if that has changed.
+// A write without a value is conditional on the state that was read, and is retried if that has
+// changed.
 static enum status put(struct call *call, int64_t version, bool create, const struct buffer *value)
 {
     bool guarded = call->operands.count == 1 && !create;
@@ -109,7 +112,8 @@ static enum status put(struct call *call, int64_t version, bool create, const st
     return status;
 }
 
-// A pipe may stay open and silent for ever, so its writer gets only a moment.
+// Returns whether standard input has data. Waits only briefly, because a pipe may stay open without
+// ever delivering any.
 static bool has_input(void)
 {
     struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};

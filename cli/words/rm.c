@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew rm: deletes a znode, with -r all that is below it, too.
+// curlew rm: deletes a znode, and with -r its whole subtree.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,8 @@ static void count_item(void *context, struct json_object *item)
     ++*(int64_t *)context;
 }
 
-// Counts as far as a person wants to know. The znode itself is one of them.
+// Counts the znodes of the subtree, including its top. Stops at about COUNTED_MAX, which is enough
+// for a prompt.
 static enum status count_znodes(struct call *call, const char *path, int64_t *count)
 {
     struct buffer target = {0};
@@ -34,7 +35,7 @@ static enum status count_znodes(struct call *call, const char *path, int64_t *co
     return status;
 }
 
-// Returns STATUS_DONE if it may be deleted.
+// Describes the deletion in a prompt or a dry run. Returns STATUS_DONE if it is confirmed.
 static enum status permit(struct call *call, const char *path)
 {
     int64_t count = 0;
@@ -51,7 +52,7 @@ static enum status permit(struct call *call, const char *path)
     return permitted ? STATUS_DONE : STATUS_NO;
 }
 
-// More than one transaction may change go in pieces, leaves first.
+// Deletes a subtree that is too large for one transaction in several, leaves first.
 static enum status delete_in_pieces(struct call *call, const char *path, int64_t version)
 {
     struct buffer target = {0};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew sessions: who is there; with an id, what that one owns.
+// curlew sessions: lists the sessions, or the ephemeral znodes of one session.
 #include <inttypes.h>
 #include <stdio.h>
 

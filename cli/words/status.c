@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew status: a sentence about the cluster, and a line for each node. The nodes know each other, so one that answers is enough;
-// one that is ready and hears of a leader knows best.
+// curlew status: prints a summary of the cluster, and a line for each node. Every node reports on
+// all members, so one reply is enough. The best reply is that of a node that is ready and knows a
+// leader.
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +11,7 @@
 static const char *const headings[] = {"node",      "role",    "address", "behind", "answers in",
                                        "disk free", "version", "ready",   NULL};
 
-// What keeps a member from being well; NULL if nothing does.
+// Returns why a member is unhealthy, or NULL if it is healthy.
 static const char *trouble_of(struct json_object *member)
 {
     if (json_flag(member, "state_differs"))
@@ -22,7 +23,8 @@ static const char *trouble_of(struct json_object *member)
     return json_flag(member, "certificate_expired") ? "a certificate has expired" : NULL;
 }
 
-// `node` is the member that has replied. It has no round trip, and nor has one that is gone.
+// `node` is the id of the member that has replied. Only that member and unreachable ones have no
+// round-trip time.
 static void add_member(struct table *table, struct json_object *member, int64_t node)
 {
     const char *client = json_text(member, "client"), *reason = json_text(member, "reason");
@@ -96,7 +98,8 @@ static void tell_cluster(struct json_object *cluster, bool well)
                json_number(cluster, "voters"));
 }
 
-// Scripts of earlier releases count the lines of a healthy cluster, so a pipe gets this one only during an upgrade.
+// Scripts written for earlier releases count the lines of a healthy cluster, so a pipe gets this
+// line only during an upgrade.
 static void tell_upgrade(const struct call *call, struct json_object *upgrade)
 {
     const char *state = json_text(upgrade, "state");
@@ -121,8 +124,8 @@ static void tell(struct call *call, struct json_object *cluster, bool well)
     table_deinit(&table);
 }
 
-// How much a node's answer is worth: without a leader it knows little, and a node that has just started
-// has not heard from all others yet.
+// Ranks a node's reply. A node without a leader knows little, and one that has just started has not
+// heard from all others yet.
 static int worth_of(struct json_object *answer)
 {
     struct json_object *members = json_member(answer, "members");
@@ -136,7 +139,7 @@ static int worth_of(struct json_object *answer)
     return (json_number(answer, "leader") != 0 ? 2 : 0) + (ready ? 1 : 0);
 }
 
-// Keeps the first of the best answers.
+// Keeps the reply with the higher rank, or the earlier one on a tie. Releases the other.
 static void choose(struct json_object **best, struct json_object *answer)
 {
     if (*best == NULL || worth_of(answer) > worth_of(*best)) {
@@ -147,7 +150,7 @@ static void choose(struct json_object **best, struct json_object *answer)
     }
 }
 
-// Each node knows of dangers of its own. What several say is told once.
+// Prints a node's warnings, except those that another node has already given.
 static void tell_warnings(struct json_object *answer, struct json_object *told)
 {
     struct json_object *warnings = json_member(answer, "warnings");
@@ -162,7 +165,7 @@ static void tell_warnings(struct json_object *answer, struct json_object *told)
     }
 }
 
-// Prints the cluster's name in its colour. False: the node has no name.
+// Prints the cluster's name in its colour. Returns false if the reply has no name.
 static bool print_name(const struct call *call, struct json_object *answer)
 {
     static const struct {
@@ -184,8 +187,8 @@ static bool print_name(const struct call *call, struct json_object *answer)
     return true;
 }
 
-// Asks every node, since the others may not have noticed yet, or reach one that is out of reach from here. Returns NULL if none
-// has answered.
+// Asks every node, because the others may not have noticed its failure yet, or may reach a node
+// that this client cannot. Returns the best reply, or NULL if there is none.
 static struct json_object *ask(struct call *call, const struct request *request,
                                struct reply *reply, bool *all_answer)
 {

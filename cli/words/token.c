@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew token: a key to a user, for a while or for good. It is printed once, and nobody can read it again.
+// curlew token: creates, lists and revokes a user's tokens. A new token is printed once, and cannot
+// be read again.
 #include <stdio.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew tree: everything at and below a znode, each level further to the right; with -d also the values.
+// curlew tree: prints a subtree, indented by level, and with -d also the values.
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -15,7 +15,7 @@ enum { INDENT = 2, PIPED_BYTES_MAX = 100 };
 struct drawing {
     const struct call *call;
     bool values;
-    int top; // slashes in the path of the first znode
+    int top; // depth of the first znode; -1 before it is printed
 };
 
 static int depth_of(const char *path)
@@ -69,7 +69,7 @@ static void draw(void *context, struct json_object *node)
     }
     if (drawing->top < 0) {
         drawing->top = depth_of(path);
-        name = path; // the first one is shown as it was asked for
+        name = path; // the top is shown with its full path
     } else {
         indent = printf("%*s", INDENT * (depth_of(path) - drawing->top), "");
         name++;

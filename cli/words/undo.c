@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew undo: a subtree becomes what it was. A dry run finds the zxid and the plan. The changes are
-// then made on condition that the subtree is still as that plan saw it.
+// curlew undo: restores an earlier state of a subtree. A dry run finds the zxid and the plan. The
+// changes are then made on condition that the subtree has not changed since that run.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +12,12 @@
 #include "cli/words/words.h"
 
 enum { STEP = 1000, SHOWN_MAX = 30, ZXID_DIGITS = 15, QUERY_MAX = 96 };
-enum { LARGE = 100, PART_GAP_MS = 10000 }; // a page of the history has that many changes
+enum { LARGE = 100, PART_GAP_MS = 10000 }; // LARGE changes fill a page of the history
 
-// ---- The moment ----------------------------------------------------------------------------------
+// ---- The value of --to --------------------------------------------------------------------------
 
-// The last millisecond of the second that the text names, so a time from `curlew log` includes its
-// change. A time without a date is today. Returns -1 for other texts.
+// Returns the last millisecond of the second that the text names, so that a time from `curlew log`
+// includes its change. A time without a date means today. Returns -1 for an invalid or future time.
 static int64_t parse_time(const char *text)
 {
     static const char *const formats[] = {"%FT%TZ", "%FT%RZ", "%FT%T", "%FT%R",
@@ -32,7 +32,7 @@ static int64_t parse_time(const char *text)
         const char *end = strptime(text, formats[i], &parts);
         if (end == NULL || *end != '\0')
             continue;
-        int day = parts.tm_mday; // February 30 becomes another day
+        int day = parts.tm_mday; // to detect dates such as February 30
         time_t seconds = end[-1] == 'Z' ? timegm(&parts) : mktime(&parts);
         bool valid = parts.tm_mday == day && seconds >= 0 && seconds <= now;
         return valid ? (int64_t)seconds * 1000 + 999 : -1;
@@ -40,7 +40,8 @@ static int64_t parse_time(const char *text)
     return -1;
 }
 
-// Writes the query of the dry run for the value of --to. False if that is no moment in the past.
+// Writes the query of the dry run for the value of --to. Returns false if that is neither a zxid
+// nor a time in the past.
 static bool name_moment(const char *to, char query[QUERY_MAX])
 {
     size_t digits = strspn(to, "0123456789");
@@ -55,9 +56,10 @@ static bool name_moment(const char *to, char query[QUERY_MAX])
     return time_ms >= 0;
 }
 
-// ---- Requests ------------------------------------------------------------------------------------
+// ---- Requests -----------------------------------------------------------------------------------
 
-// The caller releases *answer. A `final` request follows the whole plan, so it may fail.
+// Sends one undo request; the caller releases *answer. `final` means that all planned changes are
+// already made, so a failure is ignored.
 static enum status post(struct call *call, const char *query, bool final,
                         struct json_object **answer)
 {
@@ -87,7 +89,7 @@ static int64_t count_changes(struct json_object *answer)
            json_number(answer, "deleted");
 }
 
-// Each request makes the next changes that are missing, until it finds none.
+// Repeats the request until no changes remain. Each request makes up to STEP of them.
 static enum status apply(struct call *call, struct json_object *plan)
 {
     int64_t at = json_number(plan, "at"), seen = json_number(plan, "zxid"), made = 0, more;
@@ -127,7 +129,8 @@ static void print_plan(const struct call *call, struct json_object *plan)
         printf("and %zu more; --dry-run lists all\n", count - most);
 }
 
-// A large import or deletion is several transactions, and a plan without --to has only the last one.
+// Warns if another large transaction directly precedes the change. A large import or deletion is
+// several transactions, and a plan without --to covers only the last one.
 static void warn_of_parts(struct call *call, struct json_object *plan)
 {
     struct buffer target = {0};

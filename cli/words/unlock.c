@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew unlock: frees a stuck lock. It removes entries by their tokens, so never a later holder.
-// It finds them in the lock's queue, which does not list the members of a group.
+// curlew unlock: frees a stuck lock. It removes entries by their tokens, so it never removes a
+// later holder. It finds them in the lock's queue, which does not list the members of a group.
 #include <inttypes.h>
 
 #include "cli/target.h"
@@ -9,7 +9,8 @@
 
 #define ALL_HOLDERS INT64_MIN
 
-// Keeps only the entries with this token in an array of the list. Returns whether there is one.
+// Keeps only the entries with this token in the array `name` of the list. Returns whether any
+// remain.
 static bool keep_token(struct json_object *list, const char *name, int64_t token)
 {
     struct json_object *entries = json_member(list, name);
@@ -31,7 +32,7 @@ static struct json_object *choose(struct json_object *list, int64_t token)
     return json_member(list, waits ? "waiting" : "held");
 }
 
-// There was nothing to remove.
+// Reports that there was nothing to remove, and whether another client holds the lock.
 static enum status report_absence(struct call *call, const char *path)
 {
     struct json_object *list;
@@ -45,7 +46,7 @@ static enum status report_absence(struct call *call, const char *path)
                 : complain(STATUS_NO, "nobody holds %s", path);
 }
 
-// STATUS_LATE: the entry had already ended.
+// Returns STATUS_LATE if the entry had already ended.
 static enum status remove_entry(struct call *call, const char *path, int64_t token)
 {
     struct buffer target = {0};
@@ -81,7 +82,8 @@ static enum status remove_entries(struct call *call, const char *path, struct js
                             : "a holder's command ends only when its client notices");
 }
 
-// Such a znode may also be a member of a group that a ZooKeeper client has named like an entry.
+// Refuses entries without a token. Such a znode may also be a group member that a ZooKeeper client
+// has named like a lock entry.
 static bool all_have_tokens(struct json_object *entries)
 {
     for (size_t i = 0; i < json_length(entries); i++) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew upgrade: shows where an upgrade stands, or switches the cluster to a later format.
+// curlew upgrade: shows the progress of an upgrade, or switches the cluster to a later format.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +20,8 @@ static bool take_number(struct buffer *body, const char **text)
     return digits >= 1 && digits <= DIGITS_MAX;
 }
 
-// `without` is a list such as "n3,4", or NULL.
+// Builds the request's body. `without` is a list such as "n3,4", or NULL. Returns whether the
+// arguments are valid.
 static bool write_body(struct buffer *body, const char *format, const char *without)
 {
     buffer_text(body, "{\"format\":");
@@ -46,7 +47,7 @@ void upgrade_tell(struct json_object *upgrade)
     puts(".");
 }
 
-// The caller owns *upgrade.
+// Requests the switch, or reads the state if `body` is empty. The caller releases *upgrade.
 static enum status send(struct call *call, const struct buffer *body, bool dry,
                         struct json_object **upgrade)
 {
@@ -82,7 +83,8 @@ static enum status send_and_tell(struct call *call, const struct buffer *body)
     return status;
 }
 
-// The node checks first, so that nobody confirms a switch that it would refuse.
+// Sends a dry run first, so that the user is not asked to confirm a switch that the node would
+// refuse.
 static enum status switch_to(struct call *call, const char *format, const struct buffer *body)
 {
     struct json_object *upgrade = NULL;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew user: who may do what. Of a new user it prints the token, which nobody can read again.
+// curlew user: manages users and their grants. It prints a new user's token, which cannot be read
+// again.
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -39,7 +40,7 @@ static void add_user(struct table *table, struct json_object *user)
 
 struct found {
     struct json_object *user;      // NULL: there is none
-    char condition[ETAG_MAX + 16]; // a header that holds while the user stays like this
+    char condition[ETAG_MAX + 16]; // a precondition header: the user is unchanged
 };
 
 static enum status find(struct call *call, const char *target, struct found *found)
@@ -62,7 +63,7 @@ static enum status find(struct call *call, const char *target, struct found *fou
 static const char *const members[] = {"grants", "certificate", "requests_per_s"};
 enum { MEMBER_COUNT = sizeof members / sizeof members[0] };
 
-// A PUT replaces the whole user, so the body repeats all but the grants.
+// A PUT replaces the whole user, so the body repeats the existing members other than the grants.
 static struct json_object *new_body(struct json_object *grants, struct json_object *user)
 {
     struct json_object *body = json_object_new_object();
@@ -84,8 +85,9 @@ static bool is_as_wanted(struct json_object *user, struct json_object *body)
     return same;
 }
 
-// The request has no Idempotency-Key. If its reply was lost, the repeated request fails on the
-// change of the first one; so it is sent once more if the user is as wanted.
+// Writes the user. The request has no Idempotency-Key, so if its reply is lost, the retry fails its
+// precondition. That counts as success if the user has the wanted state. A body with a token is
+// then sent once more, to make sure that the token is stored.
 static enum status set(struct call *call, const char *target, struct json_object *body,
                        const struct found *before)
 {
@@ -118,7 +120,8 @@ static enum status set(struct call *call, const char *target, struct json_object
     return status;
 }
 
-// The option is easily taken for one that logs in.
+// Returns whether the file contains the caller's own token. --token-file is easily mistaken for a
+// login option.
 static bool has_own_token(const struct call *call, const char *file)
 {
     const char *own = call->settings.token;
@@ -130,7 +133,8 @@ static bool has_own_token(const struct call *call, const char *file)
     return has;
 }
 
-// The token is on the disk before the user exists, and gets the file's name afterwards.
+// Creates the user. With `file`, the token is first flushed to a temporary file, which is renamed
+// once the user exists.
 static enum status make(struct call *call, const char *target, struct json_object *body,
                         const struct found *found, const char *file)
 {
@@ -177,7 +181,8 @@ static void report_removed(const struct call *call, struct json_object *old,
     }
 }
 
-// A user that is as wanted is not written, because each write ends what it may see of the past.
+// Creates or changes the user. Skips a write that would change nothing, because each write ends the
+// user's access to the earlier history.
 static enum status change(struct call *call, const char *target, const char *token_file)
 {
     const char *name = call->operands.at[0];

@@ -12,15 +12,15 @@
 
 enum { DELAY_MAX_MS = 86400000 };
 
-// ---- The members of a group ----------------------------------------------------------------------
+// ---- The members of a group ---------------------------------------------------------------------
 
 struct members {
     struct call *call;
     bool past_top; // a snapshot begins with the group's own znode, which is not a member
-    bool begun;    // a line, or the sentence that there are no members, was printed
+    bool begun;    // a change or the "no members" message was printed
 };
 
-// A member that is already there is printed like one that joins.
+// Prints existing members as if they had just joined.
 static bool take_event(void *context, struct json_object *event)
 {
     struct members *members = context;
@@ -62,9 +62,9 @@ static enum status follow_members(struct call *call, const char *path)
     return status;
 }
 
-// ---- Options -------------------------------------------------------------------------------------
+// ---- Options ------------------------------------------------------------------------------------
 
-// Returns what is wrong, or NULL.
+// Returns what is wrong with the options, or NULL.
 static const char *find_mistake(const struct agent_options *options, bool is_agent)
 {
     const char *into = options->into;
@@ -115,7 +115,7 @@ enum status word_watch(struct call *call)
         return complain(STATUS_USAGE, "%s", mistake);
     if (!call_prepare(call))
         return STATUS_USAGE;
-    // Only for a person: a script may read standard error together with the changes.
+    // Only at a terminal, because a script may read standard error together with the changes.
     if (!is_agent && !options.group && !options.recursive && isatty(STDERR_FILENO) == 1)
         notify("changes below %s are not shown; add -r to see them", brief(options.path).text);
     if (!is_agent)

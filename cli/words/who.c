@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew who: the holders and the queue of a lock, or the members of a group.
+// curlew who: shows the holders and the queue of a lock, or the members of a group.
 #include "cli/words/who.h"
 
 #include <inttypes.h>
@@ -16,7 +16,8 @@ enum { WHO_MAX = 512, GATHERED_MAX = 10000 };
 static const char *const line_headings[] = {"who", "", "since", "token", "command", NULL};
 static const char *const lock_headings[] = {"lock", "who", "since", "token", "waiting", NULL};
 
-// What `curlew lock` writes in words: "etl-7 (pid 4711, maria)"; what others write as it is.
+// Formats a value written by `curlew lock` like "etl-7 (pid 4711, maria)". Returns other values
+// unchanged.
 static const char *name_holder(struct json_object *place, struct json_object *value,
                                char text[WHO_MAX])
 {
@@ -41,7 +42,7 @@ static struct json_object *read_value(struct json_object *place)
     return NULL;
 }
 
-// The member `others` is that of gather_holder.
+// gather_holder adds the JSON member `others`.
 static void add_holder(struct table *table, struct json_object *place, struct json_object *value)
 {
     int64_t others = json_number(place, "others");
@@ -64,10 +65,10 @@ static void add_token(struct table *table, struct json_object *place)
     if (token != 0)
         table_number(table, token);
     else
-        table_text(table, ""); // of a client that is no place
+        table_text(table, ""); // such as the znode of a ZooKeeper client
 }
 
-// The value of a member is shown as it is, even if it names a host.
+// A group member's value is shown unchanged, even if it is JSON with a `host`.
 static void add_places(struct table *table, struct json_object *places, const char *state)
 {
     for (size_t i = 0; i < json_length(places); i++) {
@@ -124,7 +125,8 @@ void who_report_holder(struct call *call, const char *path)
     json_object_put(list);
 }
 
-// A client may have taken the lock between the two requests, and the API lists its entry, too.
+// Returns whether the list has real group members. A client may have taken the lock between the two
+// requests, and the API lists its entry as a member too.
 static bool has_members(struct json_object *group)
 {
     struct json_object *members = json_member(group, "members");
@@ -143,7 +145,8 @@ static enum status tell_line(struct call *call, const char *path)
     enum status status = who_read(call, "/v1/locks", path, &lock);
     bool used =
         json_length(json_member(lock, "held")) + json_length(json_member(lock, "waiting")) > 0;
-    if (status == STATUS_DONE && !used && path[strspn(path, "/")] != '\0') // the root is no group
+    // The root cannot be a group.
+    if (status == STATUS_DONE && !used && path[strspn(path, "/")] != '\0')
         status = who_read(call, "/v1/groups", path, &group);
     bool is_group = has_members(group);
     if (status == STATUS_DONE && (used || is_group || call->common.json)) {
@@ -177,7 +180,7 @@ struct overview {
     struct json_object *locks; // by path: the oldest holder, with the number of `others`
 };
 
-// Prints and forgets the gathered locks, first those that clients wait for.
+// Prints and frees the gathered locks. Those with waiting clients come first.
 static void print_gathered(struct overview *overview)
 {
     for (int waited_for = 1; waited_for >= 0; waited_for--) {

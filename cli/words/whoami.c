@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// curlew whoami: as whom one is known, and what one may do.
+// curlew whoami: shows the current user and its permissions.
 #include <stdio.h>
 
 #include "cli/grants.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The table of words, in the order of the help.
+// The table of subcommands, in the order of the help.
 #include "cli/words/words.h"
 
 #include <string.h>

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The words of the command line. To add one: a function here and a row in the table of words.c.
+// The subcommands. To add one, declare its function here and add a row to the table in words.c.
 #pragma once
 
 #include "cli/call.h"
 
 struct json_object;
 
-extern const struct word words[]; // ended by one without a name
+extern const struct word words[]; // ends with a row whose name is NULL
 
-// NULL when there is none.
+// Returns the subcommand with this name, or NULL.
 const struct word *words_find(const char *name);
 
 enum status word_api(struct call *call);
