@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-// The frame of all screens: which one the address names, the bar, the keys, and what the worker tells.
+// The frame around all screens: routing, the top bar, keyboard shortcuts and the worker's messages.
 import {drawSilence, drawTide} from './around.js';
 import {ask, authorised, button, copy, count, facts, find, identity, input, login, make, onLogin, pathTitle, read} from './base.js';
 import {clearDrafts, receiveDrafts} from './draft.js';
 import {openSearch} from './search.js';
 
-const OTHERS_MS = 1000; // after the first screen
-const PRELOADED = ['cluster', 'edit', 'events', 'locks', 'sessions']; // so that they are there when the node is not
-const SILENT_MS = 10000; // a node that answers but has no contact with a majority
-const screens = ['cluster', 'compare', 'events', 'locks', 'sessions', 'share']; // beside the tree, a module for each
-// The content policy allows no icon made by the page, so the tab shows the cluster's colour in its title.
+const OTHERS_MS = 1000; // delay before preloading
+const PRELOADED = ['cluster', 'edit', 'events', 'locks', 'sessions']; // so that they work when the node is down
+const SILENT_MS = 10000; // for a node that answers but has no quorum
+const screens = ['cluster', 'compare', 'events', 'locks', 'sessions', 'share']; // one module each; the default is 'tree'
+// The content policy forbids generated icons, so the tab's title shows the cluster's colour.
 const DOTS = {red: '🔴', orange: '🟠', yellow: '🟡', green: '🟢', blue: '🔵', purple: '🟣', grey: '⚪'};
 
-let screen = null; // what its module's open() has answered
-let name = null; // of the screen
-let turn = 0; // counts them
+let screen = null; // returned by its module's open()
+let name = null;
+let turn = 0; // counts opened screens
 let state = null;
-let recent = []; // what has happened, for a screen that opens
-let refused = ''; // why that is not told
-let cluster = null; // as last heard
+let recent = []; // the latest events
+let refused = ''; // why events are unavailable
+let cluster = null; // the last known status
 let request = ''; // the screen's curl line
 let title = '';
 
-// ---- What each screen is given ----
+// ---- The screens' API -------------
 
 const isOff = (setting) => localStorage[setting] === 'off';
 const fixed = find('meta[name=console]')?.content === 'read-only';
@@ -32,13 +32,12 @@ const shell = {
 	locks: () => state?.locks ?? [],
 	readOnly: () => fixed || localStorage.changes === 'off',
 	watch: () => port?.postMessage({paths: screen?.paths?.() ?? {}, feed: screen?.feed ?? null, visible: !document.hidden}),
-	// A title that is a path is cut to its last three names.
 	setRequest(line, text) {
 		request = line;
 		title = text[0] === '/' ? pathTitle(text.slice(1).split('/').slice(-3).join('/') || '/') : text;
 		drawFrame();
 	},
-	// Before what cannot be undone. In a red cluster, a `grave` step needs the cluster's name typed.
+	// In a red cluster, the user must type the cluster's name to confirm a `grave` step.
 	confirm: (what, text, grave = false) => new Promise((answer) => {
 		const yes = button(what, '', () => dialog.close('yes'), '.act.end');
 		const name = grave && cluster?.colour === 'red' && cluster.name;
@@ -69,19 +68,19 @@ function openDialog(title, ...parts) {
 
 // ---- The worker ----
 
-// Chromium takes a worker's address only from a policy that the page's headers name.
+// Chromium accepts a worker's URL only from a Trusted Types policy that the page's headers name.
 function workerAddress() {
 	const address = new URL('worker.js', import.meta.url).href;
 	return self.trustedTypes?.createPolicy('worker', {createScriptURL: () => address}).createScriptURL('') ?? address;
 }
 
 let port = null;
-// Tabs that were opened before an upgrade of the node keep a worker of their own: it is named after its build.
+// The worker is named after the build, so tabs opened before an upgrade keep their own.
 async function startWorker() {
 	const reply = await fetch(import.meta.url, {method: 'HEAD'}).catch(() => null);
 	port = self.SharedWorker ? new SharedWorker(workerAddress(), reply?.headers.get('ETag') ?? '').port : new Worker(workerAddress());
 	port.onmessage = ({data}) => {
-		// Somebody has logged out: what he was shown goes, but for a text that he has not saved.
+		// The user has logged out: reload to clear the page, unless it has unsaved text.
 		if (data.left && self.dispatchEvent(new Event('beforeunload', {cancelable: true}))) return location.reload();
 		if (data.again) showUser(true).then(() => screen?.again?.());
 		if (data.event) screen?.onEvent?.(data.event);
@@ -90,7 +89,7 @@ async function startWorker() {
 		if (data.recent) screen?.onFeed?.(recent, refused);
 		state = data.state ?? state;
 		if (data.state) drawState();
-		if (data.state?.stranger && !find('.login')) read('v1/cluster').catch(() => {}); // which asks who comes
+		if (data.state?.stranger && !find('.login')) read('v1/cluster').catch(() => {}); // the 401 opens the login form
 	};
 	shell.watch();
 }
@@ -112,7 +111,7 @@ function drawState() {
 }
 
 document.addEventListener('visibilitychange', () => {
-	state = null; // it is told anew
+	state = null; // the worker sends it again
 	if (!document.hidden) screen?.onVisible?.();
 	shell.watch();
 });
@@ -120,7 +119,7 @@ self.addEventListener('pagehide', () => port?.postMessage(null));
 self.addEventListener('pageshow', shell.watch);
 setInterval(drawState, 1000);
 
-// ---- Which screen ----
+// ---- Routing ---------
 
 function decode(name) {
 	try {
@@ -130,7 +129,7 @@ function decode(name) {
 	}
 }
 
-// '#/config/a%20b' is the tree at /config/a b, with '?at=9' as it was behind that zxid; '#sessions/0x1f' is a session.
+// '#/config/a%20b' is the tree at /config/a b, with '?at=9' as of that zxid; '#sessions/0x1f' is a session.
 function placeOf(hash) {
 	const [, path, text] = hash.match(/^#([^?]*)\??(.*)/s);
 	const query = new URLSearchParams(text);
@@ -149,7 +148,7 @@ async function go() {
 	const own = ++turn;
 	const opened = await shell.attempt(async () => {
 		const {open} = await import(`./${wanted}.js`);
-		return own === turn && open(place, shell, query); // else the user has left while the module loaded
+		return own === turn && open(place, shell, query); // unless the user has left in the meantime
 	});
 	if (!opened && own === turn) name = null; // the next click tries again
 	if (!opened || own !== turn) return opened?.close?.();
@@ -162,10 +161,11 @@ async function go() {
 	if (location.href !== asked) go();
 }
 
-// The state of each entry in the browser's history is its number. So a step that the user takes back is undone by a step, and no entry is lost.
+// Each browser history entry has its number as its state. So a cancelled navigation is undone with history.go(), and no
+// entry is lost.
 let shown = history.state ?? 0; // the entry that the screen shows
 let entry = shown; // the one in the address bar
-let address = location.href; // of the screen
+let address = location.href; // the screen's URL
 let asking = false;
 
 async function onAddress() {
@@ -181,7 +181,7 @@ async function onAddress() {
 	drawKeys();
 }
 
-// Not hashchange: two steps in a row report the second address twice. And two entries can have the same address.
+// Not hashchange: it reports the second of two quick steps twice, and two entries can have the same URL.
 self.addEventListener('popstate', onAddress);
 
 // ---- Keys ----
@@ -189,15 +189,15 @@ self.addEventListener('popstate', onAddress);
 const NO_KEYS = {};
 const keysNow = () => screen?.busy?.() ? null : screen?.keys ?? NO_KEYS; // none while the user edits
 const SECOND_LETTER_MS = 400;
-const MOVES = 'jkhl'; // They change no data, so they do not wait for a second letter.
+const MOVES = 'jkhl'; // these change no data, so they do not wait for a second letter
 
 const ALL_KEYS = [['/', 'search, or just type'], ['j k', 'move'], ['h l', 'fold, unfold'], ['↵', 'open'], ['f', 'filter'],
 	['e', 'edit'], ['n', 'new child'], ['c', 'copy as curl'], ['y', 'copy the path'], ['p', 'pause'], ['ctrl-s', 'save'], ['esc', 'cancel, close'], ['?', 'all keys']];
 
 // One letter is a shortcut; two in a row begin a search.
 function listenToKeys(search) {
-	let typed = ''; // letters that may begin a name
-	let waiting = null; // the shortcut of the only one
+	let typed = ''; // letters that may begin a search
+	let waiting = null; // the first letter's pending shortcut
 	let timer = 0;
 
 	function settle() {
@@ -258,7 +258,7 @@ function showKeys() {
 		make('p.choice', setting('Keys and typing work outside fields', 'letters'), !fixed && setting('Offer changes', 'changes')));
 }
 
-// The worker, which other tabs may keep, has streams that began with his token.
+// Other tabs may keep the worker alive, and its streams still use the old token.
 async function logOut() {
 	await ask('DELETE', 'v1/login');
 	clearDrafts();
@@ -266,7 +266,6 @@ async function logOut() {
 	location.reload();
 }
 
-// What one may do here, and the way out.
 async function showGrants() {
 	const {user, grants} = await identity(true);
 	const way = user === 'anonymous' ? button('Log in', '', () => { dialog.close(); login(); }, '.act') : button('Log out', '', () => shell.attempt(logOut), '.act');

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// What happens around a screen: the line below the bar with ten minutes of changes, and the tree's right column.
+// The parts around a screen: the status line with ten minutes of changes, and the tree's right column.
 import {button, clock, count, drawing, encodePath, gigabytes, linkTo, linkToTime, make, now, pathText, read, redraw, resource, since, span, timeOf} from './base.js';
 import {goOnAt} from './draft.js';
 
-const LEAST_MS = 60000; // on the axis of a curve
-const PAST_ENTRIES = 200; // changes that are read for the past of a lock
-const WIDTH = 1200; // of a curve's box
+const LEAST_MS = 60000; // the shortest time axis
+const PAST_ENTRIES = 200; // changes read for a lock's history
+const WIDTH = 1200; // of a curve's viewBox
 
 // ---- Curves ----
 
-// [[time, changes a second]], smoothed over a few looks.
+// Returns [[time, changes per second]], smoothed over a few samples.
 export function ratesOf(points) {
 	return points.slice(1).map((point, i) => {
 		const from = points[Math.max(0, i - 3)];
@@ -17,18 +17,18 @@ export function ratesOf(points) {
 	});
 }
 
-// Curves begin where the first tab was opened, so that the axis is no longer than what is known.
+// Curves begin when the first tab was opened, so that the axis is no longer than the data.
 let begun = Date.now();
 export const spanOf = () => Math.max(LEAST_MS, Date.now() - begun);
 const placeOf = (time) => 1 - (Date.now() - time) / spanOf();
 
-// A line through [time, value]; what is not known is left out.
+// Returns an SVG path through [time, value] points, with gaps at null values.
 export function line(values, top, height) {
 	const pen = (i) => (values[i - 1]?.[1] ?? null) === null ? 'M' : 'L';
 	return values.map(([time, value], i) => value === null ? '' : `${pen(i)}${(WIDTH * placeOf(time)).toFixed(1)},${(height - 2 - (height - 6) * value / top).toFixed(1)}`).join('');
 }
 
-// A round number that nothing on the curve exceeds.
+// Returns a round maximum for the axis.
 export function scaleOf(values, least) {
 	const most = Math.max(least, ...values.map(([, value]) => value ?? 0));
 	const step = 10 ** Math.floor(Math.log10(most));
@@ -39,11 +39,10 @@ export const lastOf = (values) => values.at(-1)?.[1] ?? null;
 export const rateText = (rate) => rate === null ? '–' : rate.toLocaleString('en', {maximumFractionDigits: rate < 10 ? 1 : 0});
 export const timeText = (ms) => `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
 
-// ---- The line below the bar ----
+// ---- The status line -----------
 
 const named = (members) => members.map((member) => `n${member.id}`).join(', ').replace(/, ([^,]*)$/, ' and $1');
 
-// The cluster's health in one sentence.
 export function healthOf({members, leader, tolerates, voters}) {
 	const [well, ill] = [true, false].map((ready) => members.filter((member) => member.ready === ready));
 	const full = members.filter((member) => member.disk_full && member.ready);
@@ -62,7 +61,7 @@ function agreement({members, leader, voters}) {
 		leader === null ? [', ', make('b', 'nobody'), ' leads'] : voters > 1 && [', ', make('b', `n${leader}`), ' leads']);
 }
 
-// What stands at a time of the axis; at its end words stand before their time.
+// Places text on the time axis. Near the right end, it is to the left of its time.
 export const at = (tag, time, text) => make(placeOf(time) > 0.8 ? `${tag}.late` : tag, {style: {left: `${100 * placeOf(time)}%`}}, text);
 
 function water(state) {
@@ -86,14 +85,14 @@ export function drawTide(tide, state) {
 		write !== undefined && make('span', '99 % within ', make('b', timeText(write)))));
 }
 
-// Instead of it, when nothing is heard, of a leader at least: who else could be asked.
+// Replaces the status line when the node is silent or has no leader, and links to the other nodes.
 export function drawSilence(tide, state) {
 	const {cluster, heard, asked, failed} = state;
 	const others = (cluster?.members ?? []).filter((member) => member.id !== cluster.node && member.client?.startsWith('http'));
 	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a', {href: `${member.client}/console/${location.hash}`,
 		onclick: (event) => goOnAt(event.target.href) && event.preventDefault()}, `n${member.id}`)]);
 	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has known no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
-	// The links stay, because one that is replaced between press and release gets no click.
+	// Keep the links: one that is replaced between press and release gets no click.
 	if (tide.querySelector('.mid a')?.href === links[1]?.href && tide.querySelector('.mid')) return tide.querySelector('.mid span').replaceWith(waited);
 	tide.replaceChildren(
 		make('p', make('span.ill', make('b', heard ? `Last heard ${clock(heard)}` : 'Not heard yet'))),
@@ -102,19 +101,20 @@ export function drawSilence(tide, state) {
 
 // ---- Sessions and locks ----
 
-// `ends` says what happens without that.
+// `ends` says what happens at the timeout.
 export const keptBy = ({bound, node, timeout_ms: timeout}, ends) => ['Kept by', bound ? `its connection to n${node}; ${ends} ${span(timeout)} after that is lost` : `its renewals; ${ends} ${span(timeout)} after the last one`];
 
-// `curlew lock` shows {"host","pid","user","command"}; others a word of their own. What is no text would be attributes to make().
+// The value is {"host","pid","user","command"} from `curlew lock`, or any text. Return no objects, because make() would
+// take them for attributes.
 export function holderOf(place) {
 	try {
 		const {host, pid, user, command} = JSON.parse(place.value);
 		if (host && typeof host === 'string') return {name: host, pid, where: [host, pid && `process ${pid}`, user && `user ${user}`].filter(Boolean).join(', '), command: command && String(command)};
-	} catch {} // it is a word
+	} catch {} // not JSON
 	return {name: place.value || 'somebody'};
 }
 
-// The names of a lock's entries. Two on one host are told apart by their processes.
+// Returns the names of a lock's entries. If two are equal, it adds the pids.
 export function holdersOf(places) {
 	const holders = places.map(holderOf);
 	const alike = new Set(holders.map(({name}) => name)).size < holders.length;
@@ -132,8 +132,8 @@ export function locksOf(places) {
 	return [...locks.values()].sort((one, other) => other.waits - one.waits || other.held[0].ctime - one.held[0].ctime);
 }
 
-// The earlier holders of a lock, from the history of its entries: {turns: [{begin, length}], newest first; usual: their median length}.
-// The history does not say who held a lock with several holders, so such a lock has no turns. Nor has one whose holder is older than the history.
+// Returns a lock's earlier holds from the history: {turns: [{begin, length}], newest first; usual: their median
+// length}. `turns` is empty if the lock has several holders, or its holder is older than the history.
 export async function turnsOf({path, held, waits}) {
 	const {changes} = await read(`${resource('history', path)}?limit=${PAST_ENTRIES}`).catch(() => ({changes: []}));
 	const entries = changes.filter((change) => change.event !== 'changed' && /^\/[^/]*\d{10}$/.test(change.path.slice(path.length))).reverse();
@@ -168,7 +168,7 @@ function eventLine(event) {
 		make('a', {href: linkTo(event.path), title: event.path}, make('bdi', {dir: 'ltr'}, pathText(event.path.slice(1).replace(/[^/]*__lock__\d+$/, '…') || '/'))));
 }
 
-// A member that this node does not hear has no round trip, and its other figures are those of its last report.
+// An unreachable member has no round trip time, and its other figures are from its last report.
 export const figuresOf = (member, {node}) => ({rtt: member.rtt_ms, free: member.id === node || member.rtt_ms !== null ? member.disk_free_bytes : null});
 
 function nodeLine(member, cluster) {
@@ -185,7 +185,7 @@ export function openAround() {
 	const pauseButton = button('Pause ', 'p', () => pause());
 	let paused = false;
 	let recent = [];
-	let why = ''; // nothing is told
+	let why = ''; // why events are unavailable
 
 	function onFeed(news, refused) {
 		recent = news;

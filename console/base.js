@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// What all screens share: elements, requests, words.
+// Helpers for all screens: elements, requests and formatting.
 
-// ---- Elements: text goes in as text, so that no value can become markup ----
+// ---- Elements: text is inserted as text, so no value can become markup -----
 
 export const find = (selector) => document.querySelector(selector);
 
@@ -25,7 +25,7 @@ function give(element, name, value) {
 	else if (value !== false && value != null) element.setAttribute(name, value === true ? '' : value);
 }
 
-// The hint for a key. A screen reader would take it for the end of the control's name.
+// Hidden from screen readers, which would read it as part of the control's name.
 export const hint = (key) => make('kbd', {'aria-hidden': true}, key);
 const shortcut = (key) => key.replace('ctrl-', 'Control+').replace('esc', 'Escape') || null;
 // The second click of a double click is ignored, because another button may be there by then.
@@ -34,15 +34,15 @@ export const input = (label, more) => make('input', {type: 'text', 'aria-label':
 
 export const facts = (pairs) => make('dl.facts', pairs.filter(Boolean).map(([name, text]) => [make('dt', name), make('dd', text)]));
 
-// A head in a list of its own is that of numbers.
+// A heading wrapped in an array marks a numeric column.
 export const table = (kind, heads, body) => make(`table.list${kind}`, make('thead', make('tr', heads.map((head) => make(Array.isArray(head) ? 'th.num' : 'th', head)))), body);
 
-// Draws anew what is in an element. Who was at a control there stays at it, also when others stand before it now: a key that he
-// presses then must not do what another one does.
+// Replaces an element's content. The focus stays on the same control even if it moves, so that a key press cannot hit
+// another one.
 export function redraw(element, ...parts) {
 	const drawn = element.cloneNode();
 	drawn.append(...parts.flat(Infinity).filter(Boolean));
-	if (element.isEqualNode(drawn)) return; // what is replaced between press and release gets no click
+	if (element.isEqualNode(drawn)) return; // an element replaced during a click loses the click
 	const wordsOf = (control) => control.href ?? control.getAttribute('aria-label') ?? (control.closest('tr') ?? control.closest('button'))?.textContent;
 	const words = wordsOf(document.activeElement);
 	const alike = () => [...element.querySelectorAll('a, button, [tabindex]')].filter((control) => wordsOf(control) === words);
@@ -60,7 +60,7 @@ export function drawing(height, label, d) {
 	return svg;
 }
 
-// Told to who cannot see it, at most a sentence in five seconds.
+// Announces to screen readers, at most once in five seconds.
 let said = 0;
 export function say(sentence) {
 	if (Date.now() - said < 5000) return;
@@ -68,7 +68,7 @@ export function say(sentence) {
 	find('#said').textContent = sentence;
 }
 
-// Shows a short confirmation where the user looks: below the control, if one was used.
+// Shows a short confirmation, below the focused button if there is one.
 export function confirmBriefly(sentence) {
 	const box = document.activeElement?.closest('button')?.getBoundingClientRect();
 	const note = make('p.brief', {role: 'status'}, box && {style: {left: `${box.left + box.width / 2}px`, top: `${Math.min(box.bottom + 4, innerHeight - 64)}px`}}, sentence);
@@ -99,14 +99,14 @@ export const linkTo = (path) => '#' + encodePath(path);
 export const linkToTime = (time) => `#/?time=${new Date(time).toISOString().slice(0, 19)}Z`;
 // Each name is isolated, or a path with Arabic or Hebrew names would show its leaf first.
 export const pathText = (path) => path.split('/').flatMap((name, i) => [i > 0 && '/', name && make('bdi', name)]).filter(Boolean);
-// The same for a title, which has no elements.
+// The same for a title, which cannot contain elements.
 export const pathTitle = (path) => path.replace(/[^/]*[\u0590-\u08ff][^/]*/g, '\u2068$&\u2069');
 export const resource = (kind, path) => `v1/${kind}${path === '/' ? '' : encodePath(path)}`;
 export const znode = (path) => resource('znodes', path);
 
 // ---- Requests ----
 
-// Where the node is, also behind a proxy that serves it under a prefix.
+// The node's base URL, which may include a proxy's prefix.
 const root = new URL('..', import.meta.url);
 const urlOf = (target) => new URL(target, root).href;
 const quote = (text) => `'${text.replace(/'/g, "'\\''")}'`;
@@ -119,14 +119,14 @@ export class Problem extends Error {
 	}
 }
 
-let ahead = 0; // of this machine's clock, in milliseconds
+let ahead = 0; // ms by which this machine's clock is ahead of the node's
 export const now = () => Date.now() - ahead;
 
 async function readProblem(reply) {
 	return new Problem(reply.status, await reply.json().catch(() => ({detail: `The answer was ${reply.status}.`})));
 }
 
-// A node that asks who comes is told once for all that wait, above what was typed; then everything goes on.
+// Shows one login form for all requests that got 401. They continue after the login.
 let asked = null;
 export const login = () => asked ??= new Promise((done) => {
 	const token = input('Token', {type: 'password', placeholder: 'clw_…; on the machine of the node `curlewd token` prints one'});
@@ -140,12 +140,12 @@ export const login = () => asked ??= new Promise((done) => {
 		done();
 		loggedIn();
 	}}, make('b', 'Log in'), note, token, button('Continue')));
-	// Keep the focus in an editor, or the user's text goes into the token field and Enter sends it. No
-	// test; to check by hand, delete the cookie while you type.
+	// Keep the focus in an editor, or the user's text goes into the token field and Enter sends it. Not tested; to
+	// check by hand, delete the cookie while you type.
 	if (!document.activeElement?.matches('textarea:read-write')) token.focus();
 });
 
-// A node that works begins its reply within WAIT_S, so a later one hangs. An upload gets more time.
+// A healthy node begins its reply within WAIT_S. An upload gets more time.
 const WAIT_S = 5;
 const REPLY_MS = 8000;
 const SLOW_BYTES_A_MS = 20;
@@ -155,7 +155,7 @@ function silence() {
 	throw new Problem(0, {});
 }
 
-// Answers {data, etag, zxid}, or throws a Problem; status 0 is no answer at all.
+// Returns {data, etag, zxid}, or throws a Problem. Status 0 means no reply.
 /** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options */
 export async function ask(method, target, {headers, body} = {}) {
 	const late = new AbortController();
@@ -178,7 +178,7 @@ let known = null; // its promise
 let loggedIn = () => {};
 export const onLogin = (act) => { loggedIn = act; };
 
-// Returns {user, grants, access}. It is read once, or `again`; a node that does not answer is asked until it does.
+// Returns {user, grants, access}, cached unless `again` is set. Retries until the node answers.
 export function identity(again = false) {
 	const look = () => read('v1/whoami').then((reply) => reply.user === 'anonymous' && !rootsOf(reply).length ? login().then(look) : user = reply,
 		() => new Promise((done) => setTimeout(done, 2000)).then(look));
@@ -186,13 +186,12 @@ export function identity(again = false) {
 	return known ??= look();
 }
 
-// A `curl` line with the header that this user needs.
 export const authorised = (line) => user?.user && user.user !== 'anonymous' ? line.replace(/^curl/, 'curl -H "Authorization: Bearer $$CURLEW_TOKEN"') : line;
 
 // The longest grant that covers a path decides.
 export const levelAt = (grants, path) => grants[Object.keys(grants).filter((top) => isWithin(path, top)).sort().at(-1)] ?? 'none';
 
-// The paths that a user may read, but cannot reach from their parents.
+// Returns the paths that a user may read, but cannot reach from their parents.
 export const rootsOf = ({grants}) => Object.keys(grants).filter((path) => grants[path] !== 'none' && (path === '/' || levelAt(grants, parentOf(path)) === 'none')).sort();
 
 // ---- Changes and lists ----
@@ -200,7 +199,7 @@ export const rootsOf = ({grants}) => Object.keys(grants).filter((path) => grants
 const passes = new Set(['silent', 'starting', 'draining', 'no-leader', 'overloaded', 'behind', 'outcome-unknown']);
 const PATIENCE_MS = 60000;
 
-// A change is asked for again with the same key until its outcome is known, and happens once.
+// Retries a write with the same key until its outcome is known, so it is applied only once.
 /** @param {string} method @param {string} target @param {{headers?: object, body?: string}} options @param {(problem: Problem) => void} waits */
 export async function change(method, target, {headers, body} = {}, waits = () => {}) {
 	const begun = Date.now();
@@ -216,7 +215,7 @@ export async function change(method, target, {headers, body} = {}, waits = () =>
 	}
 }
 
-// What all pages of a list have under a name, from a cursor on.
+// Concatenates the array `name` of all pages, starting at `cursor`.
 export async function readAll(target, name, cursor) {
 	let all = [];
 	do {
@@ -227,7 +226,7 @@ export async function readAll(target, name, cursor) {
 	return all;
 }
 
-// What a session is called, if that is known already; else `later` is called when it may be.
+// Returns a session's name if it is cached. Otherwise fetches the names and calls `later`.
 const owners = new Map();
 let asking = null;
 export function ownerOf(id, later) {
@@ -240,7 +239,7 @@ export function ownerOf(id, later) {
 	return owners.get(id);
 }
 
-// ---- Words ----
+// ---- Formatting ----
 
 export const count = new Intl.NumberFormat('en').format;
 export const plural = (number, word) => `${count(number)} ${word}${number === 1 ? '' : 's'}`;
@@ -256,7 +255,7 @@ export function span(ms) {
 export const since = (time) => span(now() - time);
 export const clock = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'}).format;
 export const lately = (time) => now() - time < 43200000 ? clock(time) : new Date(time).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'short'});
-// Logs are in UTC, so the title of a time says that too.
+// Logs are in UTC, so a time's tooltip shows UTC.
 export const utc = (time) => `${new Date(time).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 export const timeOf = (time, text = lately(time)) => make('time', {title: utc(time)}, text);
 export const gigabytes = (bytes) => `${(bytes / 1e9).toFixed(bytes < 1e10 ? 1 : 0)} GB`;

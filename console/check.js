@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the first mistake in JSON or YAML.
+// Finds the first syntax error in JSON or YAML.
 import {isJson} from './text.js';
 
 const QUOTE = 'a quote is not closed, or has a wrong escape';
@@ -52,7 +52,7 @@ function checkYaml(source) {
 	const colon = () => take(/[ \t]*:(?=\s)/y);
 	const lead = () => text.slice(text.lastIndexOf('\n', at - 1) + 1, at);
 
-	// -1 at the end of a document.
+	// Returns the next token's column, or -1 at the end of a document.
 	function column() {
 		gap();
 		if (/^ *\t\s*$/.test(lead())) fail('indent with spaces, not with tabs', at);
@@ -130,14 +130,14 @@ function checkYaml(source) {
 export function check(kind, text) {
 	try {
 		if (kind) (kind === 'JSON' ? checkJson : checkYaml)(text);
-	} catch ({why, at}) { // no `why`: too deep
+	} catch ({why, at}) { // no `why`: a stack overflow
 		return why && {why, at, line: text.slice(0, at).split('\n').length};
 	}
 }
 
 export const kindByName = (name) => /\.json$/i.test(name) ? 'JSON' : /\.ya?ml$/i.test(name) ? 'YAML' : '';
 
-// Logs can have a colon or an object in each line.
+// Guesses the format. Logs can have a colon or an object in each line, too.
 export function kindByLook(name, text) {
 	if (/\.(log|txt|md|properties|jsonl)$/i.test(name)) return '';
 	if (/^\s*\{\s*"/.test(text) ? !/^\{.*\}\s*\n\S/.test(text) : isJson(text)) return 'JSON';

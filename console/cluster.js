@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The nodes: how they are in a sentence, a line for each, up to ten minutes as curves.
+// The cluster screen: its health, a row for each node, and curves of up to ten minutes.
 import {at, figuresOf, healthOf, lastOf, line, ratesOf, rateText, scaleOf, spanOf, timeText} from './around.js';
 import {button, change, clock, count, curl, drawing, gigabytes, make, plural, redraw, table} from './base.js';
 
-const HEIGHT = 40; // of a curve's box
+const HEIGHT = 40; // of a curve's viewBox
 
 const roles = {leader: 'leads', follower: 'votes', spare: 'spare'};
 
@@ -19,7 +19,7 @@ function row(member, cluster) {
 		make('td', member.version ?? '–'));
 }
 
-// ---- Ten minutes ----
+// ---- Curves ---------
 
 function curve(label, values, least, unit) {
 	const top = scaleOf(values, least);
@@ -28,7 +28,7 @@ function curve(label, values, least, unit) {
 		drawing(HEIGHT, label.map((part) => part.textContent ?? part).join(''), shape)];
 }
 
-// Of marks that stand closer than their words are long only the last is written out.
+// Of marks that are less than a minute apart, only the last has a label.
 const marksOf = (marks) => marks.map(({time, text}, i) => at('span', time, marks[i + 1]?.time - time < 60000 ? '' : text));
 const axis = () => [5, 4, 3, 2, 1, 0].map((part) => Date.now() - part * spanOf() / 5).map((time) => at('span', time, clock(time)));
 

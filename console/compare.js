@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares a subtree ("here") with another path, another cluster or a file ("there"), and takes lines from there.
+// Compares a subtree ("here") with another path, cluster or file ("there"), and copies lines from there.
 import {button, change, confirmBriefly, count, curl, encodePath, find, input, levelAt, linkTo, make, pathText, plural, read, znode} from './base.js';
 import {drawAsk, fail, lookUp, readFile, readPath, ZNODES_MAX} from './share.js';
 import {colour, differences, hasNameTwice, isJson, linesOf} from './text.js';
 
 const SHOWN = 100; // znodes
 const ROWS_MAX = 2000;
-const LINES_MAX = 100000; // of two values
-const WIDTH = 400; // characters of a line
+const LINES_MAX = 100000; // in both values together
+const WIDTH = 400; // characters per line
 
 // Each token includes the white space before it.
 const tokensOf = (text) => text.trimEnd().match(/\s*("(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+)/g) ?? [];
@@ -44,7 +44,7 @@ function mergeText(text, {a, b, rows}, taken) {
 	return lines.filter(({line}) => line !== undefined).flatMap(({line, end}) => [line, end]).slice(0, -1).join('');
 }
 
-// Gives a line the white space of a model. If their lengths differ, only up to the value.
+// Gives a line the white space of `model`; only up to the value, if their token counts differ.
 function spaceLike(model, tokens) {
 	const end = tokens.length === model.length ? tokens.length : Math.min(3, model.length);
 	return tokens.map((token, k) => k < end ? model[k].match(/\s*/)[0] + token.trim() : token);
@@ -91,13 +91,12 @@ function remarkOn({kind, here, there}, diff) {
 	return diff?.rows.every((row) => !row.differs) && 'only the layout differs';
 }
 
-// Only the value is copied.
 function warningOn({here, there}) {
 	const lost = [there.acl && !here?.acl && 'access list', there.ttl_ms && !here && 'TTL'].filter(Boolean);
 	return lost.length > 0 && make('span', `will be copied without its ${lost.join(' and ')}`);
 }
 
-// Returns a function that makes the button for a row. The row null is the whole value.
+// Returns a function that makes a row's button. Row null means the whole value.
 function takerOf({path, here, there}, diff, stage, shell) {
 	const op = here ? {op: 'set', path, mzxid: here.mzxid} : {op: 'create', path, parents: true};
 	const buttons = new Map();
@@ -131,7 +130,7 @@ function drawLine(kind, line, i, other = '') {
 	return make(`span${kind}`, make('i.soft', i + 1), at > 0 && '…', colour(line.slice(at, at + WIDTH)), line[at + WIDTH] && '…');
 }
 
-// Returns the changed rows and their neighbours.
+// Draws the changed rows and their neighbours.
 function drawRows({here, there}, {a, b, rows}, take, room) {
 	const isShown = (k) => [k - 1, k, k + 1].some((near) => rows[near]?.differs);
 	const shown = [...rows.keys()].filter(isShown);
@@ -180,7 +179,7 @@ function summaryOf(pairs, sides) {
 
 const drawTitle = (label, {top, name, nodes}) => make('b', label, pathText(top), ` in ${name}`, !nodes.size && ' (no such znode)');
 
-// Each comparison has a view, with what the user has taken. A closed view changes nothing on the page.
+// A view holds one comparison and its staged changes. A closed view does not touch the page.
 function newView(shell, note) {
 	const staged = new Map(); // path -> its operation
 	const over = new AbortController();
@@ -209,7 +208,7 @@ async function drawComparison(view, shell, path, readThere, swap) {
 	return summaryOf(pairs, [here, there]) + (listed[SHOWN] ? ` The first ${SHOWN} are shown.` : '');
 }
 
-// Returns the start of the next summary, or nothing if the view stays.
+// Returns a prefix for the next summary, or nothing if the view stays.
 async function save({staged, saveButton, result, tell, signal}, shell) {
 	const ops = [...staged.keys()].sort().map((path) => staged.get(path)); // parents first
 	result.inert = saveButton.disabled = true;
@@ -237,7 +236,7 @@ function parseCluster(text) {
 	return {base, top: path && trim(decodeURIComponent(path))};
 }
 
-// Offers the last clusters, and paths that differ in one of the last three names.
+// Suggests recent clusters, and paths that differ in one of the last three names.
 async function offer(element, path) {
 	const add = (other) => element.append(make('a.go-on.mono', {href: addressOf(path, other)}, pathText(other)));
 	const names = path.split('/');
@@ -311,7 +310,7 @@ export function open(firstPlace, shell, firstQuery) {
 		show(() => side);
 	});
 
-	// The same text reads both sides again, and adds no step for Back.
+	// Submitting the same text rereads both sides, and adds no history entry.
 	const submit = (text) => shell.attempt(async () => {
 		if (text !== other) location.hash = addressOf(path, text);
 		else if (text && await view.mayLeave()) await startComparison(path, other, reset(), show);

@@ -6,7 +6,7 @@ export const editor = {draft: null}; // returns the draft of the open editor
 let received = null;
 let cleared = false;
 
-// Any page can send a draft.
+// Any page can send a draft, so validate it.
 function parse(json) {
 	try {
 		const draft = JSON.parse(json);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Changes a value or creates a znode.
+// The editor: changes a value or creates a znode.
 import {ask, below, button, change, clock, confirmBriefly, copy, curl, find, input, linkTo, make, nameOf, parentOf, pathText, plural, znode} from './base.js';
 import {check, kindByLook, kindByName} from './check.js';
 import {editor, keepDraft} from './draft.js';
@@ -8,7 +8,7 @@ import {apply, changesOf, drawPieces, indexIn, isJson, merge, onlySpace, packerO
 const ROW = 20; // pixels, as in style.css
 const LONG = 20000; // characters
 
-// Browsers are slow with a long text in a field, so the field holds only the part between `head` and `tail`.
+// Browsers are slow with long text in a field, so it holds only the part between `head` and `tail`.
 function makeSheet() {
 	const field = make('textarea.field', {'aria-label': 'Value', spellcheck: 'false', wrap: 'off', onscroll: draw});
 	const numbers = make('div.numbers', {'aria-hidden': true});
@@ -66,7 +66,7 @@ export function openEdit(article, shell, what, done) {
 	const parent = parentOf(what.path);
 	const over = new AbortController();
 	let before = what.node?.data ?? '';
-	let pack = !what.formatted && before.length > 60 && packerOf(before); // for JSON in one line
+	let pack = !what.formatted && before.length > 60 && packerOf(before); // for single-line JSON
 	let trusted = !what.from;
 	let unsure = what.unsure; // it may have been saved
 	let saving = false;
@@ -140,7 +140,7 @@ export function openEdit(article, shell, what, done) {
 		drawWaiting();
 	}
 
-	// Text that is typed during a save would be lost with the field.
+	// Locks the fields during a save, because text typed then would be lost.
 	function hold(now) {
 		saving = field.readOnly = now;
 		if (create) nameField.readOnly = now;
@@ -166,7 +166,7 @@ export function openEdit(article, shell, what, done) {
 		}
 	}
 
-	// The question has neither the focus nor a key, so typing cannot answer it.
+	// The question gets neither the focus nor a shortcut, so typing cannot answer it.
 	function checkAndStore(body, match, visible) {
 		const type = kind();
 		const mistake = !saving && (before ? !check(type, before) : kindByName(path())) && check(type, visible);
@@ -191,7 +191,7 @@ export function openEdit(article, shell, what, done) {
 	async function refuse(problem) {
 		unsure ||= problem.outcome === 'unknown';
 		const reply = (unsure || !create) && [404, 409, 412].includes(problem.status) && await current();
-		if (holds(reply, text())) return finish(path()); // its reply was lost
+		if (holds(reply, text())) return finish(path()); // an earlier attempt succeeded
 		if (!create && reply.data) return drawClash(reply);
 		if (!create && reply.status === 404) return drawDeleted();
 		if (!field.isConnected) drawEditor();
@@ -220,7 +220,7 @@ export function openEdit(article, shell, what, done) {
 		note.textContent = `You began with version ${version}.`;
 		article.replaceChildren(title(), note, make('section.clash', {'aria-label': 'Not saved', tabindex: -1}, make('p', make('b', `Not saved: ${why}`), more),
 			make('div.choices', choices, choice('', 'Go on writing', '', 'Saves nothing, keeps your text.', drawEditor))), question, below);
-		find('.clash').focus(); // on a button, the next typed space would choose it
+		find('.clash').focus(); // not a button, which a typed space would press
 	}
 
 	const drawDeleted = () => drawRefusal('the znode was deleted', ' while you were writing.', [choice('.main', 'Make it again', '', 'Creates it with your text.', () => store(text(), null))]);
@@ -255,7 +255,7 @@ export function openEdit(article, shell, what, done) {
 	function onKey(event) {
 		const saves = event.key === 's' && (event.ctrlKey || event.metaKey);
 		if ((!saves && event.key !== 'Escape') || find('dialog') || !event.target.matches('body, article, article *')) return;
-		event.preventDefault(); // or the same Esc closes the question
+		event.preventDefault(); // or this Esc also closes the dialog
 		if (!saves) leave();
 		else if (!event.repeat) article.querySelector('.main')?.click();
 	}
@@ -281,7 +281,7 @@ export function openEdit(article, shell, what, done) {
 	}, over);
 	drawEditor();
 	const found = indexIn(whole(), what.select);
-	// The cursor goes to the end of a short line: the user has searched for a name, and wants to change its value.
+	// Put the cursor at the end of a short line: the user searched for a name to change its value.
 	if (found >= 0 || whole().length > 500) jump(found < 0 ? 0 : found + (whole().slice(found).match(/^.{0,200}?(?=,?(\n|$))/)?.[0].length ?? 0));
 	if (resumed) resume();
 	return {onChange, mayLeave: async () => await mayLeave() && (finish(), true)};

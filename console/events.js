@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What changes, as it happens, below a path and of the kinds that one wants to see.
+// The events screen: live changes below a path, filtered by kind.
 import {signs} from './around.js';
 import {button, clock, count, facts, identity, input, isWithin, linkTo, make, pathText, plural, rootsOf, span, timeOf} from './base.js';
 import {whatChanged} from './history.js';
@@ -23,8 +23,8 @@ export async function open(place, shell) {
 	const roots = rootsOf(await identity());
 	let feed = roots.length ? roots : ['/'];
 	let recent = [];
-	let why = ''; // nothing is told
-	let held = null; // what was shown when it was paused
+	let why = ''; // why events are unavailable
+	let held = null; // the events shown while paused
 
 	const idOf = ({zxid, path}) => `${zxid}${path}`;
 	const load = () => (held ?? recent).filter(({event, path}) => (!path || feed.some((top) => isWithin(path, top))) && boxes.every((box) => box.checked || box.value !== event));

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// The past of a znode: who changed what, an old version beside the current one, and the way back.
+// A znode's history: its changes, an old version beside the current one, undo and restore.
 import {ask, button, change, lately, linkTo, make, pathText, plural, read, resource, timeOf, znode} from './base.js';
 import {apply, differences, drawDifference, isJson, linesOf, merge, packerOf} from './text.js';
 
 const SHOWN = 20; // changes
-const TOLD_MAX = 40000; // characters of two values; longer ones are not compared in a list
+const TOLD_MAX = 40000; // characters in both values; longer ones are not compared in a list
 const PIECE_MAX = 200; // characters of an old or new part in a list
 const NAMED = 10; // paths
 
-// ---- What a change did ----
+// ---- Describing a change ----
 
 // Splits `"limit": 200,` and `limit: 200` into name and value. Other lines have no name.
 function partsOf(lines) {
@@ -34,20 +34,20 @@ const tell = ({name, was, is}, i) => [i > 0 && ', ', name && make('span.soft', `
 const tellFirst = (pieces) => [...pieces.slice(0, 3).map(tell), ...pieces.length > 3 ? [make('span.soft', ` and ${pieces.length - 3} more`)] : []];
 const isText = (...values) => values.every((value) => value && value.encoding !== 'base64');
 
-// The differences of a change in a summary, for one line. None if its values are not known.
+// Describes a summary's change in one line. Empty if its values are unknown.
 export const describe = ({before, after}) => isText(before, after) ? tellFirst(changesIn(before.data, after.data)) : [];
 
 const valuesAround = ({path, zxid}) => Promise.all([zxid - 1, zxid].map((at) => read(`${znode(path)}?at=${at}`)));
 
-// The same of any change, in lines, where old values are kept.
+// Describes any change in several lines. Needs the old values.
 export async function whatChanged(event) {
 	const [was, is] = await valuesAround(event);
 	return isText(was, is) ? changesIn(was.data, is.data).map((piece) => make('p.mono', tell(piece, 0))) : [];
 }
 
-// ---- The way back ----
+// ---- Undo and restore ----
 
-// Makes everything at and below a path what it was after a zxid. If that changes while the question is open, it asks again.
+// Restores a subtree to its state at `zxid`. Asks again if the data changes while the dialog is open.
 const restore = (path, zxid, shell, done) => shell.attempt(async () => {
 	const target = `${resource('history', path)}?at=${zxid}&inexact`;
 	for (let again = false; ; again = true) {
@@ -61,7 +61,7 @@ const restore = (path, zxid, shell, done) => shell.attempt(async () => {
 	}
 });
 
-// Undoes one change of a summary. Later changes of other lines stay, if its values are known.
+// Undoes one change of a summary. If its values are known, later changes to other lines stay.
 export function undo(item, shell, done) {
 	const {path, zxid} = item;
 	return shell.attempt(async () => {
@@ -82,10 +82,11 @@ export function undo(item, shell, done) {
 
 // ---- The section of a znode ----
 
-let format = null; // of the cluster: from 19 on, every znode has old values
+let format = null; // resolves to true from format 19 on, where every znode has old values
 const hasOldValues = () => format ??= read('v1/cluster/format').then((upgrade) => upgrade.format >= 19, () => format = null);
 
-// Gives each change of the znode its `pieces`. `known` maps zxids to {before, after}. A summary fills it once, because that is costly.
+// Sets `pieces` on each change. `known` maps zxids to {before, after}; it is filled only once, because a summary is
+// costly.
 async function addPieces(own, {path, node, before, known}, now) {
 	const follows = before && node?.stat.czxid === before.stat.czxid && own[0]?.version === before.stat.version + 1 && own[0].zxid === node.stat.mzxid;
 	if (follows) known.set(own[0].zxid, {before, after: node});
@@ -101,15 +102,15 @@ async function addPieces(own, {path, node, before, known}, now) {
 	for (const zxid of known.keys()) if (zxid && zxid < own.at(-1)?.zxid) known.delete(zxid);
 }
 
-// The history at and below `path`, whose `node` is shown as it is now, or as it was at the zxid `at`. `before` is the node that was
-// shown before. Returns the `section` and, of the znode's last change, `version`, `user`, `time` and `marks`: a Map of line -> old text.
-// `done` is called after a change.
+// Reads the history at and below `path`. `node` is the znode shown, current or as of zxid `at`, and `before` the one
+// shown previously. Returns the `section`, and for the znode's last change `version`, `user`, `time` and `marks` (a Map
+// of line -> old text). Calls `done` after a write.
 export async function lookBack({path, at, node, before, known = new Map()}, shell, done) {
 	const target = resource('history', path);
 	const [{changes, kept, next, from}, rights, now, linked] = await Promise.all([read(`${target}?limit=${SHOWN}`), read(`v1/whoami?path=${encodeURIComponent(path)}`),
 		at ? read(znode(path)).catch(() => null) : node, hasOldValues()]);
 	const mayWrite = !shell.readOnly() && ['write', 'admin'].includes(rights.may);
-	// A recorded history begins when it is started. Another one may go back further.
+	// A recorded history begins when it is switched on. Another one may go back further.
 	if (kept && !next && changes.length < SHOWN) changes.push(...(await read(`${target}?at=${from}&limit=${SHOWN - changes.length}`)).changes);
 	const own = changes.filter((each) => each.path === path);
 	await addPieces(own, {path, node, before, known}, now);

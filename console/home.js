@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first page: the cluster's health, the locks that are waited for, and the changes of a day with a way back.
+// The home page: the cluster's health, locks with waiters, and a day's changes with undo.
 import {healthOf, holdersOf, locksOf, signs, turnsOf} from './around.js';
 import {authorised, button, count, curl, encodePath, hint, identity, input, isWithin, lately, levelAt, linkTo, linkToTime, make, parentOf, pathText, plural, read, redraw, resource, rootsOf, since, span, timeOf, utc, znode} from './base.js';
 import {describe, undo} from './history.js';
 
 const DAY_MS = 86400000;
-const LISTED = 200; // changes below one root
-const BUSY = 10; // a znode with this many more changes gets one line for all
+const LISTED = 200; // changes per root
+const BUSY = 10; // this many changes are grouped into one line
 const LOCKS_SHOWN = 5;
 const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 const summaryOf = (root, time) => `${resource('history', root)}?summary&since=24h${time ? `&time=${time}` : ''}&limit=${LISTED}`;
 const localText = (time) => new Date(time - 60000 * new Date(time).getTimezoneOffset()).toISOString().slice(0, 19);
 
-// The end of the second that the address names; 0: now; NaN: no time.
+// Returns the end of the second that `text` names; 0: now; NaN: invalid.
 function timeIn(text) {
 	const time = /^\d+$/.test(text) ? Number(text) : Date.parse(text);
 	return !text ? 0 : time > 0 && time < 1e14 ? time - time % 1000 + 999 : NaN;
@@ -21,8 +21,8 @@ function timeIn(text) {
 
 const commonPath = (top, path) => isWithin(path, top) ? top : commonPath(parentOf(top), path);
 
-// Some changes become one group {path, what, changes, total}: those of a busy znode, of the many children of one parent, and the many
-// creations or deletions of one transaction. An empty parent that was created with its child is left out.
+// Groups changes as {path, what, changes, total}: those of a busy znode, of a parent's many children, or many creations
+// or deletions in one transaction. Omits an empty parent that was created with its child.
 function fold(changes) {
 	const parents = new Set(changes.filter((change) => change.others).map(({path}) => parentOf(path)));
 	const busy = new Set(changes.filter((change) => change.earlier >= BUSY).map(({path}) => path));
@@ -56,7 +56,7 @@ export function openHome(shell) {
 	const [top, locks, heading, rows, rest] = ['div', 'section', 'h2', 'div.changes', 'div.rest'].map((what) => make(what));
 	const article = make('article.home', top, locks, make('section', heading, make('p.tools', make('label.search', filter, hint('f')), make('label', 'Until ', moment)), rows, rest));
 	const opened = new Set(); // groups
-	const usual = new Map(); // path of a holder's entry -> how long its lock is usually held
+	const usual = new Map(); // holder's entry -> its lock's usual hold time
 	let me = null;
 	let state = null;
 	let time = 0;
@@ -150,7 +150,7 @@ export function openHome(shell) {
 		if (result.status === 0 || result.status === 429 || result.status >= 500) loadSoon();
 	}
 
-	// A summary costs the node a pass over its history, so a busy cluster is asked less often.
+	// A summary costs the node a scan of its history, so wait longer after a slow one.
 	function loadSoon() {
 		timer ||= setTimeout(() => {
 			timer = 0;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// A screen with a list that is read again every few seconds, and on the right what is chosen in it.
+// A screen with a list that reloads every few seconds, and the selected item's details on the right.
 import {count, curl, encodePath, find, hint, input, make, pathTitle, redraw, table} from './base.js';
 
 const SHOWN = 1000; // rows
 const AGAIN_MS = 5000;
 
-// `kind` says what is listed: name (of the screen), title, filter, heads, target(id), load(), idOf(item), words(item) to filter by,
-// sentence(items), cells(item), and details(id, reload), which brings sections, again and again if what is listed is `alive`. A form
-// stands on the left, `more` beside the title.
+// `kind` describes the list: name (of the screen), title, filter, heads, target(id), load(), idOf(item), words(item) to
+// filter by, sentence(items), cells(item), and details(id, reload), which returns sections. With `alive`, the details
+// reload too. `form` goes on the left, `more` beside the title.
 export async function openList(place, shell, kind) {
 	const filter = input(kind.filter, {oninput: () => draw()});
 	const note = make('p.soft');
@@ -70,8 +70,8 @@ export async function openList(place, shell, kind) {
 	}
 
 	shell.screen.replaceChildren(kind.form ?? '', article, aside);
-	// No reload during a login: each request would wait for it, thousands after a night. No test: it
-	// would take hours.
+	// Do not reload during a login: each request would wait for it, thousands after a night. Not tested: it would take
+	// hours.
 	const timer = setInterval(() => document.hidden || find('dialog, .login') || again(), AGAIN_MS);
 	await load();
 	await go(place);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who holds which lock and who waits for it, those that are waited for first; and the way to free one that is stuck.
+// The locks screen: holders, waiters, and freeing a stuck lock.
 import {holderOf, holdersOf, keptBy, locksOf, turnsOf} from './around.js';
 import {button, change, count, encodePath, facts, make, pathText, read, readAll, since, span, timeOf} from './base.js';
 import {openList} from './list.js';
 
-const LINES = 50; // that are read for who waits
-const TURNS = 20; // earlier holders that are shown
+const LINES = 50; // locks whose waiters are read
+const TURNS = 20; // earlier holds shown
 const targetOf = (id) => `v1/locks${id && `/${encodePath(id)}`}`;
 const idOf = (lock) => lock.path.slice(1);
 
@@ -21,7 +21,7 @@ function cells({path, held, waits, waiting = []}) {
 		next.length ? make('td', next) : make('td.soft', waits ? `${waits} wait` : 'nobody')];
 }
 
-// A place is a session of its own, whose id is the token.
+// Each lock entry has its own session, whose id is the token.
 async function keeperOf({token}) {
 	const session = token && await read(`v1/sessions/0x${token.toString(16)}`).catch(() => null);
 	return session && keptBy(session, 'free');
@@ -60,7 +60,7 @@ export function open(place, shell) {
 			where && ['Where', where], held.token && ['Token', held.token], await keeperOf(held)])),
 		waiting.length > 0 && make('section', make('h2', 'In line'),
 			make('ol', holdersOf(waiting.slice(0, 100)).map((each, i) => make('li', `${i + 1}. ${each} `, make('span.soft', `waits ${since(waiting[i].ctime)}`))))),
-		// Who is next may have to wait for the others, too.
+		// With several holders, freeing one may not admit the next waiter.
 		!shell.readOnly() && held.token && stuck(id, held, others.length ? [] : waiting.slice(0, 1), reload), drawTurns(past.turns.slice(0, TURNS))];
 	}
 

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// One znode, now or at a zxid, and what the user can do with it. It follows what others write.
+// Shows one znode, current or as of a zxid, with its actions. It updates when the znode changes.
 import {ask, authorised, below, button, change, copy, count, curl, encodePath, isWithin, linkTo, make, nameOf, ownerOf, parentOf, pathText, pathTitle, plural, read, redraw, say, znode} from './base.js';
 import {draftOf} from './draft.js';
 import {lookBack} from './history.js';
 import {isJson} from './text.js';
 import {ago, download, drawDump, drawFacts, drawLines, drawText} from './value.js';
 
-const AGAIN_MS = 2000; // after no answer, or after a change below the znode
+const AGAIN_MS = 2000; // after a failed read, or a change below the znode
 
 export function openNode(shell) {
 	const article = make('article');
 	let reply = null; // the last one: {data, etag, zxid}, or a Problem
 	let node = null; // its data
 	let path = '/';
-	let at = ''; // the zxid behind which it is looked at; else it is followed
-	let view = ''; // the name of the chosen one; else the first is shown
-	let how = {}; // the value is shown: {sought, whole}
+	let at = ''; // the zxid to show; '': the current state
+	let view = ''; // the selected tab; '': the first
+	let how = {}; // display options: {sought, whole}
 	let known = new Map(); // old values, for history.js
-	let past = null; // what history.js tells
-	let looking = null; // the place that is asked for
+	let past = null; // the result of lookBack()
+	let looking = null; // the URL being read
 	let again = false;
 	let editing = null;
-	let stale = false; // the last look got no answer
+	let stale = false; // the last read got no reply
 	let timer = 0;
 
 	const mayWrite = () => !at && !shell.readOnly() && past?.mayWrite !== false;
@@ -52,7 +52,7 @@ export function openNode(shell) {
 		return make('p.soft', parts);
 	}
 
-	// [name, how it is drawn]
+	// Returns the tabs as [name, draw function].
 	function views() {
 		const text = node.data ?? '';
 		const shown = {...how, showAll: () => { how.whole = true; draw(); }};
@@ -85,7 +85,7 @@ export function openNode(shell) {
 			make('p.soft', missing ? 'There is no such znode. ' : `${reply.message} `, make('a.go-on', {href: linkTo(there)}, name)), past?.section);
 	}
 
-	// ---- What one can do ----
+	// ---- Actions ------------
 
 	const copyRequest = () => copy(authorised(curl(place())), 'the command');
 
@@ -96,7 +96,7 @@ export function openNode(shell) {
 		article.inert = false;
 		editing = openEdit(article, shell, {...what, page}, (target) => {
 			editing = past = null;
-			if (!target && node) draw(); // what was there, until a node that may be silent has answered
+			if (!target && node) draw(); // show the old value until the node replies
 			if (target && target !== path) location.hash = linkTo(target);
 			else show(path);
 		});
@@ -105,21 +105,21 @@ export function openNode(shell) {
 	const edit = () => node && !editing && mayWrite() && node.encoding !== 'base64' && openEditor({path, node, etag: reply.etag, select: how.sought});
 	const create = () => !editing && mayWrite() && openEditor({path: reply?.status === 404 ? path : below(path, ''), create: true});
 
-	// Somebody may go on to another znode before he answers, or while it takes its time.
+	// The user may navigate away before confirming, or during the delete.
 	const remove = () => shell.attempt(async () => {
 		const doomed = path;
 		const {nodes, next} = await read(`${znode(doomed)}?view=tree&limit=10000`);
 		const all = `${next ? 'more than ' : ''}${plural(nodes.length, 'znode')}`;
 		const one = nodes.length === 1;
 		if (!await shell.confirm(`Delete ${one ? pathTitle(doomed) : all}`, one ? 'Its value is gone then.' : [pathText(doomed), ` goes with everything below it: ${all}.`], true)) return;
-		const scope = one ? '' : `?recursive${next ? '&limit=5000' : ''}`; // children that have come since were not asked about
+		const scope = one ? '' : `?recursive${next ? '&limit=5000' : ''}`; // never delete children that appeared after the dialog listed none
 		for (let more = true; more;) ({data: {more}} = await change('DELETE', znode(doomed) + scope));
 		if (path === doomed && article.isConnected) location.hash = linkTo(parentOf(doomed));
 	});
 
-	// ---- What is there ----
+	// ---- Loading ----------
 
-	// The value is drawn as soon as it is there, what was before when that is known, too.
+	// Draws the value as soon as it arrives, and again with its history.
 	async function look(asked) {
 		const answer = await ask('GET', asked).catch((problem) => problem);
 		const refused = answer.status >= 400 && answer.status < 500 && answer.status !== 429;
@@ -147,7 +147,7 @@ export function openNode(shell) {
 		}, AGAIN_MS);
 	}
 
-	// One look at a time, however often it changes.
+	// Runs only one read at a time.
 	async function follow() {
 		const asked = place();
 		again = looking === asked;
@@ -160,12 +160,12 @@ export function openNode(shell) {
 		if (looking === asked) looking = null;
 	}
 
-	// `query` may have `at`, `find`, or `new` to begin a child.
+	// `query` may have `at`, `find`, or `new` to create a child.
 	async function show(next, query = new URLSearchParams()) {
 		const moment = query.get('at') ?? '';
 		if (editing && next === path) return;
 		if (path !== next || at !== moment) {
-			article.inert = true; // its buttons are those of the znode before
+			article.inert = true; // its buttons still belong to the previous znode
 			past = node = reply = null;
 			known = new Map();
 			how = {};
@@ -189,7 +189,7 @@ export function openNode(shell) {
 		article, show, follow, onEvent, busy: () => Boolean(editing),
 		onFeed: (recent) => !editing && recent.some((event) => event.path && event.zxid > reply?.zxid && isWithin(event.path, path)) && followSoon(), // for the history
 		mayLeave: () => editing?.mayLeave() ?? true,
-		paths: () => node || reply?.status === 404 ? {[path]: reply.zxid} : {}, // one that is refused would end the stream for all
+		paths: () => node || reply?.status === 404 ? {[path]: reply.zxid} : {}, // a refused path would end the stream for all tabs
 		keys: {c: copyRequest, y: () => copy(path, 'the path'), e: edit, n: create},
 	};
 }

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// The field in the bar. It finds paths and values while the user types, and also screens, locks and sessions.
+// The search field. It finds paths, values, screens, locks and sessions as the user types.
 import {encodePath, find, identity, isWithin, linkTo, make, nameOf, now, pathText, plural, read, rootsOf, znode} from './base.js';
 
-const PAUSE_MS = 60; // after a key, before the node is asked
+const PAUSE_MS = 60; // between a key and the request
 const HITS_MAX = 300;
 const SHOWN = 50;
-const PAGES_MAX = 200; // of one search: four seconds of the node's time
+const PAGES_MAX = 200; // per search: four seconds of the node's time
 const UNITS = {s: 1e3, m: 6e4, h: 36e5, d: 864e5};
 const SCREENS = {Tree: '#/', 'What changed?': '#/', Sessions: '#sessions', Locks: '#locks', Events: '#events', Cluster: '#cluster'};
 
 const lower = (text) => text.toLowerCase();
 
-// ---- What was typed ----
+// ---- The query ---------
 
-// The address in the console that a pasted URL stands for.
+// Converts a pasted URL to a console address.
 function addressIn(text) {
 	const [, hash, kind, path] = text.match(/https?:\/\/[^\s'"]*?\/(?:console\/(#[^\s'"]*)|v1\/(znodes|history|watch|groups|locks|sessions)([^\s'"?]*))/) ?? [];
 	return hash ?? (kind && `#${['locks', 'sessions'].includes(kind) ? kind : ''}${path.replace(/\/+$/, '') || '/'}`);
@@ -47,7 +47,8 @@ function resultOf({path, in_path: inPath, line, excerpt}, {phrase, words}, sough
 		parts: [make('span.mono', names), line && make('code', marked(excerpt.trim(), [lower(sought)]))]};
 }
 
-// The node looks for one text. So the phrase is sought first, and then each word: the others must be in the same path or line.
+// The node searches for one text at a time. So search for the phrase first, then for each word; the other words must be
+// in the same path or line.
 async function* searchTree(wish, roots) {
 	const phrase = wish.phrase.replace(/^(\/.+)\/$/, '$1');
 	const tops = [...new Set(roots.map((root) => isWithin(root, wish.top) ? root : isWithin(wish.top, root) && wish.top))].filter(Boolean);
@@ -64,7 +65,7 @@ async function* searchTree(wish, roots) {
 	}
 }
 
-// A path that does not exist is offered last, as the way to create it.
+// A missing path is listed last, so that the user can create it.
 async function openPath(text) {
 	const path = text.replace(/\/+/g, '/').replace(/(.)\/$/, '$1');
 	const missing = await read(`${znode(path)}?view=stat`).then(() => false, ({status}) => status === 404 || status === 400);
@@ -85,7 +86,7 @@ function others(text, {actions, locks, sessions}) {
 
 // ---- The field ----
 
-// `actions` are functions by name, and `locks()` returns the entries that hold one. Returns the function that begins a search.
+// `actions` maps names to functions, and `locks()` returns the lock holders. Returns a function that starts a search.
 export function openSearch(actions, locks) {
 	const field = find('#go');
 	const list = make('ul', {id: 'found', role: 'listbox', 'aria-label': 'Results'});

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is there, the newest first, and what the chosen session owns and takes along when it ends.
+// The sessions screen: all sessions, newest first, and the znodes that the selected one owns.
 import {keptBy} from './around.js';
 import {button, change, count, facts, lately, linkTo, make, pathText, plural, read, readAll, since, span} from './base.js';
 import {openList} from './list.js';

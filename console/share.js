@@ -14,7 +14,7 @@ const decode = (bytes, encoding = 'utf-8') => new TextDecoder(encoding, {fatal: 
 const isPath = (path) => typeof path === 'string' && (path === '/' || path[0] === '/' && !/\/\.{0,2}(\/|$)/.test(path));
 const parentKey = (key) => key.slice(0, key.lastIndexOf('/'));
 
-// Returns the cluster's name and the lines of an export, with only what another console may get.
+// Returns the cluster's name and the lines of an export, with only the fields that another console may get.
 async function load(top) {
 	if (!isPath(top)) fail(`${top} is not a path.`);
 	const cluster = await read('v1/cluster').catch(() => ({}));
@@ -52,7 +52,7 @@ function valueOf({data, encoding}) {
 	}
 }
 
-// A side has its znodes by key: the path below the top. `unread` counts the children that have no line.
+// A side maps keys (paths relative to the top) to znodes. `unread` counts the children that have no line.
 function sideOf({name, lines}, top = lines[0]?.path) {
 	const nodes = new Map();
 	lines.forEach((line, i) => {
@@ -74,7 +74,7 @@ function sideOf({name, lines}, top = lines[0]?.path) {
 	return {name, top, nodes};
 }
 
-// A znode without a line is missing only if all children of its nearest ancestor were read.
+// A znode without a line counts as missing only if all children of its nearest ancestor were read.
 export function lookUp({nodes}, key) {
 	if (nodes.has(key)) return nodes.get(key);
 	while (key && !nodes.has(key)) key = parentKey(key);
@@ -94,8 +94,8 @@ export async function readFile(file) {
 	return sideOf({name: file.name, lines: lines.map((line) => isJson(line) && JSON.parse(line))});
 }
 
-// The content policy allows no request to another cluster, so its console sends the subtree from a window.
-// `receive` gets a function that returns the side.
+// The content policy forbids requests to another cluster, so its console sends the subtree from a popup. `receive` gets
+// a function that returns the side.
 export function drawAsk(base, path, {signal, tell}, receive) {
 	const hint = 'If that console is too old or off, use a file from `curlew export`.';
 	const {origin} = new URL(base);

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Texts in lines: formatted JSON, differences and merges.
+// Line-based text: JSON formatting, diffs and merges.
 import {make, plural} from './base.js';
 
-const SET_OUT_MAX = 300000; // characters; what is longer is shown as it is
-const COLOURED_MAX = 2000; // characters of a line; each coloured token is an element
+const SET_OUT_MAX = 300000; // characters; longer text is not formatted
+const COLOURED_MAX = 2000; // characters per line; each coloured token is an element
 const DEPTH_MAX = 40; // of indentation
-const WIDTH = 72; // of a list in one line
-const STEPS_MAX = 2000000; // of a comparison; beyond that what differs is one piece
+const WIDTH = 72; // of an array kept on one line
+const STEPS_MAX = 2000000; // of a diff; above that, all differences become one piece
 const DRAWN = 300; // lines, and characters of a long line
 
 // Only white space changes, so numbers keep their digits.
 const tokensOf = (text) => text.match(/\s+|"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+|"/g) ?? [];
 
-// The end of an empty object, or of a list that fits into the line; else 0.
+// Returns the end index of an empty object, or of an array that fits on one line; otherwise 0.
 function endOfShort(tokens, start) {
 	let end = start + 1;
 	while (!'{}[]'.includes(tokens[end])) end++;
@@ -48,7 +48,7 @@ export function isJson(text) {
 
 export const linesOf = (text) => (text.length <= SET_OUT_MAX && isJson(text) ? setOut(text) : text).split('\n');
 
-// A function that writes JSON in one line, as the model is.
+// If `model` is single-line JSON, returns a function that writes JSON in its style.
 export const packerOf = (model) => isJson(model) && ['', ' '].map((space) => (text) => !isJson(text) ? text
 	: tokensOf(text).map((token) => token === ',' || token === ':' ? token + space : token.trim()).join('') + model.slice(model.trimEnd().length))
 	.find((pack) => pack(model) === model);
@@ -60,7 +60,7 @@ function kindOf(token, next) {
 
 export const colour = (line) => line.length > COLOURED_MAX ? line : tokensOf(line).map((token, i, all) => make(`span.${kindOf(token, all[i + 1])}`, token));
 
-// Myers: a step removes or adds a line to get to (x, y), then follows equal lines to (i, j).
+// Myers' diff: a step removes or adds a line to get to (x, y), then follows equal lines to (i, j).
 function lastStep(a, b) {
 	let left = a.length && b.length && STEPS_MAX;
 	const step = (before, x, y) => {
@@ -76,7 +76,7 @@ function lastStep(a, b) {
 	return {before: {i: 0, j: 0}, x: a.length, y: b.length};
 }
 
-// Each piece replaces the lines `from` to `to` of a with `lines`, which begin at `at` of b.
+// Each piece replaces lines `from` to `to` of `a` with `lines`, which begin at `at` in `b`.
 export function differences(a, b) {
 	let start = 0;
 	while (start < a.length && a[start] === b[start]) start++;
@@ -92,7 +92,7 @@ export function differences(a, b) {
 	return pieces;
 }
 
-// Two changes side by side do not meet, unless one of them only inserts.
+// Adjacent changes conflict only if one of them is a pure insertion.
 const meet = (one, other) => {
 	const apart = one.from === one.to || other.from === other.to ? 0 : 1;
 	return one.from + apart <= other.to && other.from + apart <= one.to;
@@ -106,11 +106,12 @@ function mergeLines(base, mine, theirs) {
 	return {base, clash, pieces: [...others, ...own].sort((one, other) => one.from - other.from || one.to - other.to)};
 }
 
-// JSON.parse keeps only the last member of a name.
+// JSON.parse keeps only the last of duplicate members.
 const countTokens = (text) => tokensOf(text).filter((token) => token.trim()).length;
 export const hasNameTwice = (text) => isJson(text) && countTokens(text) !== countTokens(JSON.stringify(JSON.parse(text)));
 
-// A clash is a line that both have changed differently, or a JSON member that both have added. JSON in other lines is compared as it is set out.
+// A clash is a line that both sides changed differently, or a JSON member that both added. After a clash, JSON is
+// formatted and merged again.
 export function merge(...texts) {
 	let merged = mergeLines(...texts.map((text) => text.split('\n')));
 	if (merged.clash && texts.every(isJson)) merged = mergeLines(...texts.map(linesOf));
@@ -136,7 +137,7 @@ function drawLine(text, other = '') {
 
 const drawRows = (rows) => rows.slice(0, DRAWN).map((row) => row()).concat(rows.length > DRAWN ? fold('more lines', () => drawRows(rows.slice(DRAWN))) : []);
 
-// `names` says what the base is called, and who has made a piece.
+// `names` has the labels for the base and for each piece's author.
 export function drawPieces({base, pieces}, names, near = 3) {
 	let at = 0;
 	let number = 0;
@@ -163,7 +164,6 @@ export function drawPieces({base, pieces}, names, near = 3) {
 export const changesOf = (base, lines) => ({base, pieces: differences(base, lines).map((piece) => ({...piece, by: 'mine'}))});
 export const onlySpace = (one, other) => one !== other && one.replace(/\s/g, '') === other.replace(/\s/g, '');
 
-// What differs between two values. `names` are what to call them.
 export function drawDifference(before, after, [base, mine] = ['', '']) {
 	const space = onlySpace(before, after);
 	const split = space ? (text) => text.split('\n') : linesOf;
@@ -172,5 +172,5 @@ export function drawDifference(before, after, [base, mine] = ['', '']) {
 	return drawn;
 }
 
-// Where a text begins in another one, ignoring case; else -1.
+// Like indexOf, but ignores case.
 export const indexIn = (text, sought) => sought ? text.search(RegExp(sought.replace(/\W/g, '\\$&'), 'i')) : -1;

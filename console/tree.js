@@ -1,35 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// The first screen: the tree, of which only the rows in sight are in the page, the open znode or the first page, and what happens around it.
+// The main screen: the tree, the open znode or home page, and the right column. Only visible rows are in the DOM.
 import {ask, below, count, hint, identity, input, isWithin, linkTo, make, ownerOf, parentOf, pathText, readAll, rootsOf, znode} from './base.js';
 import {holderOf, locksOf, openAround} from './around.js';
 import {openHome} from './home.js';
 import {openNode} from './node.js';
 
 const ROW = 24; // pixels, as in style.css
-const TAIL = 12; // characters at the end of a long name, which stay in sight
-const DOTS = 200; // at most, for changes
-const DECORATED = 1000; // children of which more than the name is asked
-const AGAIN_MS = 2000; // to a node that has not answered
+const TAIL = 12; // the last characters of a long name stay visible
+const DOTS = 200; // the most changes that are marked
+const DECORATED = 1000; // children whose stat is read too
+const AGAIN_MS = 2000; // retry delay
 const folders = new Map(); // path -> {names, stats: Map of name -> stat, zxid, took: ms}
 const unfolded = new Set(JSON.parse(sessionStorage.unfolded ?? '[]'));
-let changed = []; // paths of changes that nobody has looked at
+let changed = []; // paths with unseen changes
 let roots = []; // the paths at which the user's grants begin
 let rows = []; // {path, name, level, place, of, stat}
 let cursor = '/';
 let chosen = '/';
 let filter = null; // {folder, text}
-let locks = new Map(); // path -> who holds it
+let locks = new Map(); // path -> lock
 let list = null;
 let room = null;
 
-// ---- What there is ----
+// ---- Loading ----------
 
 async function readFolder(path) {
 	const began = Date.now();
 	const target = `${znode(path)}?view=children`;
 	const {data, zxid} = await ask('GET', `${target}&detail=stat&limit=${DECORATED}`);
 	const folder = {names: data.children, stats: new Map(data.nodes.map((node, i) => [data.children[i], node.stat])), zxid, took: 0};
-	if (!folders.has(path)) folders.set(path, folder); // its first rows, if it is long
+	if (!folders.has(path)) folders.set(path, folder); // show a long folder's first rows early
 	layOut();
 	if (data.next) folder.names = folder.names.concat(await readAll(`${target}&limit=10000`, 'children', data.next));
 	folder.took = Date.now() - began;
@@ -37,7 +37,7 @@ async function readFolder(path) {
 	layOut();
 }
 
-// A long one takes a while, and is not read twice at the same time.
+// A long folder takes a while, so concurrent loads share one read.
 const loading = new Map(); // path -> its promise
 function load(path) {
 	if (!loading.has(path)) loading.set(path, readFolder(path).finally(() => loading.delete(path)));
@@ -61,7 +61,7 @@ const soon = new Map();
 function reloadIn(ms, path) {
 	if (soon.has(path)) return;
 	soon.set(path, setTimeout(async () => {
-		await loading.get(path)?.catch(() => {}); // it may have passed what has changed
+		await loading.get(path)?.catch(() => {}); // a running read may have missed the change
 		soon.delete(path);
 		const known = folders.has(path);
 		await reload(path);
@@ -69,7 +69,7 @@ function reloadIn(ms, path) {
 	}, ms));
 }
 
-// A folder that changes all the time is read again after ten times what reading it took.
+// Waits ten times as long as the last read took, because a folder may change constantly.
 const reloadSoon = (path) => folders.has(path) && reloadIn(Math.max(50, 10 * folders.get(path).took), path);
 
 // ---- Rows ----
@@ -107,7 +107,7 @@ function beside({path, stat}) {
 	return stat?.numChildren > 0 && make('i', count(stat.numChildren));
 }
 
-// Of a long folder's znodes only the names are known: each may have children.
+// A row without a stat may have children.
 const mayUnfold = ({stat}) => !stat || stat.numChildren > 0;
 
 // A long name loses its middle first, because names in one folder often differ at their ends.
@@ -127,13 +127,13 @@ function drawRow(row, index) {
 	}, drawName(row), remark);
 }
 
-// A row that is as it was stays: one that is replaced between the press of a button and its release gets no click, and where a lot
-// happens that is ten times a second.
+// Unchanged rows are kept: a row that is replaced during a click loses the click, and a busy tree is redrawn ten times
+// a second.
 function draw() {
 	if (!list) return;
 	const first = Math.max(0, Math.floor(list.scrollTop / ROW) - 5);
 	const last = first + Math.ceil(list.clientHeight / ROW) + 10;
-	const before = [...list.children].slice(1); // behind the room
+	const before = [...list.children].slice(1); // skip the spacer
 	const drawn = rows.slice(first, last).map((row, i) => drawRow(row, first + i));
 	drawn.forEach((row, i) => {
 		if (!before[i]) list.append(row);
@@ -153,7 +153,7 @@ function moveTo(index) {
 	draw();
 }
 
-// ---- Hands ----
+// ---- Mouse and keys ----
 
 async function unfold(path) {
 	unfolded.add(path);
@@ -201,7 +201,7 @@ function onClick(event) {
 
 let watch = () => {};
 
-// Unfolds what is above a path. In a narrow window the tree has few rows, so it begins with the path and its children.
+// Unfolds a path's ancestors. A narrow window shows few rows, so there the path is unfolded and scrolled to the top.
 async function reveal(path) {
 	const root = roots.filter((each) => isWithin(path, each)).at(-1);
 	const narrow = matchMedia('(max-width: 720px)').matches;
@@ -216,7 +216,7 @@ async function reveal(path) {
 	if (list) moveTo(indexOf(path));
 }
 
-// The edge of the tree, which the user drags, or moves with the arrow keys.
+// The handle that resizes the tree.
 function makeEdge() {
 	const set = (width) => {
 		localStorage.width = edge.ariaValueNow = Math.round(Math.max(200, Math.min(innerWidth / 2, width)));
@@ -253,7 +253,7 @@ function makeTree() {
 	return make('div.tree', make('label.filter', field, hint('f')), list, makeEdge());
 }
 
-// Reads the user's grants, and the folders that are unfolded below them. A new root is unfolded.
+// Reads the user's grants and the unfolded folders below them. Unfolds new roots.
 async function readRoots() {
 	const before = roots;
 	roots = rootsOf(await identity());
@@ -272,13 +272,13 @@ export function open(place, shell, query) {
 	const size = new ResizeObserver(draw);
 	size.observe(list);
 	watch = shell.watch;
-	let newest = Infinity; // that was seen
+	let newest = Infinity; // the newest zxid seen
 	const begun = readRoots().then(() => { newest = Math.min(...roots.map((root) => folders.get(root)?.zxid ?? Infinity)); });
 	const atHome = () => home.article.isConnected;
 	const filterKey = {f: () => tree.querySelector('input').focus()};
 	const [homeKeys, nodeKeys] = [home.keys, {...node.keys, ...filterKey}].map((own) => ({...moves, ...own, p: around.pause}));
 
-	// '#/' is the first page, and '#/?znode' the znode '/'.
+	// '#/' is the home page, and '#/?znode' the znode '/'.
 	async function go(path, query) {
 		const first = path === '/' && !['znode', 'new', 'at', 'find'].some((name) => query.has(name));
 		const {article} = first ? home : node;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The views of a znode: its value in lines, its bytes, and its facts.
+// The views of a znode: its value in lines, its bytes, and its stat.
 import {count, facts, make, plural, since, timeOf} from './base.js';
 import {colour, indexIn, linesOf} from './text.js';
 
@@ -8,7 +8,7 @@ const SHOWN_MAX = 100000; // characters, until the user asks for all
 const COLOURED_MAX = 30000;
 const DUMPED_MAX = 16384; // bytes
 
-// ---- How long ago: true for as long as it is shown ----
+// ---- Relative times, kept up to date ------------------
 
 const told = (time) => `${since(time)} ago`;
 export const ago = (time) => Object.assign(timeOf(time, told(time)), {dateTime: time});
@@ -36,7 +36,7 @@ export function drawDump({data}) {
 	return [bytes.length > DUMPED_MAX && make('p.soft.none', `These are the first ${count(DUMPED_MAX)} of ${plural(bytes.length, 'byte')}. Download has all of them.`), make('pre.plain', {tabindex: 0}, lines.join('\n'))];
 }
 
-// A long text is shown without numbers and colours: its beginning, the part around `sought`, or all of it.
+// Shows text without line numbers or colours: its beginning, the part around `sought`, or all of it.
 export function drawText(text, {sought = '', whole = false, showAll}) {
 	const at = indexIn(text, sought);
 	const from = whole || at < SHOWN_MAX / 2 ? 0 : at - 1000;
@@ -46,7 +46,7 @@ export function drawText(text, {sought = '', whole = false, showAll}) {
 	return [cut, make('pre.plain', {tabindex: 0}, parts)];
 }
 
-// `marks` is a Map of line -> what it had before the change at `time`.
+// `marks` maps a line to its text before the change at `time`.
 export function drawLines(text, how, {marks = new Map(), time = 0}) {
 	if (!text) return make('p.soft.none', 'It has no value.');
 	const lines = text.length <= SHOWN_MAX && linesOf(text);

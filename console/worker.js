@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// Asks for all tabs together, since a browser opens six connections to a host: a stream for what is on screen, one for the feed.
-// Tabs say what they show, and are told what changes. When none is visible nothing is asked.
+// Polls and watches for all tabs together, because a browser opens only six connections per host. One stream is for the
+// paths on screen, one for the feed. Tabs send what they show, and receive the changes. While no tab is visible,
+// nothing is requested.
 
 const root = new URL('..', self.location.href);
 const POLL_MS = 2000;
 const METRICS_EVERY = 5; // polls
 const KEPT_MS = 600000; // of curves
-const URL_MAX = 7000; // of a stream: the node takes 8 KiB
+const URL_MAX = 7000; // for a stream; the node accepts 8 KiB
 const LOCKS_MAX = 5000;
-const FEW_LOCKS = 200; // are read with every poll
+const FEW_LOCKS = 200; // up to this many are read on every poll
 const FEED_A_SECOND = 20;
 const FEED_KEPT = 200;
-const FEED_BEGINS = 15; // with so many changes of before
+const FEED_BEGINS = 15; // earlier changes that the feed starts with
 
 const tabs = new Map(); // port -> {paths: {path: zxid}, feed: paths or null, visible}
 const visible = () => [...tabs.values()].filter((wish) => wish.visible);
 const tell = (message) => tabs.forEach((wish, port) => wish.visible && port.postMessage(message));
 
-// Listens to one thing at a time: anew when that is another one, when what was told must be told again, or when the node has
-// refused it, which is answered.
+// Returns a function that keeps one stream open. It reopens the stream if the query differs, if `again` is set, or if
+// the node has refused it, and returns true in the last case.
 function listener(onEvent) {
 	let source = null;
 	let query = '';
@@ -43,12 +44,12 @@ function queryOf(paths) {
 	return query;
 }
 
-// ---- What is on screen ----
+// ---- The paths on screen ----
 
 const listen = listener(onChange);
 let watched = new Map(); // path -> zxid at which it was read
-let position = Infinity; // up to here all was told
-let newest = 0; // that something was told of
+let position = Infinity; // all events up to this zxid were delivered
+let newest = 0; // zxid of the newest event
 
 function follow() {
 	const paths = new Map();
@@ -71,17 +72,17 @@ function onChange(event) {
 	if (event.event === 'reset' || event.event === 'bookmark') position = event.zxid;
 }
 
-// ---- The feed: what happens below the paths that the tabs name ----
+// ---- The feed: changes below the paths that the tabs name ---------
 
 const listenAll = listener(onFeed);
 let feedQuery = '';
-let feedBegan = null; // the zxid; null: it is not known yet
-let reading = null; // what there was before, as long as that is still wanted
+let feedBegan = null; // a zxid; null: not known yet
+let reading = null; // identifies the current read of the history
 let recent = []; // newest first
-let refused = ''; // why nothing is told
+let refused = ''; // why events are unavailable
 
-// What there was before is read from the history, which begins with the newest, and the stream goes on from there. It would begin
-// with the oldest, and count the others behind a large transaction.
+// Earlier changes come from the history, newest first, and the stream continues from there. A stream would start with
+// the oldest, and only count those after a large transaction.
 async function beginFeed(paths, query) {
 	const own = reading = query && {};
 	feedQuery = query;
@@ -92,7 +93,7 @@ async function beginFeed(paths, query) {
 	const replies = await Promise.all(paths.map((path) => get(`v1/history${path === '/' ? '' : path.split('/').map(encodeURIComponent).join('/')}?limit=${FEED_BEGINS}`)));
 	const pages = await Promise.all(replies.map((reply) => reply?.json().catch(() => null)));
 	if (reading !== own) return;
-	if (replies.some((reply) => reply?.status === 401)) { // the page asks for a token; the next poll begins again
+	if (replies.some((reply) => reply?.status === 401)) { // the page asks for a token; the next poll retries
 		feedQuery = '';
 		return;
 	}
@@ -124,7 +125,7 @@ function onFeed(event) {
 	later();
 }
 
-// Ten times a second is as often as anybody looks.
+// Notifies the tabs at most ten times a second.
 let waiting = false;
 function later() {
 	if (waiting) return;
@@ -135,11 +136,11 @@ function later() {
 	}, 100);
 }
 
-// ---- How the cluster is ----
+// ---- The cluster's status ----
 
 const state = {stranger: false, cluster: null, heard: 0, asked: 0, failed: 0, points: [], marks: [], times: [], sessions: '', locks: []};
 let polls = 0;
-let before = null; // the histograms of the last look
+let before = null; // the previous histograms
 
 const hear = () => { state.heard = Date.now(); };
 
@@ -154,7 +155,7 @@ async function poll() {
 	state.stranger = reply?.status === 401;
 	if (state.stranger) state.asked = Date.now(); // the page asks for a token
 	if (reply?.ok) note(await reply.json());
-	if (follow() && !state.stranger) tell({again: true}); // one of the paths may be closed to him by now
+	if (follow() && !state.stranger) tell({again: true}); // the user may have lost access to a path
 	const all = reply?.ok && polls++ % METRICS_EVERY === 0;
 	await Promise.all([all && measure(), (all || (reply?.ok && state.locks.length <= FEW_LOCKS)) && readLocks()]);
 	tell({state});
@@ -185,7 +186,7 @@ function differences(old, cluster) {
 	return marks;
 }
 
-// What has changed since the last look says how it is now.
+// Latencies come from the difference between two samples.
 async function measure() {
 	const reply = await get('metrics');
 	if (!reply?.ok) return;
@@ -197,7 +198,7 @@ async function measure() {
 	before = look;
 }
 
-// All pages, up to a bound: a lock that is waited for can be on any of them.
+// Reads all pages up to LOCKS_MAX, because a lock with waiters can be on any page.
 async function readLocks() {
 	const locks = [];
 	for (let cursor = ''; cursor !== undefined && locks.length < LOCKS_MAX;) {
@@ -209,11 +210,11 @@ async function readLocks() {
 	state.locks = locks;
 }
 
-// [bound in seconds, how many were within it]
+// Returns [bound in seconds, cumulative count] pairs.
 const bucketsOf = (text, start) => text.split('\n').filter((line) => line.startsWith(start))
 	.map((line) => line.match(/le="([^"]+)"} (\d+)/)).map(([, bound, number]) => [Number(bound), Number(number)]);
 
-// Within how many ms 99 of 100 were done since the last look; null when that is not known.
+// Returns the 99th percentile in ms between two samples, or null.
 function slowest(old, buckets) {
 	const counts = buckets.map(([bound, number], i) => [bound, number - old[i][1]]);
 	const all = counts.at(-1)?.[1];
@@ -227,7 +228,7 @@ function onWish(port, wish) {
 	if (wish) tabs.set(port, wish);
 	else tabs.delete(port);
 	if (fresh) {
-		watched = new Map(); // it has missed the events that other tabs got meanwhile
+		watched = new Map(); // the tab has missed events while hidden
 		port.postMessage({recent, refused, state});
 		if (!state.asked) pollOnce();
 	}
@@ -235,7 +236,7 @@ function onWish(port, wish) {
 	settling = setTimeout(follow, 100);
 }
 
-// Somebody has logged out: what he was told is forgotten, and all tabs ask anew, as whoever comes next.
+// After a logout, forgets the user's data and makes all tabs read again.
 function forget() {
 	for (const each of [listen, listenAll]) each('');
 	feedQuery = '';
@@ -245,11 +246,11 @@ function forget() {
 	for (const port of tabs.keys()) port.postMessage({left: true, again: true, recent, state});
 }
 
-// Who walks through the tree opens no stream for each step.
+// Debounces follow(), so that browsing the tree does not open a stream per step.
 let settling = 0;
 
 const join = (port) => { port.onmessage = ({data}) => data === 'left' ? forget() : onWish(port, data); };
 
 self.onconnect = ({ports: [port]}) => join(port);
-if (!('SharedWorkerGlobalScope' in self)) join(self); // a browser that has none: a worker for each tab
+if (!('SharedWorkerGlobalScope' in self)) join(self); // without SharedWorker, each tab has its own
 setInterval(pollOnce, POLL_MS);
