@@ -59,9 +59,9 @@ static enum error refuse_neighbour(const struct request *request, struct problem
     client_address_write(request->client, address);
     return problem_set(
         problem, ERROR_UNAUTHENTICATED,
-        "this node needs no token of clients on its own machine and in its own networks, but %s is "
-        "in none of them: send a token, as curl -u NAME:TOKEN does, or start the node with "
-        "--access open if everybody who reaches it may write",
+        "this node needs no token from clients on its own machine or its own networks, but %s is "
+        "not one of them; send a token (curl -u NAME:TOKEN), or start the node with --access open "
+        "if every client that reaches it may write",
         address);
 }
 
@@ -71,18 +71,17 @@ static enum error refuse_stranger(const struct request *request, struct problem 
 
     if (!request->asker.closed)
         return problem_set(problem, ERROR_UNAUTHENTICATED,
-                           "users and tokens need admin on /: send a token, as curl -u NAME:TOKEN "
-                           "does; `curlewd token` on this machine prints that of root");
+                           "managing users and tokens needs admin on /; send a token (curl -u "
+                           "NAME:TOKEN). `curlewd token` on this machine prints the root token");
     if (!entry->closed)
         return refuse_neighbour(request, problem);
-    return problem_set(
-        problem, ERROR_UNAUTHENTICATED,
-        "this node needs a token: send one, as curl -u NAME:TOKEN does; `curlewd token` on "
-        "its machine prints that of root%s",
-        entry->by_default
-            ? ". A container that is published on 127.0.0.1 alone is open if it is told "
-              "so: -e CURLEW_PUBLISHED=127.0.0.1:2181"
-            : "");
+    return problem_set(problem, ERROR_UNAUTHENTICATED,
+                       "this node needs a token; send one (curl -u NAME:TOKEN). `curlewd token` on "
+                       "the node's machine prints the root token%s",
+                       entry->by_default
+                           ? ". If this is a container that is published only on 127.0.0.1, it "
+                             "needs no tokens with -e CURLEW_PUBLISHED=127.0.0.1:2181"
+                           : "");
 }
 
 static const char *verb_of(enum level level)
@@ -154,7 +153,7 @@ static enum error refuse_tree(const struct request *request, struct problem *pro
     problem->has = level_name(has);
     problem->needs = level_name(LEVEL_WRITE);
     return problem_set(problem, ERROR_NO_AUTH,
-                       "%s may not write all below %.*s (\"%s\" is granted on %.*s)",
+                       "%s may not write everything below %.*s (\"%s\" is granted on %.*s)",
                        principal->name, shown, path, level_name(has), granted, because.path);
 }
 
@@ -185,9 +184,10 @@ static enum error check_writer(const struct request *request, struct problem *pr
         return ERROR_OK;
     if (request->asker.stranger)
         return refuse_stranger(request, problem);
-    return problem_set(problem, ERROR_NO_AUTH,
-                       "%s may write nowhere, and sessions are for who writes",
-                       principal_of(request)->name);
+    return problem_set(
+        problem, ERROR_NO_AUTH,
+        "user %s cannot use sessions: this needs write permission for at least one path",
+        principal_of(request)->name);
 }
 
 static bool is_forwarded(const struct headers *headers)
@@ -204,11 +204,10 @@ static enum error refuse_forwarded(const struct request *request, struct problem
     if (!request->asker.stranger || request->asker.closed || !entry->by_default ||
         !is_forwarded(&request->headers))
         return ERROR_OK;
-    return problem_set(
-        problem, ERROR_UNAUTHENTICATED,
-        "a proxy has forwarded this, and the node is open only because it was taken for "
-        "one that nobody but this machine reaches: start it with --access closed, or "
-        "with --access open if everybody whom the proxy lets through may write");
+    return problem_set(problem, ERROR_UNAUTHENTICATED,
+                       "this request came through a proxy, but the node needs no tokens only "
+                       "because other machines should not reach it; restart it with --access "
+                       "closed, or with --access open if every client of the proxy may write");
 }
 
 // A browser sends its client certificate automatically, like a cookie, but does so for the pages of
@@ -221,8 +220,8 @@ static enum error refuse_another_site(const struct request *request, struct prob
         !headers_of_another_site(&request->headers))
         return ERROR_OK;
     return problem_set(problem, ERROR_CROSS_ORIGIN,
-                       "a page of another site asks, and only the certificate says for whom: such "
-                       "pages must send a token");
+                       "this request comes from a page of another site and has only a client "
+                       "certificate; such pages must send a token");
 }
 
 static enum error decide(const struct request *request, struct problem *problem)
@@ -367,8 +366,8 @@ static enum error postpone(struct request *request, struct problem *problem)
     if (request->has_body && (length == NULL || strtoull(length, NULL, 10) > ACCESS_BODY_MAX))
         return problem_set(
             problem, ERROR_UNAUTHENTICATED,
-            "this node has to ask the others about the credential, and takes no more "
-            "than %d bytes until then, with Content-Length: send a small request first",
+            "this node must first check the credential with other nodes; until then a body needs "
+            "Content-Length and at most %d bytes. Send a small request first",
             ACCESS_BODY_MAX);
     problem->error = ERROR_OK;
     request->postponed = true;
@@ -406,8 +405,8 @@ static enum error keep_pace(struct request *request, struct problem *problem)
     if (error != ERROR_OK || is_in_time(request))
         return error;
     return problem_set(problem, ERROR_RATE_LIMITED,
-                       "%s may make %" PRIu32 " requests in a second at this node", principal->name,
-                       principal->requests_per_s);
+                       "user %s may make at most %" PRIu32 " requests per second on this node",
+                       principal->name, principal->requests_per_s);
 }
 
 enum error access_check(struct request *request, struct problem *problem)

@@ -12,7 +12,8 @@ enum {
 static enum error add(struct buffer *list, const struct json_string_value *text, const char *where,
                       const struct principal *asker, struct problem *problem)
 {
-    const char *reason = "an entry is scheme:id:permissions, the last as letters of \"cdrwa\"";
+    const char *reason =
+        "an entry must be scheme:id:permissions, with permissions as letters from \"cdrwa\"";
     size_t shown = text->length < SHOWN_BYTES ? text->length : SHOWN_BYTES;
     struct acl_words words;
 

@@ -130,13 +130,13 @@ static enum error refuse(const struct shown *shown, struct problem *problem)
     uint16_t node = root_token_node(shown->token, shown->token_length);
 
     if (node != 0)
-        return problem_set(
-            problem, ERROR_UNAUTHENTICATED,
-            "this is a root token that node %u has made; it is good there alone, and "
-            "until that node starts again",
-            node);
-    return problem_set(problem, ERROR_UNAUTHENTICATED,
-                       "there is no such token, or it has ended, or it is not that user's");
+        return problem_set(problem, ERROR_UNAUTHENTICATED,
+                           "this root token was made by node %u; it is valid only on that node, "
+                           "and only until that node restarts",
+                           node);
+    return problem_set(
+        problem, ERROR_UNAUTHENTICATED,
+        "there is no such token, or it has expired or been revoked, or it belongs to another user");
 }
 
 static enum error look_up(struct asker *asker, const struct who *who, struct view *view)
@@ -176,10 +176,9 @@ static enum error find_holder(struct asker *asker, const struct entry_policy *en
     struct shown shown;
 
     if (!parse(authorization, &shown))
-        return problem_set(
-            problem, ERROR_UNAUTHENTICATED,
-            "Authorization must be \"Bearer TOKEN\", or \"Basic\" with the name of a "
-            "user and his token, as curl -u NAME:TOKEN sends it");
+        return problem_set(problem, ERROR_UNAUTHENTICATED,
+                           "Authorization must be \"Bearer TOKEN\", or \"Basic\" with a user name "
+                           "and token, as curl -u NAME:TOKEN sends it");
     bool root = root_token_is(entry->root, shown.token, shown.token_length);
     enum error error = ERROR_OK;
     if (root && is_named(&shown, USER_ROOT))
@@ -276,7 +275,7 @@ enum error asker_find(struct asker *asker, const struct entry_policy *entry,
 static enum error ended(struct asker *asker, struct problem *problem)
 {
     asker->made = false;
-    return problem_set(problem, ERROR_UNAUTHENTICATED, "the token has ended");
+    return problem_set(problem, ERROR_UNAUTHENTICATED, "the token has expired or been revoked");
 }
 
 static enum error renew_root(struct asker *asker, const struct entry_policy *entry,

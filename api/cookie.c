@@ -56,7 +56,8 @@ enum error cookie_read(struct request *request, struct problem *problem)
     // If there is an Origin, guard_request has checked that it is this node's or an allowed one.
     if (changes && headers->value[HEADER_ORIGIN] == NULL)
         return problem_set(problem, ERROR_CROSS_ORIGIN,
-                           "a change that a cookie permits must say its Origin, as browsers do");
+                           "a change that is authenticated by a cookie needs an Origin header, as "
+                           "browsers send it");
     buffer_text(&request->cookie, "Bearer ");
     buffer_append(&request->cookie, token, length);
     buffer_u8(&request->cookie, '\0');

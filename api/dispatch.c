@@ -35,12 +35,12 @@ static enum error refuse_route(struct request *request, const struct route_match
 
     if (match->methods == 0)
         return problem_set(problem, ERROR_NOT_FOUND,
-                           "there is no resource \"%.*s\"; GET / tells what there is",
+                           "there is no resource \"%.*s\"; GET / lists the resources",
                            (int)(parts->path_length > 200 ? 200 : parts->path_length), parts->path);
     request->reply.allow = match->methods;
     route_allow(match->methods, allow);
-    return problem_set(problem, ERROR_METHOD_NOT_ALLOWED, "the method is %.32s; there are: %s",
-                       method, allow);
+    return problem_set(problem, ERROR_METHOD_NOT_ALLOWED,
+                       "the method %.32s is not allowed here; use one of: %s", method, allow);
 }
 
 static enum error decode_variable(struct request *request, const struct route_match *match,
@@ -96,15 +96,13 @@ static enum error check_body(const struct request *request, const char *method,
     bool chunked = request->has_body && text == NULL;
 
     if (!request->route->body && (chunked || length > 0))
-        return problem_set(problem, ERROR_BAD_REQUEST,
-                           "a %s here takes no body; what it shall do stands in the URL, such as "
-                           "?version=3",
-                           method);
-    if (type != NULL && strncasecmp(type, "multipart/form-data", 19) == 0)
         return problem_set(
-            problem, ERROR_BAD_HEADER,
-            "the body is a form (multipart/form-data), as curl -F sends it; send the "
-            "value alone: curl --data-binary @FILE");
+            problem, ERROR_BAD_REQUEST,
+            "%s takes no body here; put its arguments in the URL, for example ?version=3", method);
+    if (type != NULL && strncasecmp(type, "multipart/form-data", 19) == 0)
+        return problem_set(problem, ERROR_BAD_HEADER,
+                           "the body is a form (multipart/form-data), as curl -F sends it; send "
+                           "only the value: curl --data-binary @FILE");
     if (length > 0 && length > request_body_max(request))
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
                            "the body has %" PRIu64 " bytes, the limit is %" PRIu32
@@ -112,8 +110,8 @@ static enum error check_body(const struct request *request, const char *method,
                            length, request_body_max(request));
     if (request->route->body && !request->has_body && request->method == METHOD_PUT)
         return problem_set(problem, ERROR_LENGTH_REQUIRED,
-                           "the PUT has neither Content-Length nor Transfer-Encoding; send an "
-                           "empty body on purpose with Content-Length: 0");
+                           "the PUT has neither Content-Length nor Transfer-Encoding; to send an "
+                           "empty body, use Content-Length: 0");
     return ERROR_OK;
 }
 

@@ -82,7 +82,7 @@ static void scan_number(struct scan *scan)
     if (digits == 0 || (zero && digits > 1))
         scan->wrong = "a number is malformed";
     if (skip_char(scan, ".") && skip_digits(scan) == 0)
-        scan->wrong = "a number has no digits behind its point";
+        scan->wrong = "a number has no digits after its decimal point";
     if (skip_char(scan, "eE")) {
         skip_char(scan, "+-");
         if (skip_digits(scan) == 0)
@@ -114,7 +114,7 @@ static void scan_unicode_escape(struct scan *scan)
     uint32_t unit, second;
 
     if (!scan_hex(scan, &unit)) {
-        scan->wrong = "a \\u has no four hexadecimal digits behind it";
+        scan->wrong = "\\u is not followed by four hexadecimal digits";
         return;
     }
     scan->last_string_has_nul |= unit == 0;
@@ -140,10 +140,10 @@ static void scan_string(struct scan *scan)
         if (skip_char(scan, "u"))
             scan_unicode_escape(scan);
         else if (!skip_char(scan, "\"\\/bfnrt"))
-            scan->wrong = "a string has an escape that JSON does not have";
+            scan->wrong = "a string has an invalid escape sequence";
     }
     if (scan->wrong == NULL)
-        scan->wrong = "a string does not end";
+        scan->wrong = "a string has no closing quote";
 }
 
 static void scan_literal(struct scan *scan)
@@ -158,7 +158,7 @@ static void scan_literal(struct scan *scan)
             return;
         }
     }
-    scan->wrong = "there is a character that cannot stand here";
+    scan->wrong = "unexpected character";
 }
 
 static void scan_structure(struct scan *scan, char c)
@@ -412,7 +412,7 @@ enum error json_get_texts(struct json_object *object, const char *name, const ch
     for (; *count < json_object_array_length(array); ++*count) {
         struct json_object *text = json_object_array_get_idx(array, *count);
         if (!json_object_is_type(text, json_type_string))
-            return problem_set(problem, ERROR_BAD_JSON, "\"%s\" of %s must have strings alone",
+            return problem_set(problem, ERROR_BAD_JSON, "\"%s\" of %s must contain only strings",
                                name, where);
         texts[*count] = (struct json_string_value){json_object_get_string(text),
                                                    (size_t)json_object_get_string_len(text)};

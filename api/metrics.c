@@ -43,8 +43,9 @@ static void write_requests(struct buffer *text, const struct api_metrics *metric
 {
     char labels[64];
 
-    exposition_family(text, "curlew_request_duration_seconds", "histogram",
-                      "From the head of a request to its reply, or to the first byte of a stream.");
+    exposition_family(
+        text, "curlew_request_duration_seconds", "histogram",
+        "Time from the head of a request to its reply, or to the first byte of a stream.");
     for (size_t kind = 0; kind < KIND_COUNT; kind++) {
         for (size_t result = 0; result < RESULT_COUNT; result++) {
             snprintf(labels, sizeof labels, "op=\"%s\",result=\"%s\"", kind_names[kind],
@@ -61,8 +62,9 @@ static void write_failures(struct buffer *text, const struct api_metrics *metric
                                          ERROR_OVERLOADED, ERROR_DRAINING};
     char labels[64];
 
-    exposition_family(text, "curlew_proposals_failed_total", "counter",
-                      "Writes of this node's clients that were not executed, or perhaps not.");
+    exposition_family(
+        text, "curlew_proposals_failed_total", "counter",
+        "Writes from this node's clients that were not executed, or whose outcome is unknown.");
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
         snprintf(labels, sizeof labels, "reason=\"%s\"", error_entry(reasons[i])->slug);
         exposition_number(text, "curlew_proposals_failed_total", labels,
@@ -76,14 +78,13 @@ static void write_watchers(struct buffer *text, struct service *service)
 
     if (atomic_load(&service->open))
         hub_count(service->lobby->hub, &counts);
-    exposition_family(text, "curlew_watchers", "gauge", "Who waits for changes on this node.");
+    exposition_family(text, "curlew_watchers", "gauge",
+                      "Streams and long polls that wait for changes on this node.");
     exposition_number(text, "curlew_watchers", "kind=\"stream\"", counts.streams);
     exposition_number(text, "curlew_watchers", "kind=\"long_poll\"", counts.polls);
     exposition_gauge(text, "curlew_session_streams",
-                     "Streams of sessions that hang on a connection to this node.",
-                     counts.sessions);
-    exposition_counter(text, "curlew_watch_events_sent_total",
-                       "Events of changes that were written to streams.",
+                     "Session streams that are connected to this node.", counts.sessions);
+    exposition_counter(text, "curlew_watch_events_sent_total", "Change events written to streams.",
                        counter_read(&service->metrics.events));
     exposition_counter(text, "curlew_watch_resets_total",
                        "Streams that could not be resumed and began with a new snapshot.",
@@ -96,19 +97,19 @@ static void write_connections(struct buffer *text, const struct service *service
     uint64_t closed = counter_read(&metrics->closed);
     uint64_t opened = counter_read(&metrics->opened);
 
-    exposition_gauge(text, "curlew_connections", "Open connections of clients.",
+    exposition_gauge(text, "curlew_connections", "Open client connections.",
                      (opened > closed ? opened - closed : 0) +
                          atomic_load(&service->lobby->undecided));
-    exposition_counter(text, "curlew_connections_total", "Connections of clients so far.", opened);
+    exposition_counter(text, "curlew_connections_total", "Client connections accepted.", opened);
     exposition_counter(text, "curlew_connections_refused_total",
-                       "Connections above --max-connections or --max-connections-per-address.",
+                       "Connections refused by --max-connections or --max-connections-per-address.",
                        counter_read(&metrics->refused));
 }
 
 static void write_audit(struct buffer *text, const struct audit *audit)
 {
     exposition_counter(text, "curlew_refusals_total",
-                       "Requests that were refused for who asked: 401, 403, NOAUTH.",
+                       "Requests refused by access control: 401, 403, NOAUTH.",
                        counter_read(&audit->refused));
     exposition_counter(text, "curlew_audit_lines_lost_total",
                        "Lines of the audit log that could not be written.",
@@ -118,7 +119,7 @@ static void write_audit(struct buffer *text, const struct audit *audit)
 static void write_certificate(struct buffer *text, const struct lobby *lobby)
 {
     exposition_gauge(text, "curlew_tls_certificate_end_seconds",
-                     "When the certificate that clients see ends, since 1970; 0: there is none.",
+                     "Unix time when the certificate shown to clients expires; 0 if there is none.",
                      atomic_load(&lobby->certificate_end_s));
 }
 
@@ -127,15 +128,15 @@ static void write_own(struct buffer *text, struct service *service)
     write_requests(text, &service->metrics);
     write_failures(text, &service->metrics);
     exposition_counter(text, "curlew_idempotent_replays_total",
-                       "Replies that repeated the outcome kept with an Idempotency-Key.",
+                       "Replies that repeated the outcome stored for an Idempotency-Key.",
                        counter_read(&service->metrics.replays));
     exposition_gauge(text, "curlew_bodies_bytes",
-                     "Memory for what clients send, and for what they have not read yet.",
+                     "Memory used by request bodies and unread replies.",
                      atomic_load_explicit(&service->lobby->budget.held, memory_order_relaxed));
-    exposition_gauge(
-        text, "curlew_backup_last_success_seconds",
-        "When a client last read a backup to its end, since 1970; 0: not since the start.",
-        atomic_load(&service->metrics.backup_s));
+    exposition_gauge(text, "curlew_backup_last_success_seconds",
+                     "Unix time when a client last read a backup to its end; 0 if none has since "
+                     "the node started.",
+                     atomic_load(&service->metrics.backup_s));
     write_connections(text, service);
     write_audit(text, &service->lobby->audit);
     write_certificate(text, service->lobby);

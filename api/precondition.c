@@ -57,9 +57,9 @@ enum error precondition_refuse(const struct headers *headers, struct problem *pr
 {
     if (headers->value[HEADER_IF_MATCH] == NULL && headers->value[HEADER_IF_NONE_MATCH] == NULL)
         return ERROR_OK;
-    return problem_set(problem, ERROR_BAD_HEADER,
-                       "If-Match and If-None-Match are about one znode; in a multi, use check "
-                       "operations");
+    return problem_set(
+        problem, ERROR_BAD_HEADER,
+        "If-Match and If-None-Match apply to a single znode; in a multi, use check operations");
 }
 
 enum error precondition_read(const struct headers *headers, const struct stat_fields *stat,
@@ -139,12 +139,11 @@ enum error lock_tokens_parse(const struct headers *headers, uint64_t tokens[COMM
         right = right && *count < COMMAND_FENCE_MAX - 1 && take_token(&at, &tokens[*count]);
         ++*count;
     } while (right && *at != '\0');
-    return right
-               ? ERROR_OK
-               : problem_set(problem, ERROR_BAD_HEADER,
-                             "Curlew-Lock must be, once, the token of a place that POST /v1/locks "
-                             "has answered, or up to %d of them with commas",
-                             COMMAND_FENCE_MAX - 1);
+    return right ? ERROR_OK
+                 : problem_set(problem, ERROR_BAD_HEADER,
+                               "Curlew-Lock must be sent once, with a token that POST /v1/locks "
+                               "returned, or up to %d tokens separated by commas",
+                               COMMAND_FENCE_MAX - 1);
 }
 
 static bool is_preference(const char *at, const char *name)

@@ -161,7 +161,8 @@ static enum error refuse_unknown(const char *name, uint64_t allowed, struct prob
                            "there is no query parameter \"%s\" here: this request takes none",
                            name);
     return problem_set(problem, ERROR_BAD_QUERY,
-                       "there is no query parameter \"%s\" here; there are: %s", name, known);
+                       "there is no query parameter \"%s\" here; the valid ones are: %s", name,
+                       known);
 }
 
 static enum error parse_flag(const struct parameter *parameter, const char *text, int64_t *value,
@@ -174,8 +175,8 @@ static enum error parse_flag(const struct parameter *parameter, const char *text
     if (on || off)
         return ERROR_OK;
     return problem_set(problem, ERROR_BAD_QUERY,
-                       "the flag \"%s\" is \"%s\"; it is on when bare, 1 or true, and off when 0 "
-                       "or false",
+                       "the flag \"%s\" is \"%s\"; use 1, true or no value to turn it on, and 0 or "
+                       "false to turn it off",
                        parameter->name, text);
 }
 
@@ -247,8 +248,8 @@ static enum error parse_position(const struct parameter *parameter, const char *
         return ERROR_OK;
     return problem_set(
         problem, ERROR_BAD_QUERY,
-        "\"%s\" is \"%s\"; it must be a zxid, the id of an event, or of a stream the time "
-        "that it goes back, such as 24h",
+        "\"%s\" is \"%s\"; it must be a zxid or an event ID. /v1/watch and /v1/history also take a "
+        "duration from 1ms to 8784h, in ms, s, m or h: for one day, use 24h",
         parameter->name, text);
 }
 
@@ -286,8 +287,8 @@ static enum error refuse_choice(const struct parameter *parameter, const char *t
     for (size_t i = 0; parameter->choices[i] != NULL; i++)
         length += (size_t)snprintf(choices + length, sizeof choices - length, "%s%s",
                                    length > 0 ? ", " : "", parameter->choices[i]);
-    return problem_set(problem, ERROR_BAD_QUERY, "\"%s\" is \"%s\"; it can be: %s", parameter->name,
-                       text, choices);
+    return problem_set(problem, ERROR_BAD_QUERY, "\"%s\" is \"%s\"; it must be one of: %s",
+                       parameter->name, text, choices);
 }
 
 static enum error parse_choice(const struct parameter *parameter, const char *text, int64_t *value,

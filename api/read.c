@@ -39,8 +39,8 @@ static enum error refuse_position(struct request *request, uint64_t zxid, struct
     bool behind = is_local(request) && !is_alone(request);
 
     return problem_set(problem, behind ? ERROR_BEHIND : ERROR_FUTURE_POSITION,
-                       "%" PRIu64 " is asked for and %s is at %" PRIu64, wanted_zxid(request),
-                       behind ? "this node" : "the cluster", zxid);
+                       "the request asks for zxid %" PRIu64 ", but %s is at %" PRIu64,
+                       wanted_zxid(request), behind ? "this node" : "the cluster", zxid);
 }
 
 // ---- Waiting -----------------------------------------------------------------------------------
@@ -73,7 +73,8 @@ void read_park(struct request *request, struct read_wait wait, request_step fini
         service->backend.read(service->backend.context, &request->read);
         return;
     }
-    problem_set(&problem, ERROR_DRAINING, "the server is shutting down and no read may wait");
+    problem_set(&problem, ERROR_DRAINING,
+                "the server is shutting down and cannot let this read wait");
     reply_problem(request, &problem);
 }
 

@@ -239,10 +239,9 @@ static bool is_read_by_shell(const struct request *request)
 // might help.
 static void explain_list(const struct request *request, struct problem *problem)
 {
-    problem_set(
-        problem, principal_refusal(&request->asker.principal),
-        "an access list does not permit it: GET /v1/acl/... tells that of a znode to who may "
-        "read it");
+    problem_set(problem, principal_refusal(&request->asker.principal),
+                "an access list does not permit it; GET /v1/acl/... shows a znode's list to users "
+                "who may read it");
 }
 
 void reply_problem(struct request *request, struct problem *problem)
@@ -251,7 +250,7 @@ void reply_problem(struct request *request, struct problem *problem)
 
     if (request->partly_done > 0 && error_entry(problem->error)->outcome == OUTCOME_NOT_APPLIED)
         problem_set(problem, ERROR_OUTCOME_UNKNOWN,
-                    "only a part was done before the error %s; send the request again",
+                    "the request was only partly done before the error %s; send it again",
                     error_entry(problem->error)->slug);
     if (problem->error == ERROR_NO_LEADER && problem->detail[0] == '\0')
         explain_no_leader(request, problem);

@@ -162,8 +162,8 @@ static enum error take(struct request *request, uint64_t more, uint64_t whole,
 
     if (!budget_take(budget, more, whole))
         return problem_set(problem, ERROR_OVERLOADED,
-                           "what clients send, or have not read yet, takes all of the %" PRIu64
-                           " bytes of memory that it may (--max-bodies-bytes)",
+                           "the memory for request bodies and unread replies is full: %" PRIu64
+                           " bytes (--max-bodies-bytes)",
                            budget->limit);
     request->held += more;
     return ERROR_OK;

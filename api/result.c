@@ -115,20 +115,19 @@ static void explain_precondition(struct problem *problem, const struct op *op)
     etag_raw(etag, problem->current_mzxid);
     if (op->flags & OP_MUST_NOT_EXIST) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s exists, and If-None-Match: * says that it must not", shown, op->path);
+                    "%.*s exists, but If-None-Match: * requires that it does not", shown, op->path);
     } else if (problem->has_current && op->match[0] == UINT64_MAX) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s has the entity tag %s, and If-Match has none that a write can be bound "
-                    "to: one with W/ "
-                    "is weak, as a proxy that compresses makes it; ?version= with the version that "
-                    "was read does the same",
+                    "%.*s has the entity tag %s, and If-Match has no tag that a write can use: a "
+                    "tag with W/ is weak, which a compressing proxy can cause; use ?version= with "
+                    "the version that you read instead",
                     shown, op->path, etag);
     } else if (problem->has_current) {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
                     "%.*s has the entity tag %s, which is not in If-Match", shown, op->path, etag);
     } else {
         problem_set(problem, ERROR_PRECONDITION_FAILED,
-                    "%.*s does not exist, and If-Match says that it must", shown, op->path);
+                    "%.*s does not exist, but If-Match requires that it does", shown, op->path);
     }
 }
 
@@ -179,9 +178,10 @@ static void explain_list(struct problem *problem, const struct op *op)
     int shown = shown_of(op->path_length);
 
     problem_set(problem, ERROR_NO_AUTH,
-                "the access list of %s%.*s does not permit it (\"%s\"%s): GET /v1/acl/... tells it",
-                above ? "the znode above " : "", shown, op->path, needed,
-                op->type == OP_PUT ? ", or \"c\" above it" : "");
+                "the access list of %s%.*s does not permit it (needs \"%s\"%s); GET /v1/acl/... "
+                "shows the list",
+                above ? "the parent of " : "", shown, op->path, needed,
+                op->type == OP_PUT ? ", or \"c\" on the parent" : "");
 }
 
 static void explain_arguments(struct problem *problem, enum error error, const struct op *op)
@@ -205,7 +205,7 @@ static void explain_too_many(struct problem *problem, const struct op *op, bool 
 
     if (op->type == OP_DELETE_TREE)
         problem_set(problem, ERROR_TOO_MANY_NODES,
-                    "%.*s and what is below it are more than the %" PRIu32
+                    "%.*s and its descendants are more than the %" PRIu32
                     " znodes of one transaction (16 KiB of a value or 500 bytes of a name count as "
                     "one); &limit=%" PRIu32
                     " deletes them in parts: repeat it while \"more\" is true",
@@ -213,19 +213,20 @@ static void explain_too_many(struct problem *problem, const struct op *op, bool 
     else if ((op->flags & OP_SEQUENTIAL) != 0 && !multi && op->kind != ZNODE_EPHEMERAL)
         problem_set(
             problem, ERROR_TOO_MANY_NODES,
-            "no number is left for %.*s: the parent's counter is at its end, and the parent "
-            "has too many children or one with the last number; use another parent",
+            "no sequence number is left for %.*s: the parent's counter is at its maximum, and the "
+            "parent has too many children or a child with the last number; use another parent",
             shown, op->path);
     else if (multi && op->kind != ZNODE_EPHEMERAL)
         problem_set(problem, ERROR_TOO_MANY_NODES,
-                    "at %.*s the multi has changed more znodes, or larger values, than one "
-                    "transaction may: send it in parts (--max-transaction-nodes)",
+                    "at %.*s the multi exceeds the number of znodes or the size of values that one "
+                    "transaction may change; send it in parts (--max-transaction-nodes)",
                     shown, op->path);
     else
-        problem_set(problem, ERROR_TOO_MANY_NODES,
-                    "with %.*s the session owns more znodes, or larger values, than can end in one "
-                    "transaction: spread them over several sessions (--max-transaction-nodes)",
-                    shown, op->path);
+        problem_set(
+            problem, ERROR_TOO_MANY_NODES,
+            "with %.*s the session would own more znodes, or larger values, than one transaction "
+            "can delete; spread them over several sessions (--max-transaction-nodes)",
+            shown, op->path);
 }
 
 void result_explain(struct problem *problem, enum error error, const struct op *op,
@@ -257,12 +258,13 @@ void result_explain(struct problem *problem, enum error error, const struct op *
         explain_path(problem, op);
     else if (error == ERROR_WRONG_VALUE)
         problem_set(problem, error,
-                    "%.*s is no whole number, or would leave the range from -2^53 + 1 to 2^53 - 1",
+                    "the value of %.*s is not a whole number, or the sum would be outside the "
+                    "range -2^53 + 1 to 2^53 - 1",
                     shown, op->path);
     else if (error == ERROR_QUOTA_EXCEEDED)
         problem_set(problem, error,
-                    "%.*s would be more than the quota there allows: GET /v1/quotas%.*s tells how "
-                    "much there is; what becomes less is never refused",
+                    "%.*s would exceed its quota; GET /v1/quotas%.*s shows the limits and usage. "
+                    "Writes that reduce usage are never refused",
                     shown, op->path, shown, op->path);
     else if (error == ERROR_BAD_ARGUMENTS || error == ERROR_NO_AUTH)
         explain_arguments(problem, error, op);
@@ -288,7 +290,7 @@ void result_tell_owner(const struct request *request, struct problem *problem)
     problem->current_mzxid = node.stat.mzxid;
     problem->current_owner = node.stat.owner;
     session_id_write(owner, node.stat.owner);
-    problem_set(problem, problem->error, "%.*s exists already, and ends with session %s",
+    problem_set(problem, problem->error, "%.*s exists already, as an ephemeral znode of session %s",
                 shown_of(problem->path_length), problem->path, owner);
 }
 

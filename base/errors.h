@@ -46,7 +46,7 @@ enum outcome {
     X(12, SESSION_DENIED, 0, "SESSION-DENIED", "session-denied", 403, NOT_APPLIED, false,          \
       "The session belongs to another user, or its secret is wrong")                               \
     X(13, CROSS_ORIGIN, 0, "CROSS-ORIGIN", "cross-origin", 403, NOT_APPLIED, false,                \
-      "A web page of another origin may not change anything here")                                 \
+      "A web page from another origin may not make changes")                                       \
     X(14, TLS_REQUIRED, 0, "TLS-REQUIRED", "tls-required", 403, NOT_APPLIED, false,                \
       "Clients on other machines must use TLS")                                                    \
     X(15, NO_NODE, -101, "NONODE", "no-node", 404, NOT_APPLIED, false, "The znode does not exist") \
@@ -66,7 +66,7 @@ enum outcome {
       "no-children-for-ephemerals", 409, NOT_APPLIED, false,                                       \
       "An ephemeral znode cannot have children")                                                   \
     X(23, RUNTIME_INCONSISTENCY, -2, "RUNTIMEINCONSISTENCY", "runtime-inconsistency", 409,         \
-      NOT_APPLIED, false, "Not reached: an earlier operation of the multi failed")                 \
+      NOT_APPLIED, false, "Not executed: an earlier operation of the multi failed")                \
     X(24, LOCK_HELD, 0, "LOCK-HELD", "lock-held", 409, NOT_APPLIED, true,                          \
       "Other clients hold the lock or wait for it")                                                \
     X(25, LOCK_DIFFERS, 0, "LOCK-DIFFERS", "lock-differs", 409, NOT_APPLIED, false,                \
@@ -108,7 +108,7 @@ enum outcome {
     X(43, MISDIRECTED, 0, "MISDIRECTED", "misdirected", 421, NOT_APPLIED, false,                   \
       "The Host header does not name this server")                                                 \
     X(44, TOO_MANY_NODES, 0, "TOO-MANY-NODES", "too-many-nodes", 422, NOT_APPLIED, false,          \
-      "More znodes or larger values than one transaction may change")                              \
+      "The transaction changes too many znodes or too much data")                                  \
     X(45, WRONG_VALUE, 0, "WRONG-VALUE", "wrong-value", 422, NOT_APPLIED, false,                   \
       "The value of the znode has the wrong form for this change")                                 \
     X(46, KEY_REUSED, 0, "KEY-REUSED", "key-reused", 422, NOT_APPLIED, false,                      \
@@ -149,7 +149,7 @@ enum outcome {
     X(65, USAGE, 0, "USAGE", "usage", 500, NOT_APPLIED, false,                                     \
       "An option is unknown or out of range")                                                      \
     X(66, UPGRADE_UNFINISHED, 0, "UPGRADE-UNFINISHED", "upgrade-unfinished", 409, NOT_APPLIED,     \
-      true, "The cluster has not switched to the format that this needs")
+      true, "The cluster has not switched to the format that this request needs")
 
 enum error {
 #define ERROR_ENUM(number, name, ...) ERROR_##name = (number),

@@ -21,11 +21,11 @@ const char *failure_of_listening(int number)
 {
     switch (number) {
     case EADDRINUSE:
-        return "another process has this port, see `ss -ltnp`: end it, or take another port";
+        return "another process has this port, see `ss -ltnp`: stop it, or choose another port";
     case EADDRNOTAVAIL:
-        return "this machine has no such address, `ip address` shows those that it has";
+        return "this machine has no such address; `ip address` lists its addresses";
     case EACCES:
-        return "ports below 1024 are for root: take a larger one";
+        return "ports below 1024 need root privileges: choose a higher port";
     default:
         return strerror(number);
     }

@@ -14,7 +14,7 @@ static const char *check(FILE *file)
     if (fstat(fileno(file), &status) != 0)
         return strerror(errno);
     if (!S_ISREG(status.st_mode))
-        return "it is no ordinary file";
+        return "it is not a regular file";
     if (status.st_mode & (S_IROTH | S_IWOTH))
         return "every user of this machine can read or change it: chmod o-rw";
     return NULL;

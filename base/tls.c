@@ -187,11 +187,10 @@ static enum error check_apart(const struct tls_context *context, struct failure 
     if (found < 0)
         return failure_set(failure, ERROR_IO, "%s and %s cannot be compared: %s", authority, apart,
                            gnutls_strerror(found));
-    return failure_set(
-        failure, ERROR_IO,
-        "the authority in %s belongs to that in %s, so whoever has a certificate of it "
-        "could pass for a node: make one for clients alone",
-        authority, apart);
+    return failure_set(failure, ERROR_IO,
+                       "the authority in %s chains to the one in %s, so a client with its "
+                       "certificate could pass for a node: create a separate authority for clients",
+                       authority, apart);
 }
 
 static enum error fill(struct credentials *credentials, const struct tls_context *context,
@@ -302,7 +301,8 @@ void tls_context_free(struct tls_context *context)
 
 static ssize_t refuse(struct tls *tls)
 {
-    snprintf(tls->problem, sizeof tls->problem, "TLS: the other side sends a message without end");
+    snprintf(tls->problem, sizeof tls->problem,
+             "TLS: the other side sent a message that is too long");
     tls->error = EPROTO;
     gnutls_transport_set_errno(tls->session, EPROTO);
     return -1;
@@ -499,7 +499,7 @@ static void describe(struct tls *tls, int code)
 
     if (code == GNUTLS_E_UNEXPECTED_PACKET || code == GNUTLS_E_UNEXPECTED_PACKET_LENGTH ||
         code == GNUTLS_E_UNSUPPORTED_VERSION_PACKET)
-        text = "the other side does not speak it as this node does";
+        text = "the other side does not speak TLS, or not a version that this node accepts";
     snprintf(tls->problem, sizeof tls->problem, "TLS: %s", text);
     if (code == GNUTLS_E_FATAL_ALERT_RECEIVED)
         snprintf(tls->problem, sizeof tls->problem, "TLS: the other side says: %s",

@@ -140,7 +140,7 @@ static bool run_command(struct agent *agent, const struct buffer *text)
         return true;
     int status = process_run(command, text, NULL);
     if (status != 0)
-        notify("%s has ended with %d", command[0], status);
+        notify("%s exited with status %d", command[0], status);
     agent->rests = true;
     return status == 0;
 }
@@ -159,7 +159,7 @@ static bool update_open_file(struct agent *agent, const struct kept_file *file,
         return false;
     agent->owed = !run_command(agent, text);
     if (agent->owed && changes && file->has_old && kept_file_write(file, &file->old))
-        notify("%s has its old text again", file->name);
+        notify("restored the previous contents of %s", file->name);
     return !agent->owed;
 }
 
@@ -213,7 +213,7 @@ static const struct buffer *make_text(const struct agent *agent, struct buffer *
         return &agent->value;
     int status = process_shell(filter, NULL, &agent->value, filtered);
     if (status != 0)
-        notify("the filter `%s` has ended with %d", filter, status);
+        notify("the filter `%s` exited with status %d", filter, status);
     return status == 0 ? filtered : NULL;
 }
 

@@ -64,7 +64,7 @@ static bool load_settings(struct call *call)
     if (!waits)
         return false;
     bool found = wait_for_token(call);
-    notify("%s", found ? "the token is there" : "there is still no token");
+    notify("%s", found ? "found a token" : "there is still no token");
     return found;
 }
 

@@ -20,7 +20,7 @@ static const char *take_entry(struct copy *copy, struct json_object *entry, stru
     struct item *item = copy_put(copy, path);
     free(path);
     if (item->value.length > 0 && value[0] != '\0') {
-        notify("the key %s and another one are the same znode", brief(target_text(key)).text);
+        notify("the key %s maps to the same znode as another key", brief(target_text(key)).text);
         return "has two values for one znode";
     }
     item->live = json_number(entry, "lease") != 0;
@@ -51,7 +51,7 @@ const char *copy_take_foreign(struct copy *copy, struct json_object *value)
     for (size_t i = 0; i < copy->count; i++)
         copy->items[i].valued = valued;
     if (copy->lack == NULL && json_number(value, "count") > (int64_t)count)
-        copy->lack = memory_format("etcd has %" PRId64 " keys and %zu of them came",
+        copy->lack = memory_format("etcd has %" PRId64 " keys, but the input has %zu",
                                    json_number(value, "count"), count);
     buffer_deinit(&key);
     return wrong;

@@ -14,8 +14,8 @@
 
 #define UNREADABLE "has a value that cannot be read"
 #define NO_ZNODE                                                                                   \
-    "is not a znode. A line looks like {\"path\":\"/app/name\",\"data\":\"text\"}; exports of "    \
-    "Consul and etcd are read as they are"
+    "is not a znode. Expected a line like {\"path\":\"/app/name\",\"data\":\"text\"}, or an "      \
+    "export of Consul or etcd"
 
 enum { ATTEMPTS = 3, SILENCE_MS = 12000 };
 
@@ -152,7 +152,7 @@ static enum status read_lines(const struct buffer *text, const char *target, str
         const struct item *item = &copy->items[i];
         int64_t own = i == 0 && reading.top != NULL && reading.top[0] == '\0'; // 1 for /zookeeper
         if (item->children < item->announced)
-            copy->lack = memory_format("%s%s has %" PRId64 " children and %" PRId64 " of them came",
+            copy->lack = memory_format("%s%s has %" PRId64 " children, but the input has %" PRId64,
                                        reading.top, own ? "/" : item->path, item->announced - own,
                                        item->children - own);
     }
@@ -186,7 +186,7 @@ static enum status take_export(const struct buffer *text, const char *top, struc
     for (size_t i = 0; i < copy->count && whole; i++)
         whole = copy_can_have(copy->items[i].path);
     if (!whole)
-        return complain(STATUS_NOBODY, "the export that the node has sent is cut off or broken");
+        return complain(STATUS_NOBODY, "the node has sent a truncated or malformed export");
     copy->items[0].typed = top[strspn(top, "/")] != '\0'; // the root cannot be recreated
     copy->has_lists = copy->all_lists = true;
     return STATUS_DONE;

@@ -12,7 +12,7 @@
 #include "cli/copy_lines.h"
 #include "cli/source.h"
 
-#define NO_LINE "is not as an export writes it"
+#define NO_LINE "is not a valid line of an export"
 
 struct folder {
     struct copy *copy;
@@ -49,13 +49,13 @@ static const char *look_at(const struct folder *folder, const struct entry *entr
     struct stat status;
 
     if (!folder->all && name_is_left_out(entry->name))
-        return "it belongs to git, an editor or the system; `import --all` takes it";
+        return "it belongs to git, an editor or the system; `import --all` includes it";
     *kind = stat(entry->file, &status) == 0 ? status.st_mode & S_IFMT : 0;
     if (*kind == 0 && !name_is_own(entry->name) &&
         (errno == ENOENT || errno == ELOOP || errno == ENOTDIR))
-        return "it is a link that leads nowhere";
+        return "it is a broken link";
     if (*kind == S_IFDIR && leads_upwards(folder, entry->file))
-        return "it is a link to a directory above";
+        return "it is a link to a parent directory";
     return NULL;
 }
 
@@ -182,7 +182,7 @@ static enum status read_folder(struct folder *folder)
     if (status == STATUS_DONE && record != NULL &&
         (!json_read_file(record, NO_LINE, take_record, folder) || !folder->complete))
         status = complain(STATUS_OUTPUT,
-                          "%s is an unfinished export: make it again. Nothing was changed",
+                          "%s is an unfinished export; export it again. Nothing was changed",
                           folder->part != NULL ? dirname(record) : folder->name);
     if (status == STATUS_DONE && lists != NULL &&
         !json_read_file(lists, NO_LINE, take_list, folder))

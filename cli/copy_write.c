@@ -156,7 +156,7 @@ static bool write_lists(const struct copy *copy, const char *directory)
         if (bare.acl != NULL)
             json_append(&lists.lines, copy_line_of(&bare, copy->items[i].path), "\n");
     }
-    bool written = !earlier || json_read_file(file, "is no access list", keep_earlier, &lists);
+    bool written = !earlier || json_read_file(file, "is not an access list", keep_earlier, &lists);
     if (written && (earlier || lists.lines.length > 0))
         written = write_file(file, "", &lists.lines);
     buffer_deinit(&lists.lines);
@@ -171,7 +171,8 @@ static bool write_record(const struct copy *copy, const char *directory, bool co
     char *file = memory_format("%s/" FILE_RECORD, directory);
 
     if (access(file, F_OK) == 0)
-        json_read_file(file, "is dropped, with all after it", keep_earlier, &record);
+        json_read_file(file, "is invalid; it and all later lines are dropped", keep_earlier,
+                       &record);
     for (size_t i = 0; i < copy->count && complete; i++) {
         struct item rest = copy->items[i];
         rest.valued &= !name_fits(rest.path);

@@ -47,14 +47,14 @@ static enum status break_off(struct ensemble *ensemble, const char *why)
 {
     close(ensemble->socket);
     ensemble->socket = -1;
-    return complain(STATUS_NOBODY, "the connection to %s is over: %s", ensemble->name, why);
+    return complain(STATUS_NOBODY, "the connection to %s failed: %s", ensemble->name, why);
 }
 
 static const char *reason(ssize_t moved)
 {
     if (moved >= 0)
-        return "the server has closed it";
-    return errno == EAGAIN || errno == EWOULDBLOCK ? "there was no answer" : strerror(errno);
+        return "the server closed it";
+    return errno == EAGAIN || errno == EWOULDBLOCK ? "timed out" : strerror(errno);
 }
 
 static enum status send_all(struct ensemble *ensemble)
@@ -128,7 +128,7 @@ enum status ensemble_reply(struct ensemble *ensemble, int32_t *error, struct rea
         jute_long(body);
         *error = jute_int(body);
         if (body->failed)
-            return break_off(ensemble, "it has sent a broken reply");
+            return break_off(ensemble, "it sent a malformed reply");
     }
     return status;
 }
@@ -153,7 +153,7 @@ static enum status greet(struct ensemble *ensemble)
     if (status != STATUS_DONE)
         return status;
     jute_int(&reply);
-    return jute_int(&reply) > 0 ? STATUS_DONE : break_off(ensemble, "it gives no session");
+    return jute_int(&reply) > 0 ? STATUS_DONE : break_off(ensemble, "it refused the session");
 }
 
 static enum status authenticate(struct ensemble *ensemble)
@@ -175,7 +175,7 @@ static enum status authenticate(struct ensemble *ensemble)
     }
     if (status != STATUS_DONE || error == ENSEMBLE_OK)
         return status;
-    break_off(ensemble, "it refuses the credential of $CURLEW_ZOOKEEPER_AUTH");
+    break_off(ensemble, "it refused the credentials in $CURLEW_ZOOKEEPER_AUTH");
     return STATUS_DENIED;
 }
 
@@ -229,7 +229,7 @@ enum status ensemble_open(struct ensemble *ensemble, const char *url)
         size_t length = strcspn(at, ",/");
         struct host_port server;
         if (!host_port_parse(at, length, PORT, &server))
-            return complain(STATUS_USAGE, "\"%.*s\" is no HOST:PORT", (int)length, at);
+            return complain(STATUS_USAGE, "\"%.*s\" is not a valid HOST:PORT", (int)length, at);
         try_server(ensemble, &server);
         if (ensemble->socket >= 0)
             status = greet(ensemble);
@@ -238,7 +238,7 @@ enum status ensemble_open(struct ensemble *ensemble, const char *url)
         at += length + (at[length] == ',');
     }
     if (end == url + strlen(SCHEME))
-        return complain(STATUS_USAGE, "%s names no server: " SCHEME "HOST:PORT/PATH", url);
+        return complain(STATUS_USAGE, "%s names no server; use " SCHEME "HOST:PORT/PATH", url);
     return status;
 }
 

@@ -95,16 +95,16 @@ static enum status take_reply(struct walk *walk, size_t at, int32_t type)
         read_reply(walk, at, type, &body);
         return reader_done(&body)
                    ? STATUS_DONE
-                   : complain(STATUS_NOBODY, "%s has sent a broken reply", walk->ensemble.name);
+                   : complain(STATUS_NOBODY, "%s sent a malformed reply", walk->ensemble.name);
     }
     item->valued = false;
     const char *path = copy_path(&walk->path, walk->top, item->path);
     if (error == ENSEMBLE_NO_AUTH && walk->denied++ < COPY_SHOWN_MAX)
-        notify("%s: %s may not be read, nor what is below it", walk->ensemble.name,
+        notify("%s: no permission to read %s or its subtree", walk->ensemble.name,
                brief(path).text);
     if (error == ENSEMBLE_NO_AUTH || error == ENSEMBLE_NO_NODE)
         return STATUS_DONE;
-    return complain(STATUS_NO, "%s: %s cannot be read (%" PRId32 ")", walk->ensemble.name,
+    return complain(STATUS_NO, "%s: %s cannot be read (error %" PRId32 ")", walk->ensemble.name,
                     brief(path).text, error);
 }
 
@@ -144,8 +144,8 @@ enum status ensemble_load(const char *url, struct copy *copy)
         status = walk_tree(&walk);
     if (status == STATUS_DONE && walk.denied > 0)
         status = complain(STATUS_DENIED,
-                          "nothing is copied, because %zu znodes may not be read: "
-                          "CURLEW_ZOOKEEPER_AUTH takes a line NAME:PASSWORD for each user",
+                          "nothing was copied: no permission to read %zu znodes; "
+                          "set CURLEW_ZOOKEEPER_AUTH to one NAME:PASSWORD line per user",
                           walk.denied);
     ensemble_close(&walk.ensemble);
     copy_keep_only(copy, is_valued);

@@ -283,8 +283,8 @@ static void note_end(struct transfer *transfer, CURLcode code)
         snprintf(reply->trouble, TROUBLE_MAX, "%s", strerror((int)cause));
     else if (code == CURLE_PEER_FAILED_VERIFICATION && exchange->settings->authority == NULL)
         snprintf(reply->trouble, TROUBLE_MAX,
-                 "its certificate is not accepted; CURLEW_AUTHORITY names the file of an authority "
-                 "of your own (%s)",
+                 "its certificate is not accepted; for a private CA, set CURLEW_AUTHORITY to its "
+                 "PEM file (%s)",
                  exchange->error);
     else if (code != CURLE_OK)
         snprintf(reply->trouble, TROUBLE_MAX, "%s",

@@ -16,7 +16,8 @@ struct json_object *grants_read(char *const *arguments)
     for (; *arguments != NULL; arguments++) {
         const char *level = strrchr(*arguments, '=');
         if (level == NULL || **arguments != '/') {
-            fprintf(stderr, "curlew: \"%s\" is no grant; it must be like /web=write\n", *arguments);
+            fprintf(stderr, "curlew: \"%s\" is not a grant; it must be like /web=write\n",
+                    *arguments);
             json_object_put(grants);
             return NULL;
         }

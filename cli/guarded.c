@@ -306,8 +306,8 @@ static void warn(struct run *run, bool lost)
 {
     if (run->warned_ns != 0)
         return;
-    fprintf(stderr, "curlew: the lock %s: the command is ended\n",
-            lost ? "is lost" : "cannot be proven any more");
+    fprintf(stderr, "curlew: the lock %s; ending the command\n",
+            lost ? "is lost" : "can no longer be confirmed");
     run->warned_ns = clock_monotonic_ns();
     kill(-run->family.group, SIGTERM);
     kill(-run->family.group, SIGCONT);
@@ -351,7 +351,7 @@ static void guard(struct run *run)
 // Resumes the stopped command, because a lock holder must not be suspended.
 static void go_on(const struct run *run)
 {
-    fputs("curlew: what holds a lock cannot stand still: the command goes on\n", stderr);
+    fputs("curlew: a command that holds a lock cannot be suspended; it continues\n", stderr);
     kill(-run->family.group, SIGCONT);
 }
 
@@ -373,7 +373,7 @@ static void take_stop(struct run *run, pid_t stopped, int number)
     else if (!foreground_lacks(&run->foreground, number))
         go_on(run);
     else if (run->foreground.stands)
-        fputs("curlew: the command waits for the terminal, which `fg` gives it\n", stderr);
+        fputs("curlew: the command needs the terminal; run `fg`\n", stderr);
 }
 
 // Reaps the command and the orphans that it has left, and handles their stops.
@@ -411,8 +411,8 @@ static void tell_lingering(struct run *run)
         return;
     run->lingers = true;
     fputs(
-        "curlew: the command has ended, but what it has started still runs under the lock; with -o "
-        "nobody waits for that\n",
+        "curlew: the command has ended, but its child processes still run under the lock; use -o "
+        "not to wait for them\n",
         stderr);
 }
 
@@ -457,7 +457,7 @@ static int judge(const struct run *run)
     bool late = atomic_load(run->cut); // the second guard has killed the command
 
     if (late && run->warned_ns == 0)
-        fputs("curlew: the lock could not be proven in time: the command was ended\n", stderr);
+        fputs("curlew: could not confirm the lock in time; the command was ended\n", stderr);
     if (late || run->warned_ns != 0) {
         family_signal(&run->family, SIGKILL); // kill its remaining descendants
         return run->unwanted ? GUARDED_DISMISSED : GUARDED_LOST;
@@ -481,7 +481,7 @@ int guarded_run(const struct guarded *guarded, struct place *place, int64_t time
     if (begun)
         wait_for_end(&run, waited);
     else
-        fprintf(stderr, "curlew: no process can be started: %s\n", strerror(errno));
+        fprintf(stderr, "curlew: cannot start a process: %s\n", strerror(errno));
     dismiss_second(&run);
     foreground_take_back(&run.foreground);
     int status = begun ? judge(&run) : GUARDED_FAILED;

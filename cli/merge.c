@@ -35,7 +35,7 @@ enum status merge_conflict(const struct merge *merge, const char *whole_path)
     if (merge->tried != NULL)
         return STATUS_DONE;
     if (merge->done > 0)
-        snprintf(before, sizeof before, "%zu changes were made before", merge->done);
+        snprintf(before, sizeof before, "%zu changes were already made", merge->done);
     return complain(STATUS_LATE, "%s has changed since it was compared. %s; run the import again",
                     brief(whole_path).text, before);
 }
@@ -104,7 +104,7 @@ static enum status send_plan(struct merge *merge)
     status = status == STATUS_DONE ? flush(merge) : status;
     if (merge->done > 0 && (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_LATE))
         fprintf(stderr, "%zu changes made%s\n", merge->done,
-                status != STATUS_DONE ? "; the same command makes the rest" : "");
+                status != STATUS_DONE ? "; run the command again to make the rest" : "");
     if (merge->last_zxid != merge->first_zxid)
         problem_name_undo(merge->first_zxid, merge->top);
     return status;
@@ -198,11 +198,11 @@ static enum status check_items(struct merge *merge)
         if (item->left_out != NULL)
             continue;
         if (!acl_is_whole(item->acl))
-            return complain(
-                STATUS_DENIED,
-                "no digest is told of the access list for %s: that needs the right to set it at "
-                "the source. " UNCHANGED "; --drop-acl copies without lists",
-                brief(path).text);
+            return complain(STATUS_DENIED,
+                            "the access list for %s has hidden digests: reading them needs the "
+                            "right to set it at "
+                            "the source. " UNCHANGED "; --drop-acl copies without access lists",
+                            brief(path).text);
         // Check the newest rules first, so that no message suggests a format that would not help.
         if (path_validate(path, strlen(path), FORMAT_NEWEST, &reason) == ERROR_OK &&
             path_validate(path, strlen(path), FORMAT_FIRST, NULL) != ERROR_OK) {
@@ -275,8 +275,8 @@ static void spare_misfits(struct merge *merge)
             part = "access list";
         merge->unequal += part != NULL && copy_is_named(wanted);
         if (part != NULL && !merge->rechecks && count++ < COPY_SHOWN_MAX)
-            notify("kept %s%s: Curlew cannot take its %s",
-                   there->left_out != NULL ? "" : "the list of ",
+            notify("kept %s%s: Curlew cannot store its %s",
+                   there->left_out != NULL ? "" : "the access list of ",
                    brief(merge_path(merge, there->path)).text, part);
     }
     if (count > COPY_SHOWN_MAX)
@@ -301,9 +301,9 @@ static enum status compare(struct merge *merge)
     if (wanted->count == 0 || (wanted->count == 1 && wanted->items[0].live))
         return complain(STATUS_NO, "%s has no znodes", merge->source);
     if (wanted->lack != NULL)
-        notify("the copy is not whole: %s. %s", wanted->lack,
-               merge->deletes ? UNCHANGED "; without --delete, what came is imported"
-                              : "What came is imported");
+        notify("the copy is incomplete: %s. %s", wanted->lack,
+               merge->deletes ? UNCHANGED "; omit --delete to import the partial copy"
+                              : "Importing the partial copy");
     if (wanted->lack != NULL && merge->deletes)
         return STATUS_OUTPUT;
     if (merge->drops_lists)
@@ -332,16 +332,19 @@ static enum status check_plan(struct merge *merge)
         merge->wanted.items[0].value.length == 0 && copy_count_named(&merge->wanted, 1) == of_disk;
 
     if (empty && plan->deletions + plan->withheld > 0)
-        return complain(STATUS_NO, "%s is empty: nothing was deleted, which `curlew rm -r` does",
-                        merge->source);
-    if (plan->obstacle != NULL)
         return complain(
-            plan->obstacle->live ? STATUS_LATE : STATUS_DENIED, "%s %s, so it cannot be set",
-            brief(merge_path(merge, plan->obstacle->path)).text,
-            plan->obstacle->live ? "belongs to a session and ends with it" : "may not be read");
+            STATUS_NO,
+            "%s is empty, so nothing was deleted; use `curlew rm -r` to delete a subtree",
+            merge->source);
+    if (plan->obstacle != NULL)
+        return complain(plan->obstacle->live ? STATUS_LATE : STATUS_DENIED,
+                        "%s %s, so it cannot be set",
+                        brief(merge_path(merge, plan->obstacle->path)).text,
+                        plan->obstacle->live ? "is ephemeral" : "may not be read");
     for (size_t i = 0; i < plan->count && !merge->target->sets_numbers; i++) {
         if (plan->steps[i].uncounted > COUNT_MAX)
-            return complain(STATUS_NO, "%s has had too many children for ZooKeeper to count up to",
+            return complain(STATUS_NO,
+                            "the sequence counter of %s is too high to reproduce in ZooKeeper",
                             brief(merge_path(merge, plan->steps[i].path)).text);
     }
     return STATUS_DONE;
@@ -375,9 +378,9 @@ static enum status check_result(struct merge *merge)
     size_t left = print_plan(merge, stderr, COPY_SHOWN_MAX);
 
     if (left > 0)
-        return complain(STATUS_NO,
-                        "%zu znodes have changed in the meantime; the same command copies the rest",
-                        left);
+        return complain(
+            STATUS_NO,
+            "%zu znodes have changed in the meantime; run the command again to copy them", left);
     if (status == STATUS_DONE)
         printf("%zu znodes are the same on both sides\n",
                copy_count_named(&merge->wanted, 0) - merge->unequal);
@@ -391,8 +394,8 @@ static enum status carry_out(struct merge *merge)
     copy_tell_left_out(&merge->wanted, merge->top);
     if (plan->withheld > 0)
         notify(
-            "these lines do not say how many there are, and may be cut off. %zu znodes after %s "
-            "are not deleted; --yes deletes them, too",
+            "the input has no child counts and may be truncated. %zu znodes after %s "
+            "are not deleted; --yes deletes them too",
             plan->withheld, brief(merge_path(merge, merge->wanted.last)).text);
     if (merge->call->common.dry_run) {
         print_plan(merge, stdout, SIZE_MAX);
@@ -400,7 +403,7 @@ static enum status carry_out(struct merge *merge)
     }
     char opening[64] = "";
     if (plan->opened > 0)
-        snprintf(opening, sizeof opening, " and opening %zu to everybody", plan->opened);
+        snprintf(opening, sizeof opening, " and opening %zu to all clients", plan->opened);
     if (!call_permits(merge->call, plan->deletions + plan->opened > 0,
                       "import into %s, deleting %zu znodes%s",
                       merge->url[0] != '\0' ? merge->url : merge_path(merge, ""), plan->deletions,

@@ -70,8 +70,8 @@ static enum status judge(struct merge *merge, const struct request *request,
     const char *path = merge_path(merge, merge->tried->path);
     if (error == ERROR_NO_AUTH && json_number(problem, "failed_op") > (merge->there.count == 0))
         return complain(STATUS_DENIED,
-                        "the access list of %s would shut you out from the copy. Nothing was "
-                        "changed; let CURLEW_TOKEN_FILE name a token with `admin`",
+                        "the access list of %s would lock you out of the copy. Nothing was "
+                        "changed; set CURLEW_TOKEN_FILE to a token with `admin`",
                         brief(path).text);
     notify("%s cannot be copied. Nothing was changed", brief(path).text);
     return call_fail(merge->call, request, reply);

@@ -95,12 +95,13 @@ static enum status judge(struct merge *merge, int32_t error, struct reader *body
     if (error == ENSEMBLE_NO_NODE || error == ENSEMBLE_BAD_VERSION ||
         error == ENSEMBLE_NODE_EXISTS || error == ENSEMBLE_NOT_EMPTY)
         return merge_conflict(merge, path);
-    notify("%s refuses the change of %s (%" PRId32 ")", merge->ensemble->name, brief(path).text,
-           error);
+    notify("%s refused the change of %s (error %" PRId32 ")", merge->ensemble->name,
+           brief(path).text, error);
     if (error == ENSEMBLE_NO_AUTH)
-        return complain(STATUS_DENIED, "CURLEW_ZOOKEEPER_AUTH takes NAME:PASSWORD of a user");
+        return complain(STATUS_DENIED,
+                        "set CURLEW_ZOOKEEPER_AUTH to NAME:PASSWORD of a permitted user");
     if (error == ENSEMBLE_INVALID_ACL)
-        notify("it does not know what the access list says; --drop-acl copies without lists");
+        notify("ZooKeeper rejects the access list; --drop-acl copies without access lists");
     return STATUS_NO;
 }
 

@@ -343,6 +343,6 @@ bool output_may_replace(const char *name)
 
     if (stat(name, &there) != 0 || S_ISREG(there.st_mode))
         return true;
-    fprintf(stderr, "curlew: %s is no file that could be replaced\n", name);
+    fprintf(stderr, "curlew: cannot replace %s: it is not a regular file\n", name);
     return false;
 }

@@ -269,7 +269,7 @@ static void take_hold(struct place *place, uint64_t token)
 static void tell_waiting(struct place *place)
 {
     if (!place->told && isatty(STDERR_FILENO) == 1)
-        fprintf(stderr, "curlew: others have %s, `curlew who %s` tells who; waiting\n",
+        fprintf(stderr, "curlew: waiting for %s; `curlew who %s` shows who holds it\n",
                 place->wish->path, place->wish->path);
     place->told = true;
 }
@@ -592,7 +592,7 @@ static void make_target(struct place *place)
 
 static _Noreturn void give_up(const char *what)
 {
-    fprintf(stderr, "curlew: there is no room for %s\n", what);
+    fprintf(stderr, "curlew: cannot create %s\n", what);
     _exit(STATUS_NOBODY);
 }
 
@@ -604,7 +604,7 @@ struct place *place_take(struct call *call, const struct place_wish *wish)
     place->proven_ns = mmap(NULL, sizeof *place->proven_ns, PROT_READ | PROT_WRITE,
                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (place->proven_ns == MAP_FAILED)
-        give_up("another page");
+        give_up("shared memory");
     place->call = call;
     place->wish = wish;
     place->owner = pthread_self();
@@ -625,7 +625,7 @@ struct place *place_take(struct call *call, const struct place_wish *wish)
     place->stream->at = place->proofs.at = place->own.at;
     if (pthread_create(&place->line, NULL, wish->keep_ms != 0 ? take_kept : stand_in_line, place) !=
         0)
-        give_up("another thread");
+        give_up("a thread");
     return place;
 }
 
@@ -655,7 +655,7 @@ static void give_back(struct place *place)
         return;
     if (ask(place, &place->own, "DELETE", place_token(place)) != ENTRY_ENDED &&
         !place->wish->member)
-        notify("the lock could not be given back: it is free after %s",
+        notify("could not release the lock; it expires after %s",
                place->wish->keep_ms != 0 ? "the time of --keep" : "its timeout");
 }
 

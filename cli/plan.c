@@ -33,7 +33,7 @@ static void warn_of_twin(const char *path, const struct copy *other)
         gnutls_utf8_password_normalize((const unsigned char *)path, (unsigned)strlen(path),
                                        &composed, 0) == 0 &&
         copy_find(other, (const char *)composed.data) != NULL)
-        notify("%s and %s look alike, but have other bytes: they are two znodes",
+        notify("%s and %s look alike, but their bytes differ, so they are two znodes",
                brief(path + 1).text, brief((const char *)composed.data + 1).text);
     gnutls_free(composed.data);
 }

@@ -74,14 +74,14 @@ static void tell_cause(const struct settings *settings, const struct reply *repl
     const char *node = reply->node != NULL ? reply->node : settings->nodes[0];
 
     if (reply->delivered)
-        fprintf(stderr, "curlew: the reply broke off: %s%s\n", reply->trouble, end);
+        fprintf(stderr, "curlew: the reply was cut off: %s%s\n", reply->trouble, end);
     else if (reply->status == 0 && settings->node_count == 1)
         fprintf(stderr, "curlew: %s does not answer: %s%s\n", node, reply->trouble, end);
     else if (reply->status == 0)
         fprintf(stderr, "curlew: none of %u nodes answers; %s: %s%s\n", settings->node_count, node,
                 reply->trouble, end);
     else if (detail[0] == '\0')
-        fprintf(stderr, "curlew: the answer is HTTP status %ld, and not of Curlew%s\n",
+        fprintf(stderr, "curlew: the reply has HTTP status %ld and is not from Curlew%s\n",
                 reply->status, end);
     else
         fprintf(stderr, "curlew: %s%s\n", detail, end);
@@ -96,7 +96,7 @@ static void tell_settings(const struct settings *settings, const struct reply *r
     if (problem == NULL && proxy != NULL)
         notify("requests go through the proxy in $%s, unless $no_proxy names the node", proxy);
     if (reply->status == 401 && settings->source == NULL)
-        fputs("curlew: CURLEW_TOKEN_FILE names the file that has your token\n", stderr);
+        fputs("curlew: set CURLEW_TOKEN_FILE to the file that contains your token\n", stderr);
     if (reply->status == 401 && settings->source != NULL) {
         const struct failure failure = token_source_failure(settings->source);
         if (failure.text[0] != '\0')
@@ -131,14 +131,13 @@ enum status problem_tell(const struct client *client, const struct request *requ
     }
     tell_settings(client->settings, reply, problem);
     if (status == STATUS_UNKNOWN && client->key[0] != '\0')
-        fprintf(
-            stderr,
-            "curlew: it may have happened; the same request with the header `Idempotency-Key: %s` "
-            "tells, and does it at most once\n",
-            client->key);
+        fprintf(stderr,
+                "curlew: the change may have been applied; to find out without applying it twice, "
+                "repeat "
+                "the request with the header `Idempotency-Key: %s`\n",
+                client->key);
     if (strcmp(problem_slug(reply).text, "lock-lost") == 0 && getenv("CURLEW_FENCE") != NULL)
-        fputs("curlew: $CURLEW_FENCE has the token of the lock that this command runs under\n",
-              stderr);
+        fputs("curlew: this command runs under a lock, whose token is in $CURLEW_FENCE\n", stderr);
     json_object_put(problem);
     return status;
 }

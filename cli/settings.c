@@ -66,7 +66,7 @@ static enum error set_nodes(struct settings *settings, const char *value, struct
             error = failure_set(failure, ERROR_USAGE, "more than %d URLs", SETTINGS_NODES_MAX);
         else if (has_other_scheme(line_trim(node)))
             error = failure_set(failure, ERROR_USAGE,
-                                "%s is no node: its URL begins with http:// or https://",
+                                "%s is not a node's URL: it must begin with http:// or https://",
                                 line_trim(node));
         else if (line_trim(node)[0] != '\0')
             settings->nodes[settings->node_count++] = url_of(line_trim(node));
@@ -272,7 +272,7 @@ static enum error set_from_file(const char *name, struct settings *settings,
     file_name(path, sizeof path);
     FILE *file = fopen(path, "re");
     if (file == NULL)
-        return failure_set(failure, ERROR_USAGE, "@%s is looked up in %s: %s", name, path,
+        return failure_set(failure, ERROR_USAGE, "cannot look up @%s in %s: %s", name, path,
                            strerror(errno));
     enum error error = read_section(file, name, settings, &found, &cause);
     fclose(file);

@@ -79,7 +79,7 @@ struct failure token_source_failure(struct token_source *source)
 static enum error take_token(struct token_source *source, FILE *from, struct failure *failure)
 {
     const char *name =
-        source->origin == TOKEN_COMMAND ? "what the token-command prints" : source->name;
+        source->origin == TOKEN_COMMAND ? "the output of the token-command" : source->name;
     char line[SECRET_MAX_BYTES] = "";
     const char *token = line;
 
@@ -128,7 +128,7 @@ static enum error read_command(struct token_source *source, struct failure *fail
     if (!WIFEXITED(status) || WEXITSTATUS(status) == 0)
         return error;
     source->token[0] = '\0';
-    return failure_set(failure, ERROR_USAGE, "`%s`, which should print the token, ended with %d",
+    return failure_set(failure, ERROR_USAGE, "the token-command `%s` exited with status %d",
                        source->name, WEXITSTATUS(status));
 }
 

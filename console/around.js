@@ -58,7 +58,7 @@ function agreement({members, leader, voters}) {
 	const well = ready >= voters && leader !== null;
 	const nodes = voters === 1 ? ' node serves' : ' nodes agree';
 	return make(well ? 'span.well' : 'span.ill', make('b', `${ready} of ${voters}`), nodes,
-		leader === null ? [', ', make('b', 'nobody'), ' leads'] : voters > 1 && [', ', make('b', `n${leader}`), ' leads']);
+		leader === null ? [', ', make('b', 'no node'), ' leads'] : voters > 1 && [', ', make('b', `n${leader}`), ' leads']);
 }
 
 // Places text on the time axis. Near the right end, it is to the left of its time.
@@ -91,12 +91,12 @@ export function drawSilence(tide, state) {
 	const others = (cluster?.members ?? []).filter((member) => member.id !== cluster.node && member.client?.startsWith('http'));
 	const links = others.flatMap((member, i) => [i ? ' or ' : '', make('a', {href: `${member.client}/console/${location.hash}`,
 		onclick: (event) => goOnAt(event.target.href) && event.preventDefault()}, `n${member.id}`)]);
-	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has known no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
+	const waited = make('span', `${cluster ? `n${cluster.node}` : 'The node'} ${failed ? 'has not answered' : 'answers, but has had no leader'} for ${span(Date.now() - (heard || asked))}. It is asked again every 2 s.`);
 	// Keep the links: one that is replaced between press and release gets no click.
 	if (tide.querySelector('.mid a')?.href === links[1]?.href && tide.querySelector('.mid')) return tide.querySelector('.mid span').replaceWith(waited);
 	tide.replaceChildren(
 		make('p', make('span.ill', make('b', heard ? `Last heard ${clock(heard)}` : 'Not heard yet'))),
-		make('p.mid', waited, links.length > 0 && make('span', 'Go on at ', links)));
+		make('p.mid', waited, links.length > 0 && make('span', 'Continue at ', links)));
 }
 
 // ---- Sessions and locks ----
@@ -195,7 +195,7 @@ export function openAround() {
 
 	function pause() {
 		paused = !paused;
-		pauseButton.firstChild.data = paused ? 'Go on ' : 'Pause ';
+		pauseButton.firstChild.data = paused ? 'Resume ' : 'Pause ';
 		onFeed(recent, why);
 	}
 

@@ -58,11 +58,11 @@ export async function open(place, shell) {
 		const here = members.filter((member) => member.role !== 'spare' && member.ready);
 		const others = here.filter((member) => member.id !== leader);
 		redraw(aside,
-			make('section', make('h2', 'May fail now'), make(tolerates || voters === 1 ? 'p.lead' : 'p.lead.gone', tolerates ? plural(tolerates, 'voter') : 'No voter'),
+			make('section', make('h2', 'Can tolerate the failure of'), make(tolerates || voters === 1 ? 'p.lead' : 'p.lead.gone', tolerates ? plural(tolerates, 'voter') : 'No voter'),
 				make('p.soft', `${here.length} of ${plural(voters, 'voter')} here, ${Math.floor(voters / 2) + 1} needed.`)),
 			!shell.readOnly() && others.length > 0 && make('section', make('h2', 'Change'),
 				make('p.choice', others.map((member) => button(`Let n${member.id} lead`, '', () => lead(member), '.act'))),
-				make('p.soft', 'No request fails.')));
+				make('p.soft', 'No request fails during the handover.')));
 	}
 
 	function onState(state) {

@@ -218,7 +218,7 @@ async function save({staged, saveButton, result, tell, signal}, shell) {
 	tell('');
 	if (!problem) return 'Saved. ';
 	if ([409, 412].includes(problem.status) && !signal.aborted) {
-		const again = await shell.confirm('Discard changes', `Not saved, because somebody else was first: ${problem.message}`);
+		const again = await shell.confirm('Discard changes', `Not saved, because somebody else saved a change first: ${problem.message}`);
 		return again && 'Not saved. ';
 	}
 	shell.tell(`${problem.outcome === 'unknown' ? 'It may have been saved' : 'Not saved'}: ${problem.message}`);

@@ -210,7 +210,7 @@ export function openEdit(article, shell, what, done) {
 		trusted ||= create || reply.data || reply.status === 404;
 		refresh();
 		if (!trusted) note.textContent = `Not saved: ${reply.message}`;
-		else if (reply.data && reply.etag !== etag) note.append(` Version ${reply.data.stat.version} was saved meanwhile.`);
+		else if (reply.data && reply.etag !== etag) note.append(` Version ${reply.data.stat.version} was saved in the meantime.`);
 	}
 
 	const choice = (kind, text, key, does, act) => make('div', button(text, key, act, kind), make('p', does));
@@ -219,11 +219,11 @@ export function openEdit(article, shell, what, done) {
 		if (over.signal.aborted) return;
 		note.textContent = `You began with version ${version}.`;
 		article.replaceChildren(title(), note, make('section.clash', {'aria-label': 'Not saved', tabindex: -1}, make('p', make('b', `Not saved: ${why}`), more),
-			make('div.choices', choices, choice('', 'Go on writing', '', 'Saves nothing, keeps your text.', drawEditor))), question, below);
+			make('div.choices', choices, choice('', 'Continue editing', '', 'Saves nothing, keeps your text.', drawEditor))), question, below);
 		find('.clash').focus(); // not a button, which a typed space would press
 	}
 
-	const drawDeleted = () => drawRefusal('the znode was deleted', ' while you were writing.', [choice('.main', 'Make it again', '', 'Creates it with your text.', () => store(text(), null))]);
+	const drawDeleted = () => drawRefusal('the znode was deleted', ' while you were writing.', [choice('.main', 'Create it again', '', 'Creates it with your text.', () => store(text(), null))]);
 
 	function drawClash(reply) {
 		const {data, stat, encoding} = reply.data;
@@ -234,7 +234,7 @@ export function openEdit(article, shell, what, done) {
 		const takes = !merged.clash && encoding !== 'base64';
 		if (takes && unsure && holds(reply, both)) return finish(path());
 		const his = `version ${stat.version}`;
-		drawRefusal(`${other} was first.`, ` That was ${his} at ${clock(stat.mtime)}, while you were writing. ${merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.'}`,
+		drawRefusal(`${other} saved first.`, ` That was ${his} at ${clock(stat.mtime)}, while you were writing. ${merged.clash ? 'You both have changed the same lines.' : 'No line was changed by both of you.'}`,
 			[takes && choice('.main', 'Take both', 'ctrl-s', 'Saves what you see below.', () => checkAndStore(both, reply.etag, lines)),
 				choice('', 'Mine only', '', `Undoes what ${his} changed.`, () => store(mine, reply.etag))],
 			drawPieces(merged, {base: `version ${version}`, mine: 'you', his}));
@@ -248,7 +248,7 @@ export function openEdit(article, shell, what, done) {
 		done(target);
 	}
 
-	const mayLeave = async () => !touched() || await (asking ??= shell.confirm('Throw away what you wrote',
+	const mayLeave = async () => !touched() || await (asking ??= shell.confirm('Discard your changes',
 		saving ? 'It is being saved, and that may still happen.' : unsure ? 'It may have been saved.' : 'It is not saved.').finally(() => { asking = null; }));
 	const leave = async () => await mayLeave() && finish();
 
@@ -263,11 +263,11 @@ export function openEdit(article, shell, what, done) {
 	function onChange({event, user, stat}) {
 		if (saving || create || event === 'children') return;
 		other = user ?? other;
-		note.textContent = event === 'deleted' ? 'Somebody has deleted this znode.' : `Version ${stat?.version ?? ''} was saved by ${other} meanwhile. You will see both when you save.`;
+		note.textContent = event === 'deleted' ? 'Somebody has deleted this znode.' : `Version ${stat?.version ?? ''} was saved by ${other} in the meantime. You will see both when you save.`;
 	}
 
 	if (/\r(?!\n)/.test(before) || (before.includes('\r') && /(?<!\r)\n/.test(before))) {
-		shell.tell('Its line ends are mixed, and a field would change them. Change it with curl.');
+		shell.tell('This value has mixed line endings, which the editor would alter. Change it with curl.');
 		finish();
 		return null;
 	}

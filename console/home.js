@@ -85,7 +85,7 @@ export function openHome(shell) {
 		redraw(top, make('div.title', make('h1.word', cluster ? healthOf(cluster) : 'Curlew'), me && levelAt(me.grants, '/') !== 'none' && make('a.act', {href: '#/?znode'}, 'Open /'), mayWrite('/') && button('New znode', 'n', create)),
 			(cluster?.warnings ?? []).map((text) => make('p.own', `Warning: ${text}.`)), make('p.soft', 'Choose a znode in the tree, or type to search all names and values.'));
 		locks.hidden = !waited.length;
-		redraw(locks, make('h2', 'Locks that are waited for now', waited.length > LOCKS_SHOWN && make('a', {href: '#locks'}, `All ${count(waited.length)}`)), make('ul', waited.slice(0, LOCKS_SHOWN).map(lockLine)));
+		redraw(locks, make('h2', 'Locks with waiting clients', waited.length > LOCKS_SHOWN && make('a', {href: '#locks'}, `All ${count(waited.length)}`)), make('ul', waited.slice(0, LOCKS_SHOWN).map(lockLine)));
 	}
 
 	const line = (change, path, what, control) => make('p', timeOf(change.time), make('span.mono.what', make('a', {href: linkTo(path)}, pathText(path)), ' ', what), make('span.soft', change.user), control);

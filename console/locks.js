@@ -18,7 +18,7 @@ async function load() {
 function cells({path, held, waits, waiting = []}) {
 	const next = holdersOf(waiting.slice(0, 5)).flatMap((name, i) => [i ? ', ' : '', name, make('span.soft', ` ${since(waiting[i].ctime)}`)]);
 	return [make('td.mono', pathText(path)), make('td.own', holdersOf(held).join(', ')), make('td.num', since(held[0].ctime)), make('td.num.soft', held[0].token),
-		next.length ? make('td', next) : make('td.soft', waits ? `${waits} wait` : 'nobody')];
+		next.length ? make('td', next) : make('td.soft', waits ? `${waits} wait` : 'none')];
 }
 
 // Each lock entry has its own session, whose id is the token.
@@ -33,7 +33,7 @@ function drawTurns(turns) {
 		make('ol.turns', turns.map(({begin, length}) => make('li', {style: {'--part': `${100 * length / longest}%`}}, timeOf(begin), make('i'), span(length)))));
 }
 
-const sentence = (locks) => locks.length ? `Held: ${count(locks.length)}. Waited for: ${locks.filter((lock) => lock.waits).length || 'none'}.` : 'None is held.';
+const sentence = (locks) => locks.length ? `Held: ${count(locks.length)}. Waited for: ${locks.filter((lock) => lock.waits).length || 'none'}.` : 'No lock is held.';
 
 export function open(place, shell) {
 	const free = (id, {token}, name, reload) => shell.attempt(async () => {
@@ -45,20 +45,20 @@ export function open(place, shell) {
 	function stuck(id, held, waiting, reload) {
 		const [name, next] = holdersOf([held, ...waiting]);
 		return make('section', make('h2', 'Is it stuck?'),
-			make('p', next && `Freed, it goes to ${next} at once. `, `What ${name} still writes with its token is refused then. Whether its program stops is up to ${name}.`),
+			make('p', next && `If you free it, ${next} gets it immediately. `, `Writes with the token of ${name} are then refused, but its program may keep running.`),
 			make('p', button(next ? `Free it for ${next}…` : 'Free it…', '', () => free(id, held, name, reload), '.act.end')));
 	}
 
 	async function details(id, reload) {
 		const {held: [held, ...others], waiting} = await read(targetOf(id));
 		const head = make('h2', make('b.mono', pathText(`/${id}`)));
-		if (!held) return [make('section', head, make('p', 'Nobody holds it.'))];
+		if (!held) return [make('section', head, make('p', 'No client holds it.'))];
 		const {name, where, command} = holderOf(held);
 		const past = await turnsOf({path: `/${id}`, held: [held, ...others], waits: waiting.length});
 		return [make('section', head, facts([['Held by', make('span', make('b.own', name), `, for ${since(held.ctime)}`)], past.usual && ['Usually', `for ${span(past.usual)}`],
 			others.length > 0 && ['And by', holdersOf([held, ...others]).slice(1, 101).join(', ')], command && ['Runs', command],
 			where && ['Where', where], held.token && ['Token', held.token], await keeperOf(held)])),
-		waiting.length > 0 && make('section', make('h2', 'In line'),
+		waiting.length > 0 && make('section', make('h2', 'Queue'),
 			make('ol', holdersOf(waiting.slice(0, 100)).map((each, i) => make('li', `${i + 1}. ${each} `, make('span.soft', `waits ${since(waiting[i].ctime)}`))))),
 		// With several holders, freeing one may not admit the next waiter.
 		!shell.readOnly() && held.token && stuck(id, held, others.length ? [] : waiting.slice(0, 1), reload), drawTurns(past.turns.slice(0, TURNS))];
@@ -66,7 +66,7 @@ export function open(place, shell) {
 
 	return openList(place, shell, {
 		name: 'locks', title: 'Locks', alive: true, filter: 'Filter by path or name', target: targetOf, load, cells, details, idOf, sentence,
-		heads: ['Lock', 'Held by', ['Held for'], ['Token'], 'Next in line, waiting for'],
+		heads: ['Lock', 'Held by', ['Held for'], ['Token'], 'Next in the queue, and for how long'],
 		words: ({path, held}) => [path, ...held.map((each) => each.value)],
 	});
 }

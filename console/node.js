@@ -41,7 +41,7 @@ export function openNode(shell) {
 
 	function sentence() {
 		const {stat} = node;
-		if (at) return make('p.soft', `Version ${count(stat.version)}, as it was behind zxid ${count(Number(at))}. `, make('a.go-on', {href: linkTo(path)}, 'What is there now'));
+		if (at) return make('p.soft', `Version ${count(stat.version)}, as it was at zxid ${count(Number(at))}. `, make('a.go-on', {href: linkTo(path)}, 'What is there now'));
 		const parts = [`Version ${count(stat.version)}`, stat.mtime > 0 && [`, ${stat.version === 0 ? 'created' : 'changed'} `, ago(stat.mtime)]];
 		if (past?.version === stat.version && past.user) parts.push(` by ${past.user}`);
 		if (stat.numChildren) parts.push(`, with ${stat.numChildren === 1 ? 'one child' : `${count(stat.numChildren)} children`}`);
@@ -111,7 +111,7 @@ export function openNode(shell) {
 		const {nodes, next} = await read(`${znode(doomed)}?view=tree&limit=10000`);
 		const all = `${next ? 'more than ' : ''}${plural(nodes.length, 'znode')}`;
 		const one = nodes.length === 1;
-		if (!await shell.confirm(`Delete ${one ? pathTitle(doomed) : all}`, one ? 'Its value is gone then.' : [pathText(doomed), ` goes with everything below it: ${all}.`], true)) return;
+		if (!await shell.confirm(`Delete ${one ? pathTitle(doomed) : all}`, one ? 'Its value is deleted too.' : [pathText(doomed), ` is deleted with everything below it: ${all}.`], true)) return;
 		const scope = one ? '' : `?recursive${next ? '&limit=5000' : ''}`; // never delete children that appeared after the dialog listed none
 		for (let more = true; more;) ({data: {more}} = await change('DELETE', znode(doomed) + scope));
 		if (path === doomed && article.isConnected) location.hash = linkTo(parentOf(doomed));

@@ -18,7 +18,7 @@ const load = async () => (await readAll('v1/sessions?limit=10000', 'sessions')).
 export function open(place, shell) {
 	const end = ({id, name}, reload) => shell.attempt(async () => {
 		const {ephemeral_count: owned} = await read(`${targetOf(id)}?limit=1`);
-		if (!await shell.confirm(`End session ${name ?? id}`, owned ? `What it owns is deleted with it: ${plural(owned, 'znode')}.` : 'It owns nothing.')) return;
+		if (!await shell.confirm(`End session ${name ?? id}`, owned ? `Its znodes are deleted with it: ${plural(owned, 'znode')}.` : 'It owns nothing.')) return;
 		await change('DELETE', targetOf(id));
 		reload();
 	});
@@ -30,7 +30,7 @@ export function open(place, shell) {
 			['Open for', `${since(session.ctime)}, since ${lately(session.ctime)}`], keptBy(session, 'ends')])),
 			make('section', make('h2', owns ? `Owns ${owns}` : 'Owns nothing'),
 				make('ol', session.paths.map((path) => make('li', make('a.mono', {href: linkTo(path)}, pathText(path))))), session.next && make('p.soft', 'and more')),
-			!shell.readOnly() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its holder is told, and may open another one.'),
+			!shell.readOnly() && make('section', make('p', owns && 'Ending this session deletes its znodes immediately. ', 'Its client is notified, and may open another one.'),
 				make('p', button(owns ? `End it, with ${owns}…` : 'End it…', '', () => end(session, reload), '.act.end')))];
 	}
 

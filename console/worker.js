@@ -177,7 +177,7 @@ function note(cluster) {
 function differences(old, cluster) {
 	if (!old) return [];
 	const marks = [];
-	if (cluster.leader !== old.leader) marks.push(cluster.leader ? `n${cluster.leader} leads` : 'nobody leads');
+	if (cluster.leader !== old.leader) marks.push(cluster.leader ? `n${cluster.leader} leads` : 'no leader');
 	for (const member of cluster.members) {
 		const was = old.members.find((each) => each.id === member.id);
 		if (!was) marks.push(`n${member.id} joins`);

@@ -44,7 +44,7 @@ void audit_tick(struct audit *audit)
         return;
     audit->next_ns = now_ns + minute_ns;
     if (refused > audit->told && audit->file == NULL)
-        log_write(LOG_INFO, "requests were refused for who asked", "count=%" PRIu64,
+        log_write(LOG_INFO, "requests refused by access control", "count=%" PRIu64,
                   refused - audit->told);
     audit->told = refused;
 }
@@ -244,7 +244,7 @@ static void log_rule(const struct audit_entry *entry, const struct op *op)
     size_t length = znode ? op->path_length : op->access.user_length;
     snprintf(text, sizeof text, "%.*s", (int)(length < SHOWN_MAX ? length : SHOWN_MAX),
              znode ? op->path : op->access.user);
-    log_write(LOG_INFO, "who may do what was changed",
+    log_write(LOG_INFO, "access rules or quotas changed",
               "operation=%s target=%s user=%s address=%s zxid=%" PRIu64, entry->operation,
               log_quote(target, text), name[0] != '\0' ? name : "-", address, entry->zxid);
 }

@@ -200,7 +200,7 @@ static enum error write_own(struct root_token *token, const char *directory,
                             struct failure *failure)
 {
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
-        return failure_set(failure, ERROR_IO, "cannot make the live directory \"%s\": %s",
+        return failure_set(failure, ERROR_IO, "cannot create the live directory \"%s\": %s",
                            directory, strerror(errno));
     char *path = memory_format("%s/" ROOT_TOKEN_FILE, directory);
     enum error error = write_text(token, path, failure);
@@ -257,9 +257,8 @@ enum error root_token_read(const char *directory, char into[TOKEN_TEXT_MAX + 1],
     enum error error = ERROR_OK;
 
     if (file < 0 && saved != ENOENT)
-        error =
-            failure_set(failure, ERROR_IO, "cannot read %s: %s%s", path, strerror(saved),
-                        saved == EACCES ? "; it is for the user of the node, and for root" : "");
+        error = failure_set(failure, ERROR_IO, "cannot read %s: %s%s", path, strerror(saved),
+                            saved == EACCES ? "; run this as the node's user or as root" : "");
     else if (file < 0 || !is_held(file))
         error = failure_set(
             failure, ERROR_MISSING,
@@ -269,7 +268,7 @@ enum error root_token_read(const char *directory, char into[TOKEN_TEXT_MAX + 1],
     into[got > 0 ? got : 0] = '\0';
     into[strcspn(into, "\n")] = '\0';
     if (error == ERROR_OK && into[0] == '\0')
-        error = failure_set(failure, ERROR_MISSING, "the node is just starting: ask again");
+        error = failure_set(failure, ERROR_MISSING, "the node is just starting: try again");
     if (file >= 0)
         close(file);
     free(path);

@@ -457,7 +457,7 @@ paths:
                 members:
                   - {id: 1, role: follower, client: 'http://10.0.0.1:2181', peer: 'a.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: null, disk_full: false, disk_free_bytes: 61203283968, state_differs: false, certificate_expired: false, access: closed}
                   - {id: 2, role: leader, client: 'http://10.0.0.2:2181', peer: 'b.example:2190', version: '@VERSION@', newest_format: 19, ready: true, reason: null, replaced_in_ms: null, zxid: 52, lag_zxids: 0, rtt_ms: 0.412, disk_full: false, disk_free_bytes: 58310545408, state_differs: false, certificate_expired: false, access: closed}
-                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has heard nothing of it for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
+                  - {id: 3, role: follower, client: 'http://10.0.0.3:2181', peer: 'c.example:2190', version: '@VERSION@', newest_format: 19, ready: false, reason: node 1 has not heard from this member for 12 s, replaced_in_ms: 588000, zxid: 40, lag_zxids: 12, rtt_ms: null, disk_full: false, disk_free_bytes: 60129542144, state_differs: false, certificate_expired: false, access: closed}
                 upgrade: {format: 19, state: finished, next_format: null, switch_in_ms: null, preview: true, detail: 'the cluster uses format 19, the newest of this release'}
                 warnings: []
         '400': {$ref: '#/components/responses/BadRequest'}

@@ -5,7 +5,7 @@
 //
 // An outgoing message names its entries by slot. They are read from the core when the message is
 // encoded, which must happen before the next step. An incoming message owns its entries, with a
-// reference to each value, until message_release.
+// reference to each value, until paxos_message_release.
 #pragma once
 
 #include "base/bytes.h"
@@ -95,7 +95,7 @@ void paxos_message_encode(struct buffer *into, const struct paxos_message *messa
                           const void *context);
 // Decodes exactly `length` bytes. Checks the entries' chain hashes against each other and, with
 // F_HASH, against the message's hash.
-// On success `*message` owns its entries until message_release.
+// On success `*message` owns its entries until paxos_message_release.
 // Errors: CORRUPT; there is then nothing to release.
 enum error paxos_message_decode(const void *data, size_t length, struct paxos_message *message);
 void paxos_message_release(struct paxos_message *message);

@@ -30,7 +30,7 @@ enum error paxos_recover_start(struct paxos *paxos, const struct paxos_scalars *
 
     if (scalars->last > applied)
         return failure_set(failure, ERROR_CORRUPT,
-                           "the journal starts behind slot %" PRIu64
+                           "the journal starts after slot %" PRIu64
                            " but the newest usable checkpoint ends at slot %" PRIu64
                            ": the slots between them are missing",
                            scalars->last, applied);
@@ -182,18 +182,18 @@ static enum error recover_install(struct paxos *paxos, const struct paxos_record
 {
     if (record->slot > paxos->execution.checkpoint.slot)
         return failure_set(failure, ERROR_CORRUPT,
-                           "the journal goes on from the checkpoint of slot %" PRIu64
+                           "the journal continues from the checkpoint of slot %" PRIu64
                            ", which is missing or damaged",
                            record->slot);
     if (record->slot <= paxos->recovery.mark)
         return failure_set(failure, ERROR_CORRUPT,
                            "a checkpoint of slot %" PRIu64
-                           " was installed below the decided %" PRIu64,
+                           " was installed at or below the decided slot %" PRIu64,
                            record->slot, paxos->recovery.mark);
     if (!recover_jump(paxos, record->epoch))
         return failure_set(failure, ERROR_CORRUPT,
                            "the checkpoint of slot %" PRIu64 " was installed in epoch %" PRIu64
-                           ", which does not fit",
+                           ", which contradicts the journal or the loaded checkpoint",
                            record->slot, record->epoch);
     if (ballot_less(paxos->acceptor.promised, record->ballot))
         paxos->acceptor.promised = record->ballot;
@@ -212,7 +212,8 @@ static enum error recover_promise(struct paxos *paxos, const struct paxos_record
 {
     if (ballot_compare(record->ballot, paxos->acceptor.promised) < 0)
         return failure_set(failure, ERROR_CORRUPT,
-                           "a promise of round %" PRIu64 " follows a higher", record->ballot.round);
+                           "a promise of round %" PRIu64 " follows a higher promise",
+                           record->ballot.round);
     paxos->acceptor.promised = record->ballot;
     return ERROR_OK;
 }
@@ -236,8 +237,8 @@ enum error paxos_recover_record(struct paxos *paxos, const struct paxos_record *
         record->epoch != paxos->members.epoch) {
         if (record->epoch != paxos->next.epoch)
             return failure_set(failure, ERROR_CORRUPT,
-                               "a record of epoch %" PRIu64 " in epoch %" PRIu64, record->epoch,
-                               paxos->members.epoch);
+                               "a record of epoch %" PRIu64 " appears in epoch %" PRIu64,
+                               record->epoch, paxos->members.epoch);
         recover_next_epoch(paxos);
     }
     switch (record->type) {
@@ -252,7 +253,7 @@ enum error paxos_recover_record(struct paxos *paxos, const struct paxos_record *
     case RECORD_INSTALL:
         return recover_install(paxos, record, failure);
     }
-    return failure_set(failure, ERROR_FOREIGN, "a record of the unknown type %u", record->type);
+    return failure_set(failure, ERROR_FOREIGN, "a record has the unknown type %u", record->type);
 }
 
 enum error paxos_recover_group(struct paxos *paxos, paxos_slot decided, paxos_slot *from,
@@ -299,7 +300,7 @@ enum error paxos_recover_end(struct paxos *paxos, struct failure *failure)
     if (paxos->members.count == 0)
         return failure_set(failure, ERROR_CORRUPT,
                            "the journal ends in epoch %" PRIu64
-                           " but the checkpoint stands in epoch %" PRIu64,
+                           " but the checkpoint is from epoch %" PRIu64,
                            paxos->members.epoch, paxos->execution.checkpoint.members.epoch);
     paxos->durable.last = paxos->log.last;
     paxos->durable.log_ballot = paxos->acceptor.log_ballot;

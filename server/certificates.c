@@ -110,11 +110,11 @@ void certificates_metrics(struct certificates *certificates, struct buffer *text
     certificates_expiries(certificates, expiries);
     exposition_gauge(text, "curlew_peer_tls_chain_end_seconds",
                      "Earliest expiry of this node's certificate for other nodes, its "
-                     "intermediates and its authority, since 1970; 0: there is none.",
+                     "intermediates and its authority, in seconds since 1970; 0 if there is none.",
                      expiries[CERTIFICATE_FOR_PEERS].end_s);
     exposition_gauge(text, "curlew_tls_chain_end_seconds",
                      "Earliest expiry of the certificate that clients see, its intermediates and "
-                     "the authority of clients, since 1970; 0: there is none.",
+                     "the client authority, in seconds since 1970; 0 if there is none.",
                      expiries[CERTIFICATE_FOR_CLIENTS].end_s);
 }
 

@@ -115,16 +115,16 @@ static void warn(const struct options *options, const struct peer_list *list,
                  const struct entry_policy *entry)
 {
     if (entry->closed && options->tls_certificate[0] == '\0' && !entrance_is_local(options, list))
-        log_write(LOG_WARNING, "tokens travel in clear, for everybody on the way to read",
-                  "action=\"give --tls-certificate and --tls-key, or let a proxy speak TLS\"");
+        log_write(LOG_WARNING, "tokens are sent unencrypted and can be read on the network",
+                  "action=\"set --tls-certificate and --tls-key, or terminate TLS in a proxy\"");
     // Local clients need no --allowed-host, so the option suggests a proxy. Not every proxy
     // identifies itself in its requests.
     if (entry->by_default && !entry->closed && options->published[0] == '\0' &&
         options->allowed_hosts.count > 0)
         log_write(LOG_WARNING,
-                  "the node is open, and --allowed-host is given: if it is behind a proxy, "
-                  "everybody may write",
-                  "action=\"behind a proxy give --access closed\"");
+                  "the node is open, and --allowed-host is given: if it is behind a proxy, every "
+                  "client of the proxy can write",
+                  "action=\"behind a proxy, use --access closed\"");
 }
 
 // ---- Allowed host names ------------------------------------------------------------------------
@@ -175,8 +175,9 @@ void entrance_compare(struct entrance *entrance, uint16_t node, bool closed)
     if (entrance->differs || !closed || entrance->entry.closed)
         return;
     entrance->differs = true;
-    log_write(LOG_WARNING, "this node is open beside closed ones: its clients need no token",
-              "closed_node=%u action=\"give all nodes the same --access\"", (unsigned)node);
+    log_write(LOG_WARNING,
+              "this node is open while another node is closed: clients need no token here",
+              "closed_node=%u action=\"start all nodes with the same --access\"", (unsigned)node);
 }
 
 void entrance_refresh(struct entrance *entrance)

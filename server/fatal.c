@@ -20,7 +20,7 @@ _Noreturn void fatal_exit_asking(const char *what, enum error error, const char 
 
 _Noreturn void fatal_exit(const char *what, enum error error)
 {
-    fatal_exit_asking(what, error, "the process ends; start it again when the cause is removed");
+    fatal_exit_asking(what, error, "the process exits; fix the cause, then start it again");
 }
 
 // Logging is safe here: SIGBUS comes from the faulting instruction, which is never inside the
@@ -28,7 +28,7 @@ _Noreturn void fatal_exit(const char *what, enum error error)
 static void on_bus_error(int signal)
 {
     (void)signal;
-    fatal_exit("the file system of the live directory has no room or cannot be read", ERROR_IO);
+    fatal_exit("the file system of the live directory is full or cannot be read", ERROR_IO);
 }
 
 void fatal_on_lost_memory(void)

@@ -86,14 +86,15 @@ static enum error converse(int fd, struct question *question, struct failure *fa
     ssize_t got = 0;
 
     if (send(fd, request, sizeof request - 1, MSG_NOSIGNAL) != sizeof request - 1)
-        return failure_set(failure, ERROR_IO, "the connection is closed before the question");
+        return failure_set(failure, ERROR_IO,
+                           "the connection was closed before the request was sent");
     do {
         question->length += (size_t)got;
         got = recv(fd, question->reply + question->length, REPLY_MAX - 1 - question->length, 0);
     } while (got > 0);
     question->reply[question->length] = '\0';
     if (got < 0 || question->length == 0)
-        return failure_set(failure, ERROR_IO, "the connection is closed without an answer");
+        return failure_set(failure, ERROR_IO, "the connection was closed without an answer");
     return ERROR_OK;
 }
 
@@ -106,12 +107,12 @@ static void explain(const struct question *question, struct failure *failure)
     const struct json_limits limits = {.depth = JSON_VALUES,
                                        .containers = JSON_VALUES,
                                        .scalars = JSON_VALUES,
-                                       .too_many = "that is no problem"};
+                                       .too_many = "the reply is not a problem document"};
     struct json_document *document = NULL;
     enum json_presence presence;
     struct problem problem = {0};
 
-    failure_set(failure, ERROR_STARTING, "what answers at %s port %s is no node of Curlew",
+    failure_set(failure, ERROR_STARTING, "the server at %s port %s is not a Curlew node",
                 question->place.host, question->place.port);
     if (body == NULL ||
         json_parse(body + 4, strlen(body + 4), &limits, &document, &problem) != ERROR_OK)

@@ -89,9 +89,8 @@ static enum error fit_memory(struct options *options, struct failure *failure)
         options->map_bytes >= space.rlim_cur - space.rlim_cur / 8)
         return failure_set(failure, ERROR_USAGE,
                            "the address space of this process is limited to %" PRIu64
-                           " bytes (ulimit -v), --map-size takes %" PRIu64
-                           " of it: a third of the "
-                           "limit leaves room for all that a node does",
+                           " bytes (ulimit -v), and --map-size takes %" PRIu64
+                           " of it; set --map-size to at most a third of the limit",
                            (uint64_t)space.rlim_cur, options->map_bytes);
     uint64_t limit = memory_limit("", space.rlim_cur);
     if (options->max_bodies_bytes == 0)

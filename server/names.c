@@ -15,8 +15,8 @@ static enum error check_host(const char *host, struct failure *failure)
     if (host[strspn(host, name_bytes)] == '\0')
         return ERROR_OK;
     return failure_set(failure, ERROR_USAGE,
-                       "--allowed-host: \"%.300s\" matches no request; give a name alone, such as "
-                       "a.example, without scheme, port, quotes or *",
+                       "--allowed-host: \"%.300s\" matches no request; give only a host name, such "
+                       "as a.example, without scheme, port, quotes or *",
                        host);
 }
 
@@ -46,12 +46,11 @@ static enum error check_origin(const char *origin, struct failure *failure)
 {
     if (is_origin(origin))
         return ERROR_OK;
-    return failure_set(
-        failure, ERROR_USAGE,
-        "--cors-origin: \"%.300s\" is the origin of no page; give SCHEME://HOST or "
-        "SCHEME://HOST:PORT, such as http://localhost:8000, without a path or a slash at "
-        "the end, quotes, * or the usual port",
-        origin);
+    return failure_set(failure, ERROR_USAGE,
+                       "--cors-origin: \"%.300s\" is not a valid origin; give SCHEME://HOST or "
+                       "SCHEME://HOST:PORT, such as http://localhost:8000, without a path, a "
+                       "trailing slash, quotes, * or the default port",
+                       origin);
 }
 
 enum error names_check(const char *const *hosts, const char *const *origins,

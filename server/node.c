@@ -316,7 +316,7 @@ static void log_console(const struct node *node)
     if (url[0] == '\0')
         snprintf(url, sizeof url, "http://127.0.0.1:%u", door_port(node->door));
     snprintf(example, sizeof example, "curl %s/v1/znodes", url);
-    log_write(LOG_INFO, "open the console in a browser, or ask with curl",
+    log_write(LOG_INFO, "open the console in a browser, or try the API with curl",
               "console=%s/console/ example=%s", url, log_quote(quoted, example));
 }
 
@@ -366,7 +366,7 @@ static enum error start_api(struct node *node, struct failure *failure)
     zookeeper_settings.entry = &node->entrance.entry;
     node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->lobby);
     start_status_init(&node->start, node->identity.node, &node->list);
-    start_status_say(&node->start, "the node is starting: it reads its journal");
+    start_status_say(&node->start, "the node is starting: it is reading its journal");
     enum error error = api_start(&api_options, &backend, node->lobby, &node->api, failure);
     if (error == ERROR_OK)
         error = start_door(node, failure);

@@ -156,7 +156,7 @@ static uint64_t next_own_sequence(struct node *node)
 
     if (live_acquire(node->live, &live) != ERROR_OK ||
         view_origin(live.view, node->identity.node, node->identity.boot_count, &next) != ERROR_OK)
-        fatal_exit("the installed state could not be read", ERROR_IO);
+        fatal_exit("the database could not be read after installing a checkpoint", ERROR_IO);
     live_release(node->live, &live);
     return next;
 }
@@ -194,7 +194,7 @@ static void install(struct node *node, struct job *job)
 static void require(enum error error)
 {
     if (error != ERROR_OK)
-        fatal_exit("the live state could not be changed", error);
+        fatal_exit("the database could not be updated", error);
 }
 
 static struct job *job_of(struct fifo_link *link)
@@ -260,7 +260,7 @@ static void note_recovered(struct node *node)
     struct live_view live;
 
     if (live_acquire(node->live, &live) != ERROR_OK)
-        fatal_exit("the recovered state could not be read", ERROR_IO);
+        fatal_exit("the database could not be read after recovery", ERROR_IO);
     struct state_position position = *view_position(live.view);
     live_release(node->live, &live);
     atomic_store(&node->zxid, position.zxid);

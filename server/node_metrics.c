@@ -37,14 +37,15 @@ static void write_info(struct buffer *text, const struct node_status *now)
 static void write_identity(struct buffer *text, const struct node *node,
                            const struct node_status *now)
 {
-    exposition_family(text, "curlew_build_info", "gauge", "The version that runs.");
+    exposition_family(text, "curlew_build_info", "gauge", "The running version.");
     exposition_number(text, "curlew_build_info", "version=\"" PACKAGE_VERSION "\"", 1);
     exposition_gauge(text, "curlew_node_id", "Number of this node.", node->identity.node);
     exposition_gauge(text, "curlew_ready", "Whether /readyz answers 200.", now->serving);
     exposition_gauge(text, "curlew_disk_full", "Whether only reads and deletes are served.",
                      now->disk_full);
     exposition_gauge(text, "curlew_disk_damaged",
-                     "Whether a file was damaged or unreadable since the start.", now->damaged);
+                     "Whether a file was found damaged or unreadable since the node started.",
+                     now->damaged);
     exposition_gauge(text, "curlew_access_open", "Whether clients need no token.",
                      !node->entrance.entry.closed);
 }
@@ -54,13 +55,14 @@ static void write_leadership(struct buffer *text, const struct node *node,
 {
     exposition_gauge(text, "curlew_has_leader", "Whether this node knows a leader.",
                      status->leader != 0);
-    exposition_gauge(text, "curlew_is_leader", "Whether this node leads and serves.",
+    exposition_gauge(text, "curlew_is_leader",
+                     "Whether this node is the leader and serves requests.",
                      status->role == PAXOS_LEADER && status->serving);
     exposition_counter(text, "curlew_leader_changes_total", "Leaders that this node has seen.",
                        counter_read(&node->metrics.elections));
     if (staleness_ms != UINT64_MAX) {
         exposition_family(text, "curlew_staleness_seconds", "gauge",
-                          "How old a local read of this node may be.");
+                          "Maximum age of the data that a local read on this node returns.");
         exposition_seconds(text, "curlew_staleness_seconds", NULL, staleness_ms * 1000000);
     }
 }
@@ -69,14 +71,14 @@ static void write_log(struct buffer *text, const struct paxos_status *status, si
 {
     uint64_t decided = status->decided, applied = status->applied;
 
-    exposition_gauge(text, "curlew_decided_slot", "Newest slot of the log known as decided.",
-                     decided);
-    exposition_gauge(text, "curlew_applied_slot", "Newest slot of the log that was executed.",
+    exposition_gauge(text, "curlew_decided_slot",
+                     "Newest log slot that this node knows to be decided.", decided);
+    exposition_gauge(text, "curlew_applied_slot", "Newest log slot that this node has executed.",
                      applied);
     exposition_gauge(text, "curlew_apply_lag", "Decided slots that are not executed yet.",
                      decided > applied ? decided - applied : 0);
     exposition_gauge(text, "curlew_proposals_pending",
-                     "Commands of this node's clients that are under way.", pending);
+                     "Commands from this node's clients that are in flight.", pending);
 }
 
 // ---- Peers -------------------------------------------------------------------------------------
@@ -98,7 +100,7 @@ static void write_peers(struct buffer *text, const struct node *node,
         exposition_number(text, "curlew_peer_connected", labels,
                           status->peers[i].connection.connected);
     }
-    exposition_family(text, "curlew_peer_zxid", "gauge", "Position of the peer as last reported.");
+    exposition_family(text, "curlew_peer_zxid", "gauge", "Last zxid that the peer reported.");
     for (size_t i = 0; i < status->peer_count; i++) {
         peer_labels(labels, &status->peers[i]);
         exposition_number(text, "curlew_peer_zxid", labels, status->peers[i].report.zxid);
@@ -111,7 +113,7 @@ static void write_peers(struct buffer *text, const struct node *node,
                           status->peers[i].comparison.likeness == LIKENESS_DIFFERENT);
     }
     exposition_family(text, "curlew_peer_rtt_seconds", "histogram",
-                      "Round trips of reports between the loops of two nodes.");
+                      "Round-trip time of status reports between this node and the peer.");
     for (size_t i = 0; i < status->peer_count; i++) {
         peer_labels(labels, &status->peers[i]);
         exposition_histogram(text, "curlew_peer_rtt_seconds", labels,
@@ -124,13 +126,13 @@ static void write_peers(struct buffer *text, const struct node *node,
 static void write_durations(struct buffer *text, const struct node_metrics *metrics)
 {
     exposition_family(text, "curlew_wal_fsync_duration_seconds", "histogram",
-                      "Writing and flushing one group of the journal.");
+                      "Time to write and flush one group of journal records.");
     exposition_histogram(text, "curlew_wal_fsync_duration_seconds", NULL, &metrics->flush);
     exposition_family(text, "curlew_apply_duration_seconds", "histogram",
-                      "Executing one run of decided entries.");
+                      "Time to execute one transaction of decided entries.");
     exposition_histogram(text, "curlew_apply_duration_seconds", NULL, &metrics->apply);
     exposition_counter(text, "curlew_session_expirations_total",
-                       "Sessions that expired while this node led.",
+                       "Sessions that expired while this node was the leader.",
                        counter_read(&metrics->expirations));
 }
 
@@ -144,20 +146,22 @@ static void write_state(struct buffer *text, struct live *live)
     struct state_position position = *view_position(holder.view);
     enum error error = view_ephemerals(holder.view, &ephemerals);
     live_release(live, &holder);
-    exposition_gauge(text, "curlew_zxid", "Position of the state of this node.", position.zxid);
+    exposition_gauge(text, "curlew_zxid", "Zxid of this node's state.", position.zxid);
     exposition_gauge(text, "curlew_format", "The active format of the state.", position.format);
     exposition_gauge(text, "curlew_release_format",
-                     "The format that an upgrade to this release ends with.", format_frozen());
-    exposition_gauge(text, "curlew_znodes", "Znodes, the root included.", position.node_count);
-    exposition_gauge(text, "curlew_sessions", "Open sessions of the whole cluster.",
+                     "The format that is active once an upgrade to this release is complete.",
+                     format_frozen());
+    exposition_gauge(text, "curlew_znodes", "Znodes, including the root.", position.node_count);
+    exposition_gauge(text, "curlew_sessions", "Open sessions in the whole cluster.",
                      position.session_count);
     if (error == ERROR_OK)
         exposition_gauge(text, "curlew_ephemerals", "Ephemeral znodes.", ephemerals);
-    exposition_gauge(text, "curlew_idempotency_keys", "Outcomes kept with an Idempotency-Key.",
+    exposition_gauge(text, "curlew_idempotency_keys", "Stored Idempotency-Key results.",
                      position.key_count);
-    exposition_gauge(text, "curlew_data_bytes", "Keys and values of all rows of the state.",
-                     position.data_bytes);
-    exposition_gauge(text, "curlew_history_zxids", "Changes that streams can be resumed over.",
+    exposition_gauge(text, "curlew_data_bytes",
+                     "Size of the keys and values of all rows of the state.", position.data_bytes);
+    exposition_gauge(text, "curlew_history_zxids",
+                     "Zxids in the history, from which streams can resume.",
                      position.history_zxids);
 }
 
@@ -168,12 +172,13 @@ static void write_disk(struct buffer *text, const struct node *node)
     uint64_t free_bytes;
 
     journal_statistics(node->journal, &journal);
-    exposition_gauge(text, "curlew_journal_bytes", "Files of the journal, spare ones included.",
+    exposition_gauge(text, "curlew_journal_bytes",
+                     "Size of the journal files, including spare segments.",
                      (journal.segments + journal.spares) * JOURNAL_SEGMENT_BYTES);
-    exposition_counter(text, "curlew_journal_written_bytes_total", "Written to the journal.",
+    exposition_counter(text, "curlew_journal_written_bytes_total", "Bytes written to the journal.",
                        journal.appended_bytes);
     if (live_room(node->live, 0, &room) == ERROR_OK)
-        exposition_gauge(text, "curlew_store_bytes", "Pages in use of the live tree.",
+        exposition_gauge(text, "curlew_store_bytes", "Size of the database pages that are in use.",
                          room.used_bytes);
     if (node->disk->operations->free_bytes(node->disk, "", &free_bytes) == ERROR_OK)
         exposition_gauge(text, "curlew_disk_free_bytes",
@@ -220,12 +225,11 @@ static void write_process(struct buffer *text)
     exposition_gauge(text, "process_resident_memory_bytes", "Resident memory.", resident_bytes());
     exposition_gauge(text, "process_open_fds", "Open file descriptors.", count_descriptors());
     exposition_counter(text, "curlew_log_lines_lost_total",
-                       "Lines of the log that nobody read in time, or that could not be written.",
+                       "Log lines dropped because the reader was too slow or the write failed.",
                        log_queue_lost());
     if (getrusage(RUSAGE_SELF, &usage) != 0)
         return;
-    exposition_family(text, "process_cpu_seconds_total", "counter",
-                      "Processor time, of the user and of the system.");
+    exposition_family(text, "process_cpu_seconds_total", "counter", "User and system CPU time.");
     exposition_seconds(text, "process_cpu_seconds_total", NULL,
                        duration_ns(usage.ru_utime) + duration_ns(usage.ru_stime));
 }

@@ -146,7 +146,9 @@ static void noted(uv_work_t *work, int status)
     ASSERT(status == 0);
     network->noting = false;
     if (first->error != ERROR_OK && first->error != ERROR_FOREIGN)
-        fatal_exit("what a peer said of itself could not be noted", first->error);
+        fatal_exit(
+            "the identity file could not be updated with a peer's start or a change of members",
+            first->error);
     if (!network->closed && first->next != NULL)
         take_members(network, first->next);
     else if (!network->closed && first->error == ERROR_OK)
@@ -309,7 +311,7 @@ static void on_stranger(void *context, uint64_t token, const struct hello *hello
         return;
     struct joiner joiner = {.wish = hello->node, .address = address};
     memcpy(joiner.incarnation, hello->incarnation, sizeof joiner.incarnation);
-    log_write(LOG_INFO, "a new node asks to be let in", "address=%s", address);
+    log_write(LOG_INFO, "a new node asks to join", "address=%s", address);
     registrar_join(network->node->registrar, &joiner);
 }
 

@@ -46,12 +46,11 @@ static void fault(void *context, enum paxos_fault what)
     if (what == PAXOS_OTHERS_FORGOT)
         fatal_exit_asking(
             "this node holds writes that the other nodes have lost", ERROR_CORRUPT,
-            "keep its data directory, which may be the only one that has them: "
-            "another node runs from an older copy of its own, or its disk has lost "
-            "what it had confirmed; docs/troubleshooting.md, The other nodes have lost "
-            "writes");
+            "keep this data directory: it may have the only copy of these writes. Another node "
+            "runs from an older copy of its directory, or its disk has lost confirmed writes; "
+            "docs/troubleshooting.md, The other nodes have lost writes");
     fatal_exit(what == PAXOS_DECIDED_MISSING
-                   ? "something decided is in no log of a quorum"
+                   ? "a decided entry is missing from the logs of a quorum"
                    : "the log of another node contradicts the log of this node",
                ERROR_CORRUPT);
 }
@@ -143,13 +142,13 @@ static void require_own_history(struct node *node, const struct checkpoint_info 
     bool forgotten = false;
 
     if (live_acquire(node->live, &live) != ERROR_OK)
-        fatal_exit("the live state could not be read", ERROR_IO);
+        fatal_exit("the database could not be read", ERROR_IO);
     enum error error = view_position(live.view)->applied <= info->position.applied
                            ? view_is_forgotten(live.view, &info->executed, &forgotten)
                            : ERROR_OK;
     live_release(node->live, &live);
     if (error != ERROR_OK)
-        fatal_exit("the live state could not be read", error);
+        fatal_exit("the database could not be read", error);
     if (forgotten)
         fault(node, PAXOS_OTHERS_FORGOT);
 }

@@ -284,7 +284,7 @@ static enum error add_values(struct option_list *list, const char *source, const
         if (value[0] == '\0')
             continue;
         if (list->count == OPTION_VALUES_MAX)
-            return failure_set(failure, ERROR_USAGE, "%s may be given %d times", source,
+            return failure_set(failure, ERROR_USAGE, "%s may be given at most %d times", source,
                                OPTION_VALUES_MAX);
         list->values[list->count++] = value;
     }
@@ -389,10 +389,10 @@ static enum error check_peer_address(const struct options *options, struct failu
     if (address[0] == '\0')
         return ERROR_OK;
     if (!host_port_parse(address, strlen(address), PEER_PORT_DEFAULT, &ignored))
-        return failure_set(failure, ERROR_USAGE,
-                           "--peer-address: \"%.300s\" is no address; give HOST, HOST:PORT or "
-                           "[V6]:PORT",
-                           address);
+        return failure_set(
+            failure, ERROR_USAGE,
+            "--peer-address: \"%.300s\" is not an address; give HOST, HOST:PORT or [V6]:PORT",
+            address);
     return ERROR_OK;
 }
 
@@ -633,8 +633,8 @@ static void warn_of_variable(const char *assignment)
         return;
     environment_name(nearest, name);
     if (strcmp(name, variable) != 0)
-        log_write(LOG_WARNING, "a variable of the environment is no option",
-                  "variable=%s nearest=%s", log_quote(quoted, variable), name);
+        log_write(LOG_WARNING, "unknown environment variable", "variable=%s nearest=%s",
+                  log_quote(quoted, variable), name);
 }
 
 void options_log(const struct options *options)

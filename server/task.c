@@ -183,7 +183,8 @@ static enum error take_more(int *argc, char ***argv, struct restore_source *sour
 {
     while (*argc > 1 && !is_option((*argv)[1])) {
         if (source->count == PAXOS_NODES_MAX)
-            return failure_set(failure, ERROR_USAGE, "no cluster has more than %d nodes",
+            return failure_set(failure, ERROR_USAGE,
+                               "too many directories: a cluster has at most %d nodes",
                                PAXOS_NODES_MAX);
         source->names[source->count++] = take(argc, argv);
     }
@@ -208,8 +209,9 @@ static enum error take_adoption(int *argc, char ***argv, struct adopt_request *r
     while (*argc > 1 && request->count < ADOPT_SERVERS_MAX && !is_option((*argv)[1]))
         request->directories[request->count++] = take(argc, argv);
     if (request->count == 0 || request->directories[0][0] == '\0')
-        return failure_set(failure, ERROR_USAGE,
-                           "adopt which ZooKeeper? Name the dataDir of zoo.cfg before the options");
+        return failure_set(
+            failure, ERROR_USAGE,
+            "adopt needs a directory: name the dataDir of zoo.cfg before the options");
     if (request->log_count != 0 && request->log_count != request->count)
         return failure_set(failure, ERROR_USAGE,
                            "give one --log-dir for each directory, in the same order");
@@ -233,7 +235,7 @@ enum error task_take(int *argc, char ***argv, struct task *task, struct failure 
     task->source = (struct restore_source){.names = {take(argc, argv)}, .count = 1};
     if (task->source.names[0] == NULL || is_option(task->source.names[0]))
         return failure_set(failure, ERROR_USAGE,
-                           "%s which backup? Name the file, or - for standard input",
+                           "%s needs a backup: name the file, or - for standard input",
                            task->kind->name);
     if (*argc > 1 && (*argv)[1][0] == '/' && task->kind->run == run_export)
         task->path = take(argc, argv);

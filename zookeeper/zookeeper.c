@@ -105,11 +105,13 @@ void zookeeper_metrics(const struct zookeeper *zookeeper, struct buffer *text)
     exposition_gauge(text, "curlew_zookeeper_connections",
                      "Clients that speak ZooKeeper's protocol.",
                      atomic_load(&service->connections));
-    exposition_gauge(text, "curlew_zookeeper_watches", "What they watch.",
+    exposition_gauge(text, "curlew_zookeeper_watches", "Watches of ZooKeeper's clients.",
                      atomic_load(&service->watches));
-    exposition_counter(text, "curlew_zookeeper_requests_total", "Their requests, pings included.",
+    exposition_counter(text, "curlew_zookeeper_requests_total",
+                       "Requests from ZooKeeper's clients, pings included.",
                        counter_read(&service->received));
-    exposition_counter(text, "curlew_zookeeper_replies_total", "Replies and events for them.",
+    exposition_counter(text, "curlew_zookeeper_replies_total",
+                       "Replies and events sent to ZooKeeper's clients.",
                        counter_read(&service->sent));
 }
 

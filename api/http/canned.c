@@ -64,9 +64,10 @@ static size_t alive(const struct service *service, char into[CANNED_MAX])
 
 size_t canned_refusal(struct service *service, bool probes, enum error error, char into[CANNED_MAX])
 {
-    const char *detail = error == ERROR_OVERLOADED
-                             ? "the server has as many connections as it accepts"
-                             : "this address has as many connections as one address may have";
+    const char *detail =
+        error == ERROR_OVERLOADED
+            ? "the server has reached its connection limit (--max-connections)"
+            : "this address has reached its connection limit (--max-connections-per-address)";
 
     return probes ? alive(service, into) : canned_reply(service, error, detail, into);
 }

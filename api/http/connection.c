@@ -231,9 +231,9 @@ void connections_expire(struct connections *connections, uint64_t reading_before
         bool trickles = phase == PHASE_IDLE && since_ns < idle_before_ns &&
                         (at->reader.since_ns == 0 || since_ns < pause_before_ns);
         if (slow || trickles)
-            connection_refuse(at, phase, ERROR_REQUEST_TIMEOUT,
-                              "the request stopped arriving, or came too slowly, for the time that "
-                              "--request-timeout allows");
+            connection_refuse(
+                at, phase, ERROR_REQUEST_TIMEOUT,
+                "the request stopped arriving, or arrived too slowly (--request-timeout)");
     }
     pthread_mutex_unlock(&connections->lock);
 }

@@ -42,16 +42,15 @@ enum error guard_framing(const struct guard_rules *rules, const struct headers *
                            "is %zu; each cookie counts twice",
                            headers->memory, rules->header_memory);
     if (headers->folded)
-        return problem_set(problem, ERROR_BAD_REQUEST,
-                           "a header goes on in the next line, which HTTP has given up: write it "
-                           "in one");
+        return problem_set(
+            problem, ERROR_BAD_REQUEST,
+            "a header continues on the next line, which HTTP does not allow; write it on one line");
     if (headers->bad_name)
-        return problem_set(problem, ERROR_BAD_REQUEST,
-                           "a header's name has characters that names cannot have");
+        return problem_set(problem, ERROR_BAD_REQUEST, "a header name has invalid characters");
     if (headers->bad_value != NULL)
         return problem_set(problem, ERROR_BAD_REQUEST,
-                           "the value of %.100s has a control character, such as the line's end of "
-                           "what it was copied from",
+                           "the value of %.100s has a control character, such as a line ending "
+                           "that was copied with it",
                            headers->bad_value);
     if (headers->count[HEADER_HOST] > 1)
         return problem_set(problem, ERROR_BAD_REQUEST, "Host is given more than once");
@@ -72,10 +71,9 @@ enum error guard_transport(const struct client_address *client, const struct tar
     if (client->wire != 0 || client_address_is_local(client) || is_path(target, "/livez") ||
         is_path(target, "/readyz"))
         return ERROR_OK;
-    return problem_set(
-        problem, ERROR_TLS_REQUIRED,
-        "say https:// in place of http://, at the same port; what you have just sent, "
-        "tokens included, could be read on its way");
+    return problem_set(problem, ERROR_TLS_REQUIRED,
+                       "use https:// instead of http://, on the same port; this request, including "
+                       "any token, was sent unencrypted and could be read on the network");
 }
 
 // Returns whether the header may be repeated: several lines mean the same as one list (RFC 9110
@@ -173,12 +171,11 @@ static enum error check_origin(const struct guard_rules *rules, const char *orig
     if (behind != NULL && strlen(behind + 3) == length &&
         strncasecmp(behind + 3, authority, length) == 0)
         return ERROR_OK;
-    return problem_set(
-        problem, ERROR_CROSS_ORIGIN,
-        "the page's origin is \"%.200s\" and the host is \"%.*s\"; a proxy must pass "
-        "Host on as it came, with the port (nginx: proxy_set_header Host $http_host), "
-        "and pages of other origins need --cors-origin",
-        origin, (int)(length > 200 ? 200 : length), authority);
+    return problem_set(problem, ERROR_CROSS_ORIGIN,
+                       "the page's origin is \"%.200s\" but the host is \"%.*s\"; a proxy must "
+                       "pass Host on unchanged, with the port (nginx: proxy_set_header Host "
+                       "$http_host), and pages of other origins need --cors-origin",
+                       origin, (int)(length > 200 ? 200 : length), authority);
 }
 
 enum error guard_request(const struct guard_rules *rules, const struct headers *headers,
@@ -218,6 +215,6 @@ enum error guard_credential(const struct headers *headers, struct credential *cr
     if (headers->count[HEADER_CURLEW_SESSION] == 1 && credential_parse(text, credential))
         return ERROR_OK;
     return problem_set(problem, ERROR_BAD_HEADER,
-                       "Curlew-Session must be, once, the \"credential\" that POST /v1/sessions "
-                       "has answered");
+                       "Curlew-Session must be sent once, with the \"credential\" that POST "
+                       "/v1/sessions returned");
 }

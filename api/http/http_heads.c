@@ -37,6 +37,6 @@ void heads_hear(struct heads *heads, const char *format, va_list arguments)
     // Other statuses may belong to a connection whose request line has not arrived.
     if (status == error_entry(ERROR_HEADERS_TOO_LARGE)->status)
         connection_refuse(heads->latest, PHASE_READING, ERROR_HEADERS_TOO_LARGE,
-                          "the request's headers and cookies do not fit into the server's memory "
-                          "for them (--max-header-bytes)");
+                          "the request's headers and cookies are too large for the server's buffer "
+                          "(--max-header-bytes)");
 }

@@ -26,7 +26,7 @@ static const char *decode_escape(const char *at, const char *end, enum percent_m
     int low = end - at > 2 ? hex_digit(at[2]) : -1;
 
     if (high < 0 || low < 0)
-        return "has a % without two hexadecimal digits behind it (a % itself is %25)";
+        return "has a % without two hexadecimal digits after it (a % itself is %25)";
     int byte = high * 16 + low;
     if (byte == 0)
         return "has an encoded NUL (%00)";

@@ -9,16 +9,16 @@
 #include "api/submit.h"
 #include "edge/token.h"
 
-_Static_assert(TOKEN_MADE_MAX <= sizeof((struct request *)NULL)->secret, "a token fits");
+_Static_assert(TOKEN_MADE_MAX <= sizeof((struct request *)NULL)->secret,
+               "a generated token fits into request.secret");
 
 enum error access_refuse_key(const struct request *request, struct problem *problem)
 {
     if (request->headers.value[HEADER_IDEMPOTENCY_KEY] == NULL)
         return ERROR_OK;
-    return problem_set(
-        problem, ERROR_BAD_HEADER,
-        "what answers a secret takes no Idempotency-Key; with a \"token\" of your own "
-        "the request can be repeated");
+    return problem_set(problem, ERROR_BAD_HEADER,
+                       "a request that returns a secret takes no Idempotency-Key; to make it safe "
+                       "to repeat, send your own \"token\"");
 }
 
 enum error access_take_token(struct request *request, struct json_object *object,
@@ -35,8 +35,8 @@ enum error access_take_token(struct request *request, struct json_object *object
     if (*chosen && !token_text_valid(text.text, text.length))
         return problem_set(
             problem, ERROR_BAD_JSON,
-            "a \"token\" of your own must have %d to %d characters, letters, digits and "
-            "-._~+/=, at least %d of them different; without one a good one is made",
+            "a \"token\" of your own must have %d to %d characters, letters, digits and -._~+/=, "
+            "at least %d of them different; omit it to get a generated one",
             TOKEN_TEXT_MIN, TOKEN_TEXT_MAX, TOKEN_TEXT_VARIETY);
     if (!*chosen) {
         token_make(request->secret);
@@ -59,9 +59,8 @@ enum error access_whose(const struct request *request, const char **name, size_t
     if (*name != NULL)
         return ERROR_OK;
     if (asker->who.kind == WHO_ROOT)
-        return problem_set(
-            problem, ERROR_BAD_ARGUMENTS,
-            "root's tokens are files on the nodes: name another user, with \"user\"");
+        return problem_set(problem, ERROR_BAD_ARGUMENTS,
+                           "root's tokens are files on the nodes; name another user with \"user\"");
     *name = asker->name;
     *length = strlen(asker->name);
     return ERROR_OK;
@@ -74,15 +73,15 @@ static void explain(struct request *request, struct problem *problem)
     enum error error = problem->error;
 
     if (error == ERROR_NOT_FOUND)
-        problem_set(problem, error, "there is no user %.*s, or no such token of his", length,
+        problem_set(problem, error, "user %.*s does not exist, or has no such token", length,
                     access.user);
     else if (error == ERROR_PRECONDITION_FAILED)
-        problem_set(problem, error, "the user %.*s is not as If-Match or If-None-Match says",
-                    length, access.user);
+        problem_set(problem, error, "user %.*s does not match If-Match or If-None-Match", length,
+                    access.user);
     else if (error == ERROR_NO_AUTH && request->asker.principal.dependent)
         problem_set(problem, error,
-                    "this token was made with another one: it makes no tokens, and deletes only "
-                    "itself");
+                    "this token was created with another token, so it cannot create tokens and can "
+                    "delete only itself");
     else if (error == ERROR_NO_AUTH)
         access_refuse(request, "/", 1, LEVEL_ADMIN, problem);
 }

@@ -6,8 +6,8 @@
 
 // The body_form limits for a body that contains grants.
 enum { ACCESS_VALUES_MAX = 4 * GRANTS_MAX };
-#define ACCESS_TOO_MANY "there can be 64 grants"
-_Static_assert(GRANTS_MAX == 64, "as the sentence says");
+#define ACCESS_TOO_MANY "a body can have at most 64 grants"
+_Static_assert(GRANTS_MAX == 64, "ACCESS_TOO_MANY names this limit");
 
 // Refuses a request with an Idempotency-Key. The stored outcome would not contain the secret, so a
 // retry could not return it.

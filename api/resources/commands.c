@@ -122,7 +122,7 @@ static void refuse(struct request *request)
 
     for (size_t i = 0; i < COMMAND_COUNT; i++)
         buffer_printf(&names, "%s%s", i > 0 ? ", " : "", commands[i].name);
-    problem_set(&problem, ERROR_NOT_FOUND, "there is no command \"%.100s\"; there are: %.*s",
+    problem_set(&problem, ERROR_NOT_FOUND, "there is no command \"%.100s\"; the commands are: %.*s",
                 request_path(request), (int)names.length, (const char *)names.data);
     reply_problem(request, &problem);
     buffer_deinit(&names);

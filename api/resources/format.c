@@ -73,7 +73,7 @@ static enum error read_without(struct json_object *root, struct format_wish *wis
     for (size_t i = 0; i < count && error == ERROR_OK; i++) {
         if (nodes[i] < 1 || nodes[i] > UINT16_MAX)
             return problem_set(problem, ERROR_BAD_JSON,
-                               "\"without\" of the body must list numbers of nodes, such as [3]");
+                               "\"without\" in the body must list node numbers, such as [3]");
         wish->without[wish->without_count++] = (uint16_t)nodes[i];
     }
     return error;
@@ -99,8 +99,9 @@ static enum error read_wish(struct json_object *root, struct format_wish *wish,
 static enum error parse(const struct request *request, struct format_wish *wish,
                         struct problem *problem)
 {
-    static const struct body_form form = {
-        {"format", "without"}, BODY_VALUES_MAX, "the body has \"format\" and \"without\""};
+    static const struct body_form form = {{"format", "without"},
+                                          BODY_VALUES_MAX,
+                                          "the body can have only \"format\" and \"without\""};
     struct json_document *document = NULL;
 
     enum error error = precondition_refuse(&request->headers, problem);
@@ -156,10 +157,11 @@ static void ask_leader(struct request *request)
     if (wish->format == status.format || (possible && request->query.value[QUERY_DRY])) {
         reply_format(request, &status);
     } else if (switching->sent) {
-        problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
-                    "this node has not seen the switch to format %u in time, and it may still "
-                    "happen; some nodes may already refuse an older release; ask again",
-                    wish->format);
+        problem_set(
+            &problem, ERROR_OUTCOME_UNKNOWN,
+            "this node has not seen the switch to format %u in time, and it may still happen; some "
+            "nodes may already refuse an older release; send the request again",
+            wish->format);
     } else if (possible) {
         switching->sent = true;
         read_await(request, (struct read_wait){.wish = *wish}, ask_leader);

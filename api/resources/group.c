@@ -203,8 +203,8 @@ static void answer(struct request *request, struct view *view)
     buffer_deinit(&group.path);
     if (problem.error == ERROR_TOO_MANY_NODES)
         problem_set(&problem, problem.error,
-                    "the members of %.300s are more than one reply may have, or more than %d other "
-                    "znodes are beside them; /v1/znodes?view=children has them in pages",
+                    "the members of %.300s do not fit into one reply, or it has more than %d other "
+                    "children; list them in pages with /v1/znodes?view=children",
                     request_path(request), OTHERS_MAX);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);

@@ -310,9 +310,9 @@ enum error history_check_at(const struct request *request, struct view *view, ui
 
     if (at >= start)
         return ERROR_OK;
-    return problem_set(problem, ERROR_HISTORY_GONE,
-                       "your grants were set at zxid %" PRIu64 "; older values need admin on /",
-                       start);
+    return problem_set(
+        problem, ERROR_HISTORY_GONE,
+        "your grants were set at zxid %" PRIu64 "; reading older values needs admin on /", start);
 }
 
 enum error history_explain_gone(const char *path, size_t length, struct problem *problem)

@@ -38,7 +38,7 @@ static void finish_step(struct request *request)
     }
     if (more)
         problem_set(&problem, ERROR_OUTCOME_UNKNOWN,
-                    "only a part was erased in time; send the request again");
+                    "the deadline passed before everything was erased; send the request again");
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     else

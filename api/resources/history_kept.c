@@ -10,7 +10,8 @@ static void explain(struct request *request, struct problem *problem)
 {
     if (problem->error == ERROR_BAD_ARGUMENTS)
         problem_set(problem, ERROR_BAD_ARGUMENTS,
-                    "%d histories can be kept, none inside another, and none of /zookeeper",
+                    "at most %d histories can be kept; they cannot be nested, and /zookeeper "
+                    "cannot have one",
                     PASTS_MAX);
     if (problem->error == ERROR_HISTORY_GONE)
         problem_set(problem, ERROR_HISTORY_GONE, "no history of %.300s is kept",

@@ -151,9 +151,10 @@ static enum error encode_return(struct plan *plan, const struct trail_step *step
         return error;
     bool exists = error == ERROR_OK;
     if (exists && is_held(&now))
-        return problem_set(problem, ERROR_NODE_EXISTS,
-                           "%.*s is an ephemeral znode or a lock now, so it cannot be set",
-                           (int)(op.path_length < 300 ? op.path_length : 300), op.path);
+        return problem_set(
+            problem, ERROR_NODE_EXISTS,
+            "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
+            (int)(op.path_length < 300 ? op.path_length : 300), op.path);
     take_value(&op, &then);
     if (exists &&
         (plan->trail.history == 0 || ends_alike(&now, &then) || keeps_children(plan, step, &now))) {
@@ -366,7 +367,7 @@ static enum error check_grants(const struct request *request, struct problem *pr
                          NULL) >= LEVEL_WRITE)
         return ERROR_OK;
     return problem_set(problem, ERROR_NO_AUTH,
-                       "at or below %.300s there is something that you may not write",
+                       "an undo needs write permission for everything at and below %.300s",
                        request_path(request));
 }
 
@@ -402,8 +403,9 @@ void history_post(struct request *request)
     struct problem problem = {0};
 
     if (query_has(query, QUERY_AT) + query_has(query, QUERY_TIME) + query->value[QUERY_LAST] != 1)
-        problem_set(&problem, ERROR_BAD_QUERY,
-                    "give one of \"at\" (a zxid), \"time\" and \"last\"; GET lists the changes");
+        problem_set(
+            &problem, ERROR_BAD_QUERY,
+            "give exactly one of \"at\" (a zxid), \"time\" and \"last\"; GET lists the changes");
     else if (query_has(query, QUERY_LIMIT) && query->value[QUERY_LAST] && !query->value[QUERY_DRY])
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"last\" takes \"limit\" only with \"dry\"; use the \"at\" of that reply");

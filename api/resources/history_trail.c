@@ -307,7 +307,8 @@ static enum error explain_missing(const struct request *request, struct problem 
     return problem_set(
         problem, ERROR_HISTORY_GONE, "the history of %.300s %s%s", request_path(request),
         query->value[QUERY_LAST] ? "has no change to undo" : "does not go back that far",
-        query->value[QUERY_INEXACT] ? "" : "; add \"inexact\" to search that of watches too");
+        query->value[QUERY_INEXACT] ? ""
+                                    : "; add \"inexact\" to search the history of watches too");
 }
 
 enum error trail_read(struct trail *trail, const struct request *request, struct view *view,
@@ -320,7 +321,8 @@ enum error trail_read(struct trail *trail, const struct request *request, struct
     if (error == ERROR_MISSING)
         return explain_missing(request, problem);
     if (error == ERROR_TOO_MANY_NODES)
-        return problem_set(problem, error, "the history of %.300s is too large: undo its subtrees",
+        return problem_set(problem, error,
+                           "the history of %.300s is too large; undo its subtrees one by one",
                            path);
     if (error == ERROR_OK)
         error = history_check_at(request, view, trail->at, problem);

@@ -51,7 +51,8 @@ static enum error parse_value(struct json_text value, const struct json_limits *
         json_parse(value.data, value.length, limits, document, &wrong) == ERROR_OK)
         return ERROR_OK;
     return problem_set(problem, ERROR_WRONG_VALUE,
-                       "the value of the znode is no JSON that could be merged: %s", wrong.detail);
+                       "the znode's value cannot be parsed as JSON for the merge: %s",
+                       wrong.detail);
 }
 
 enum error json_merge(struct json_text value, struct json_text patch, uint32_t depth,
@@ -60,7 +61,7 @@ enum error json_merge(struct json_text value, struct json_text patch, uint32_t d
     const struct json_limits limits = {.depth = depth,
                                        .containers = CONTAINERS_MAX,
                                        .scalars = SCALARS_MAX,
-                                       .too_many = "there is more than can be merged",
+                                       .too_many = "the JSON is too large to merge",
                                        .exact = true};
     struct json_document *old = NULL, *changes = NULL;
 

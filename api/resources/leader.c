@@ -11,8 +11,7 @@ enum { BODY_VALUES_MAX = 20 };
 
 static enum error parse(const struct request *request, uint16_t *node, struct problem *problem)
 {
-    static const struct body_form form = {
-        {"id"}, BODY_VALUES_MAX, "the body has one member, \"id\""};
+    static const struct body_form form = {{"id"}, BODY_VALUES_MAX, "the body can have only \"id\""};
     struct json_document *document = NULL;
     enum json_presence presence;
     int64_t id = 0;
@@ -23,7 +22,7 @@ static enum error parse(const struct request *request, uint16_t *node, struct pr
     json_free(document);
     if (error == ERROR_OK && (id < 1 || id > UINT16_MAX))
         return problem_set(problem, ERROR_BAD_JSON,
-                           "\"id\" of the body must be the number of the node that is to lead");
+                           "\"id\" in the body must be the number of the node that should lead");
     *node = (uint16_t)id;
     return error;
 }
@@ -37,10 +36,10 @@ static enum error judge(const struct node_status *status, uint16_t node, bool wa
 
     if (member == NULL)
         return problem_set(problem, ERROR_NO_MEMBER,
-                           "there is no member n%u; GET /v1/cluster/members tells who there is",
+                           "there is no member n%u; GET /v1/cluster/members lists the members",
                            (unsigned)node);
     if (member->spare)
-        return problem_set(problem, ERROR_NOT_LEVEL, "n%u is a spare: only voters lead",
+        return problem_set(problem, ERROR_NOT_LEVEL, "n%u is a spare, and only voters can lead",
                            (unsigned)node);
     if (!waited)
         return ERROR_OK;
@@ -49,9 +48,10 @@ static enum error judge(const struct node_status *status, uint16_t node, bool wa
     if (member->reason[0] != '\0')
         return problem_set(problem, ERROR_NOT_LEVEL, "n%u cannot lead now: %s", (unsigned)node,
                            member->reason);
-    return problem_set(problem, ERROR_NOT_LEVEL,
-                       "n%u did not become level with n%u in time: try again when less is written",
-                       (unsigned)node, (unsigned)status->leader);
+    return problem_set(
+        problem, ERROR_NOT_LEVEL,
+        "n%u did not catch up with n%u in time; try again when there are fewer writes",
+        (unsigned)node, (unsigned)status->leader);
 }
 
 static void tell(struct request *request, uint16_t leader)

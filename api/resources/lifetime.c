@@ -10,9 +10,10 @@ enum error lifetime_apply(const struct lifetime *lifetime, enum error refusal, c
                            "%s has more than one of ephemeral, container and a time to live",
                            where);
     if (lifetime->container && (op->flags & OP_SEQUENTIAL) != 0)
-        return problem_set(problem, refusal, "%s asks for a container that is sequential", where);
+        return problem_set(problem, refusal,
+                           "%s asks for a sequential container, which is not possible", where);
     if (lifetime->has_ttl && (lifetime->ttl_ms < 1 || lifetime->ttl_ms > (int64_t)TTL_MAX_MS))
-        return problem_set(problem, refusal, "%s has a time to live that is not from 1 to %llu ms",
+        return problem_set(problem, refusal, "%s has a time to live outside the range 1 to %llu ms",
                            where, TTL_MAX_MS);
     if (lifetime->ephemeral)
         op->kind = ZNODE_EPHEMERAL;

@@ -242,7 +242,7 @@ enum error line_check_path(const struct request *request, struct problem *proble
     if (request->path_length > 1 && !request->trailing_slash)
         return ERROR_OK;
     return problem_set(problem, ERROR_BAD_PATH,
-                       "locks and groups have a name that does not end with a slash, such as "
+                       "a lock or group needs a name that does not end with a slash, such as "
                        "/v1/locks/jobs/report");
 }
 
@@ -257,7 +257,7 @@ enum error line_find(const struct request *request, struct view *view, uint64_t 
     if (problem->error != ERROR_OK && problem->error != ERROR_LOCK_LOST)
         return problem->error;
     return problem_set(problem, ERROR_LOCK_LOST,
-                       "place %" PRIu64 " has ended: another one may hold the lock now", token);
+                       "entry %" PRIu64 " has ended; another client may hold the lock", token);
 }
 
 bool line_find_readable(struct request *request, struct view *view, struct place_info *info)

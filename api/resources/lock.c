@@ -72,14 +72,14 @@ static enum error check_value(const struct request *request, struct problem *pro
 
     if (body->length > PLACE_VALUE_MAX)
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
-                           "what a place shows has at most %d bytes, this has %zu", PLACE_VALUE_MAX,
-                           body->length);
+                           "the value of an entry can have at most %d bytes; this one has %zu",
+                           PLACE_VALUE_MAX, body->length);
     for (size_t i = 0; i < body->length; i++) {
         if (body->data[i] < ' ' || body->data[i] == 0x7f)
-            return problem_set(problem, ERROR_BAD_REQUEST,
-                               "what a place shows is one line, without control characters; byte "
-                               "%zu is one",
-                               i);
+            return problem_set(
+                problem, ERROR_BAD_REQUEST,
+                "the value of an entry must be one line of text; byte %zu is a control character",
+                i);
     }
     return ERROR_OK;
 }
@@ -89,13 +89,14 @@ static enum error check_query(const struct query *query, struct problem *problem
     bool ttl = query_has(query, QUERY_TTL);
 
     if (query->value[QUERY_SHARED] != 0 && query_has(query, QUERY_SLOTS))
-        return problem_set(problem, ERROR_BAD_QUERY,
-                           "\"shared\" is for readers, \"slots\" for a semaphore: not both");
+        return problem_set(
+            problem, ERROR_BAD_QUERY,
+            "\"shared\" (a read lock) and \"slots\" (a semaphore) cannot be combined");
     if (ttl && (query_has(query, QUERY_WAIT) || query_has(query, QUERY_TIMEOUT) ||
                 query_has(query, QUERY_GRACE)))
         return problem_set(problem, ERROR_BAD_QUERY,
-                           "a place with a \"ttl\" hangs on no connection and is had at once or "
-                           "not at all: \"wait\", \"timeout\" and \"grace\" say nothing of it");
+                           "\"ttl\" excludes \"wait\", \"timeout\" and \"grace\": such a lock has "
+                           "no connection and never waits");
     return ERROR_OK;
 }
 
@@ -232,19 +233,19 @@ static void explain(struct problem *problem, const struct request *request)
 {
     if (problem->error == ERROR_LOCK_HELD)
         problem_set(problem, problem->error,
-                    "%.300s is held, or others wait for it; GET tells by whom",
+                    "%.300s is held, or other clients wait for it; GET lists them",
                     request_path(request));
     if (problem->error == ERROR_LOCK_DIFFERS)
         problem_set(problem, problem->error,
-                    "others take %.300s with another number of slots, or as a lock without slots: "
-                    "all must say the same",
+                    "other clients use %.300s with a different number of slots, or without slots; "
+                    "all must use the same \"slots\"",
                     request_path(request));
     if (problem->error == ERROR_TOO_MANY_NODES)
-        problem_set(problem, problem->error,
-                    "%.300s has more than %d children that are no places of a lock: take another "
-                    "name, such as one below it. Or its queue has used up all ten digits: try "
-                    "again when it is empty",
-                    request_path(request), PLACE_FOREIGN_MAX);
+        problem_set(
+            problem, problem->error,
+            "%.300s has more than %d children that are not lock entries: use another path, such as "
+            "one below it. Or its queue has used up all ten digits: try again when it is empty",
+            request_path(request), PLACE_FOREIGN_MAX);
 }
 
 static void finish_enter(struct request *request)
@@ -397,7 +398,7 @@ void lock_put(struct request *request)
 
     if (token == 0)
         problem_set(&problem, ERROR_BAD_QUERY,
-                    "\"token\" says which place is meant: POST answers it");
+                    "\"token\" is missing: send the token that the POST returned");
     else if (line_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK &&
              check_value(request, &problem) == ERROR_OK)
@@ -474,7 +475,7 @@ void lock_delete(struct request *request)
 
     if (!query_has(&request->query, QUERY_TOKEN))
         problem_set(&problem, ERROR_BAD_QUERY,
-                    "\"token\" says which place is to end; GET tells the tokens");
+                    "\"token\" is missing: it names the entry to remove; GET lists the tokens");
     else if (line_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK)
         read_then(request, free_place);

@@ -12,7 +12,7 @@ void login_post(struct request *request)
 
     if (request->asker.stranger) {
         problem_set(&problem, ERROR_UNAUTHENTICATED,
-                    "the token to keep is to be shown as Authorization: Bearer TOKEN");
+                    "send the token to store as Authorization: Bearer TOKEN");
         reply_problem(request, &problem);
         return;
     }

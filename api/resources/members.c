@@ -65,7 +65,7 @@ static void refuse_unknown(struct request *request, const struct node_status *st
                     name, name);
     else
         problem_set(&problem, ERROR_NO_MEMBER,
-                    "there is no member \"%.*s\"; GET /v1/cluster/members tells who there is",
+                    "there is no member \"%.*s\"; GET /v1/cluster/members lists the members",
                     SHOWN_BYTES, name);
     reply_problem(request, &problem);
 }
@@ -230,8 +230,8 @@ static enum error judge_loss(const struct node_status *status, const struct memb
     if (2 * ready > voters)
         return ERROR_OK;
     return problem_set(problem, ERROR_QUORUM_AT_RISK,
-                       "n%u is not ready: without n%u only %zu of %zu voters would be, and %zu are "
-                       "needed. Bring n%u back or remove it first",
+                       "n%u is not ready: without n%u only %zu of %zu voters would be ready, and "
+                       "%zu are needed. Bring n%u back or remove it first",
                        missing, (unsigned)node, ready, voters, voters / 2 + 1, missing);
 }
 
@@ -244,10 +244,12 @@ static void explain(struct request *request, struct problem *problem)
         problem_set(problem, error, "there is no member \"%.*s\" any more", SHOWN_BYTES,
                     request_path(request));
     else if (error == ERROR_LAST_VOTER)
-        problem_set(problem, error, "nobody else is to vote: without n%u there would be no cluster",
+        problem_set(problem, error,
+                    "no other member may vote: without n%u there would be no cluster",
                     (unsigned)op.node);
     else if (error == ERROR_QUORUM_AT_RISK)
-        problem_set(problem, error, "n%u votes since a moment ago: ask again", (unsigned)op.node);
+        problem_set(problem, error, "n%u has just become a voter; send the request again",
+                    (unsigned)op.node);
 }
 
 // A voter leaves later, after the other members have taken over. So its reply is 202.
@@ -319,7 +321,7 @@ static enum error read_text(const struct request *request, const char *name,
                             struct json_document **document, struct json_string_value *text,
                             struct problem *problem)
 {
-    const struct body_form form = {{name}, BODY_VALUES_MAX, "the body has one member"};
+    const struct body_form form = {{name}, BODY_VALUES_MAX, "the body can have only one member"};
     enum json_presence presence;
 
     *text = (struct json_string_value){.text = ""};
@@ -342,7 +344,7 @@ static enum error read_peer(const struct request *request, char peer[MEMBER_ADDR
     enum error error = read_text(request, "peer", &document, &text, problem);
     if (error == ERROR_OK && !host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &place))
         error = problem_set(problem, ERROR_BAD_JSON,
-                            "\"peer\" of the body must be the address of the new node, as HOST, "
+                            "\"peer\" in the body must be the address of the new node, as HOST, "
                             "HOST:PORT or [V6]:PORT");
     else if (error == ERROR_OK)
         host_port_text(place.host, place.port, peer);
@@ -363,7 +365,7 @@ static enum error read_role(const struct request *request, uint8_t *wish, struct
     if (error != ERROR_OK || *wish < MEMBER_LEAVES)
         return error;
     return problem_set(problem, ERROR_BAD_JSON,
-                       "\"role\" of the body must be \"voter\", \"spare\" or \"as-needed\"");
+                       "\"role\" in the body must be \"voter\", \"spare\" or \"as-needed\"");
 }
 
 // Refuses an invitation that cannot work: no other node can reach this one, or a ready member
@@ -377,8 +379,8 @@ static enum error judge_invitation(const struct request *request, const char *pe
     const struct member_status *member = find_at(&status, peer);
     if (status.alone)
         return problem_set(problem, ERROR_NO_PEER_ADDRESS,
-                           "no other node can reach this one: start it again with --peer-address, "
-                           "or with --peers that name it and the new ones");
+                           "no other node can reach this one; restart it with --peer-address, or "
+                           "with --peers that list it and the new nodes");
     if (member != NULL && member->reason[0] == '\0')
         return problem_set(problem, ERROR_MEMBER_EXISTS, "%s is the address of n%u, which %s", peer,
                            (unsigned)member->id, member->spare ? "is a spare" : "votes");

@@ -161,7 +161,7 @@ static enum error check_owner(const struct request *request, const struct multi 
         if (multi->ops[i].op.kind == ZNODE_EPHEMERAL)
             return problem_set(
                 problem, ERROR_SESSION_REQUIRED,
-                "ops[%zu] is ephemeral and needs an owner: the header Curlew-Session", i);
+                "ops[%zu] is ephemeral and needs a session; send the header Curlew-Session", i);
     }
     return ERROR_OK;
 }

@@ -304,13 +304,12 @@ enum error multi_parse(const void *text, size_t length, const struct multi_limit
     *multi = (struct multi){0};
     // Allow twice the limit on operations here, so that the usual mistake, too many operations,
     // gets the error below that states both numbers.
-    const struct json_limits bounds = {.depth = limits->json_depth,
-                                       .containers = 4 * limits->ops + 2,
-                                       .scalars = 2 * (MEMBERS_MAX + STAT_MEMBERS + LISTED_MAX) *
-                                                  (limits->ops + 1),
-                                       .too_many =
-                                           "there is more than all operations that a multi "
-                                           "may have (--max-multi-ops) need"};
+    const struct json_limits bounds = {
+        .depth = limits->json_depth,
+        .containers = 4 * limits->ops + 2,
+        .scalars = 2 * (MEMBERS_MAX + STAT_MEMBERS + LISTED_MAX) * (limits->ops + 1),
+        .too_many =
+            "the body is larger than the allowed number of operations can need (--max-multi-ops)"};
     enum error error = json_parse(text, length, &bounds, &multi->document, problem);
     if (error != ERROR_OK)
         return error;

@@ -79,7 +79,7 @@ void multi_read(struct request *request, struct view *view, const struct multi *
         if (problem.error == ERROR_OK && is_full(request))
             problem_set(&problem, ERROR_BAD_ARGUMENTS,
                         "the results have more than %u bytes, which is the limit; read fewer "
-                        "znodes at once",
+                        "znodes in one multi",
                         request->service->limits.page_bytes);
     }
     json_close(&json, ']');

@@ -41,8 +41,8 @@ static void explain(struct request *request, struct problem *problem)
                     request_path(request));
     if (problem->error == ERROR_BAD_ARGUMENTS)
         problem_set(problem, ERROR_BAD_ARGUMENTS,
-                    "there can be %d quotas, none inside another, none on / or of /zookeeper, and "
-                    "of paths of up to %d bytes",
+                    "at most %d quotas can exist; they cannot be nested, cannot be on / or "
+                    "/zookeeper, and their paths can have at most %d bytes",
                     QUOTAS_MAX, QUOTA_PATH_MAX);
 }
 
@@ -164,8 +164,9 @@ static enum error read_limit(struct json_object *body, const char *name, uint64_
 static enum error parse(const struct request *request, struct quota_op *quota,
                         struct problem *problem)
 {
-    static const struct body_form form = {
-        {"max_nodes", "max_bytes"}, BODY_VALUES_MAX, "there are max_nodes and max_bytes"};
+    static const struct body_form form = {{"max_nodes", "max_bytes"},
+                                          BODY_VALUES_MAX,
+                                          "the body can have only \"max_nodes\" and \"max_bytes\""};
     struct json_document *document = NULL;
 
     enum error error = body_parse(request, &form, &document, problem);
@@ -175,7 +176,7 @@ static enum error parse(const struct request *request, struct quota_op *quota,
         error = read_limit(json_root(document), "max_bytes", &quota->max_bytes, problem);
     if (error == ERROR_OK && quota->max_nodes == UINT64_MAX && quota->max_bytes == UINT64_MAX)
         error = problem_set(problem, ERROR_BAD_JSON,
-                            "the body must say \"max_nodes\", \"max_bytes\" or both");
+                            "the body must have \"max_nodes\", \"max_bytes\" or both");
     json_free(document);
     return error;
 }

@@ -57,6 +57,7 @@ void revision_again(struct request *request)
         return;
     }
     problem_set(&problem, ERROR_OVERLOADED,
-                "others write there so often that nothing could be changed in time");
+                "every attempt until the deadline conflicted with another write to the same "
+                "znodes; try again later");
     reply_problem(request, &problem);
 }

@@ -37,16 +37,16 @@ static const struct {
     const char *about;
 } resources[] = {
     {"znodes", "/v1/znodes", "the root of the tree; all of it with ?view=tree"},
-    {"multi", "/v1/multi", "several changes at once, by POST"},
+    {"multi", "/v1/multi", "several changes in one transaction, by POST"},
     {"watch", "/v1/watch", "a stream of changes"},
-    {"locks", "/v1/locks", "who holds which lock"},
-    {"sessions", "/v1/sessions", "who is connected"},
+    {"locks", "/v1/locks", "the locks and their holders"},
+    {"sessions", "/v1/sessions", "the open sessions"},
     {"cluster", "/v1/cluster", "the nodes"},
-    {"live", "/livez", "whether the process lives"},
-    {"ready", "/readyz?verbose", "whether this node serves, and why not"},
+    {"live", "/livez", "whether the process is alive"},
+    {"ready", "/readyz?verbose", "whether this node is ready, and if not, why"},
     {"metrics", "/metrics", "for Prometheus"},
     {"zookeeper", "/commands/monitor", "for ZooKeeper's monitoring tools"},
-    {"contract", "/openapi.yaml", "everything in detail, for people and for generators"},
+    {"contract", "/openapi.yaml", "the full API description, for people and for code generators"},
 };
 enum {
     EXAMPLE_COUNT = sizeof examples / sizeof examples[0],

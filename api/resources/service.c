@@ -185,16 +185,15 @@ static void write_warnings(struct json_writer *json, const struct node_status *s
     if (upgrade_find_difference(status, difference))
         json_string(json, difference);
     if (has_access(status, MEMBER_OPEN) && has_access(status, MEMBER_CLOSED))
-        json_string(
-            json,
-            "some nodes are open and others closed (access): whoever reaches an open one may write "
-            "everything; give all the same --access");
+        json_string(json,
+                    "some nodes are open and others closed (access): any client that reaches an "
+                    "open one can write everything; give all nodes the same --access");
     if (names_differ(status))
         write_names(json, status);
     if (status->damaged)
         json_string(json,
-                    "files on the disk of this node were damaged or could not be read: look at "
-                    "the disk; the node's log names them");
+                    "files on the disk of this node were damaged or could not be read: check the "
+                    "disk; the node's log names the files");
     for (size_t i = 0; i < status->member_count; i++)
         write_expiries(json, &status->members[i]);
     json_close(json, ']');
@@ -253,7 +252,7 @@ void problem_get(struct request *request)
 
     enum error error = error_by_slug(request_path(request));
     if (error == ERROR_COUNT || error == ERROR_OK) {
-        problem_set(&problem, ERROR_NOT_FOUND, "there is no problem of the kind \"%.100s\"",
+        problem_set(&problem, ERROR_NOT_FOUND, "there is no problem type \"%.100s\"",
                     request_path(request));
         reply_problem(request, &problem);
         return;

@@ -57,7 +57,7 @@ static enum error take_timeout(struct json_object *root, struct session_op *op,
     op->timeout_ms = (uint32_t)wanted;
     if (wanted >= SESSION_TIMEOUT_MIN_MS && wanted <= SESSION_TIMEOUT_MAX_MS)
         return ERROR_OK;
-    return problem_set(problem, ERROR_BAD_JSON, "\"timeout_ms\" of the body must be from %d to %d",
+    return problem_set(problem, ERROR_BAD_JSON, "\"timeout_ms\" in the body must be from %d to %d",
                        SESSION_TIMEOUT_MIN_MS, SESSION_TIMEOUT_MAX_MS);
 }
 
@@ -89,7 +89,7 @@ static enum error take_name(struct json_object *root, struct session_op *op,
     if (name.length > 0 && name.length <= SESSION_NAME_MAX && is_printable(name.text, name.length))
         return ERROR_OK;
     return problem_set(problem, ERROR_BAD_JSON,
-                       "\"name\" of the body must have 1 to %d bytes, without control characters",
+                       "\"name\" in the body must have 1 to %d bytes, without control characters",
                        SESSION_NAME_MAX);
 }
 
@@ -97,10 +97,10 @@ static enum error take_name(struct json_object *root, struct session_op *op,
 static enum error parse_open(const struct request *request, struct json_document **document,
                              struct session_op *op, struct problem *problem)
 {
-    static const struct body_form form = {
-        .members = {"timeout_ms", "name"},
-        .values = BODY_VALUES_MAX,
-        .too_many = "the body has two members, \"timeout_ms\" and \"name\""};
+    static const struct body_form form = {.members = {"timeout_ms", "name"},
+                                          .values = BODY_VALUES_MAX,
+                                          .too_many =
+                                              "the body can have only \"timeout_ms\" and \"name\""};
 
     enum error error = body_parse(request, &form, document, problem);
     if (error == ERROR_OK)
@@ -134,10 +134,9 @@ static enum error refuse_key(const struct request *request, struct problem *prob
 {
     if (request->headers.value[HEADER_IDEMPOTENCY_KEY] == NULL)
         return ERROR_OK;
-    return problem_set(
-        problem, ERROR_BAD_HEADER,
-        "a session cannot be opened with an Idempotency-Key: just ask again; one that "
-        "is not used ends by itself");
+    return problem_set(problem, ERROR_BAD_HEADER,
+                       "a session cannot be opened with an Idempotency-Key; retry without one, "
+                       "because an unused session expires by itself");
 }
 
 void sessions_post(struct request *request)
@@ -234,11 +233,10 @@ bool session_is_holder(struct request *request)
         return false;
     if (request->session.id == path_id(request))
         return true;
-    problem_set(
-        &problem, ERROR_SESSION_DENIED,
-        "only its holder can do this: the header Curlew-Session must have the credential of "
-        "session %s",
-        request_path(request));
+    problem_set(&problem, ERROR_SESSION_DENIED,
+                "only the session's holder can do this: the header Curlew-Session must have the "
+                "credential of session %s",
+                request_path(request));
     reply_problem(request, &problem);
     return false;
 }
@@ -264,8 +262,8 @@ static bool is_holder_or_operator(struct request *request)
         access_refuse(request, "/", 1, ends ? LEVEL_ADMIN : LEVEL_READ, &problem);
     else
         problem_set(&problem, ERROR_SESSION_DENIED,
-                    "the header Curlew-Session has the credential of another session than %s; "
-                    "leave it out to ask as an operator",
+                    "the header Curlew-Session has the credential of a session other than %s; "
+                    "leave it out to act as an operator",
                     request_path(request));
     reply_problem(request, &problem);
     return false;

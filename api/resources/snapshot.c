@@ -66,12 +66,12 @@ static const char *reason_of(enum error error)
 {
     switch (error) {
     case ERROR_OVERLOADED:
-        return "an older backup is being read by somebody else, and one at a time is kept";
+        return "another client is still downloading an older backup; try again later";
     case ERROR_DISK_FULL:
-        return "this node has no room for a checkpoint beside its writes; ask another node, or try "
-               "again later";
+        return "this node has not enough disk space for a checkpoint beside its writes; ask "
+               "another node, or try again later";
     default:
-        return "no checkpoint can be lent now";
+        return "no checkpoint is available for download at the moment";
     }
 }
 

@@ -80,13 +80,12 @@ static enum error parse_ttl(const struct request *request, struct json_object *b
         return error;
     if (presence == JSON_VALUE && (wanted < 1 || wanted > ttl_max_ms))
         return problem_set(problem, ERROR_BAD_JSON,
-                           "\"ttl_ms\" of the body must be from 1 to %lld, which is ten years",
+                           "\"ttl_ms\" in the body must be from 1 to %lld, which is ten years",
                            (long long)ttl_max_ms);
     if (presence != JSON_VALUE && !access_is_admin(request))
-        return problem_set(
-            problem, ERROR_BAD_JSON,
-            "the body has no \"ttl_ms\": a token that is made without admin on / has an "
-            "end");
+        return problem_set(problem, ERROR_BAD_JSON,
+                           "\"ttl_ms\" is missing: only users with admin on / can create tokens "
+                           "that do not expire");
     *ttl_ms = (uint64_t)wanted;
     return ERROR_OK;
 }
@@ -101,7 +100,7 @@ static enum error parse_strings(const struct request *request, struct json_objec
     if (error == ERROR_OK)
         error = json_get_string(body, "label", false, "the body", &label, &presence, problem);
     if (error == ERROR_OK && label.length > TOKEN_LABEL_MAX)
-        error = problem_set(problem, ERROR_BAD_JSON, "\"label\" of the body has more than %d bytes",
+        error = problem_set(problem, ERROR_BAD_JSON, "\"label\" in the body has more than %d bytes",
                             TOKEN_LABEL_MAX);
     access->user = user.text;
     access->user_length = user.length;

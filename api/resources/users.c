@@ -69,7 +69,7 @@ static enum error take_subject(struct json_object *body, struct op *op, struct p
     if (error == ERROR_OK && subject.length > USER_SUBJECT_MAX)
         error =
             problem_set(problem, ERROR_BAD_JSON,
-                        "\"certificate\" of the body is longer than %d bytes", USER_SUBJECT_MAX);
+                        "\"certificate\" in the body is longer than %d bytes", USER_SUBJECT_MAX);
     op->access.subject = subject.text;
     op->access.subject_length = subject.length;
     return error;
@@ -84,7 +84,7 @@ static enum error take_rate(struct json_object *body, struct op *op, struct prob
         json_get_int64(body, "requests_per_s", "the body", &rate, &presence, problem);
     if (error == ERROR_OK && presence == JSON_VALUE && (rate < 1 || rate > RATE_MAX))
         return problem_set(problem, ERROR_BAD_JSON,
-                           "\"requests_per_s\" of the body must be between 1 and %d", RATE_MAX);
+                           "\"requests_per_s\" in the body must be between 1 and %d", RATE_MAX);
     op->access.requests_per_s = (uint32_t)rate;
     return error;
 }
@@ -112,7 +112,8 @@ static enum error parse_put(struct request *request, struct json_document **docu
         error = take_rate(body, op, problem);
     if (error == ERROR_OK && !has_tokens && (op->access.chosen || op->access.subject_length > 0))
         error = problem_set(problem, ERROR_BAD_JSON,
-                            "the user anonymous is who shows no credential, so he has none");
+                            "the user anonymous stands for clients without credentials, so it "
+                            "cannot have a \"token\" or \"certificate\"");
     op->access.hash = has_tokens ? hash : NULL;
     op->access.grants = grants->data;
     op->access.grants_length = grants->length;

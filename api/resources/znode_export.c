@@ -211,8 +211,8 @@ static enum error start_thread(struct spool *spool, struct problem *problem)
     const struct backend *backend = &spool->service->backend;
 
     if (atomic_fetch_add(&spool->service->exports, 1) >= EXPORTS_MAX)
-        return problem_set(problem, ERROR_OVERLOADED, "%d large exports are under way already",
-                           EXPORTS_MAX);
+        return problem_set(problem, ERROR_OVERLOADED,
+                           "%d large exports are already running; try again later", EXPORTS_MAX);
     if (!backend->has_room(backend->context, 2 * spool->lines.piece.length))
         return problem_set(problem, ERROR_DISK_FULL,
                            "this node has no room for an export of more than 1 MiB; ask another "
@@ -223,7 +223,8 @@ static enum error start_thread(struct spool *spool, struct problem *problem)
     if (file >= 0)
         close(file);
     spool->file = -1;
-    return problem_set(problem, ERROR_OVERLOADED, "this node has no file or thread for an export");
+    return problem_set(problem, ERROR_OVERLOADED,
+                       "this node could not open a file or start a thread for the export");
 }
 
 // On success the thread owns `lines`.

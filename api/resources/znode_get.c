@@ -36,13 +36,13 @@ static enum error check_fits(const struct request *request, enum view_kind view,
                            "\"encoding\" needs a reply with data, and not raw");
     if (query_has(query, QUERY_AT) && (list || poll_wanted(request)))
         return problem_set(problem, ERROR_BAD_QUERY,
-                           "\"at\" is for one znode: it takes neither a list nor \"wait\"");
+                           "\"at\" works only for a single znode, not with a list or \"wait\"");
     if (list && znode_export_wanted(request) &&
         (query_has(query, QUERY_LIMIT) || query_has(query, QUERY_CURSOR) ||
          query_has(query, QUERY_MATCH) || query_has(query, QUERY_CONTAINS)))
         return problem_set(problem, ERROR_BAD_QUERY,
-                           "JSON lines are the whole subtree: \"limit\", \"cursor\", \"match\" and "
-                           "\"contains\" need Accept: application/json");
+                           "JSON lines always contain the whole subtree; \"limit\", \"cursor\", "
+                           "\"match\" and \"contains\" need Accept: application/json");
     if (request->trailing_slash)
         return problem_set(problem, ERROR_BAD_PATH, "the path ends with a slash");
     return ERROR_OK;
@@ -63,8 +63,7 @@ static enum error check_poll(const struct request *request, enum view_kind view,
     if (query->value[QUERY_SINCE] != 0)
         return problem_set(
             problem, ERROR_BAD_QUERY,
-            "\"since\" is a zxid or the id of an event here; GET /v1/watch goes back "
-            "by time");
+            "\"since\" must be a zxid or an event id here; to go back by time, use GET /v1/watch");
     if (view == VIEW_TREE || query_has(query, QUERY_DETAIL) || query_has(query, QUERY_CURSOR) ||
         query_has(query, QUERY_MATCH))
         return problem_set(
@@ -139,7 +138,8 @@ static void answer(struct request *request, struct view *view)
 
     problem.error = read_node(request, view, with_data, &node, &problem);
     if (problem.error == ERROR_NO_NODE && query_has(&request->query, QUERY_AT))
-        problem_set(&problem, ERROR_NO_NODE, "%.400s did not exist then", request_path(request));
+        problem_set(&problem, ERROR_NO_NODE, "%.400s did not exist at that zxid",
+                    request_path(request));
     else if (problem.error == ERROR_NO_NODE)
         problem_set(&problem, ERROR_NO_NODE, "%.400s does not exist", request_path(request));
     if (problem.error == ERROR_OK)

@@ -91,7 +91,7 @@ static enum error prepare(const struct request *request, struct view *view, stru
         return error;
     if (merged->length > limits->body_bytes)
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
-                           "merged the value has %zu bytes, the limit is %u (--max-body-bytes)",
+                           "the merged value has %zu bytes, the limit is %u (--max-body-bytes)",
                            merged->length, limits->body_bytes);
     bind_to(op, node);
     op->data = merged->data;
@@ -158,8 +158,8 @@ static enum error check(struct request *request, struct op *op, struct problem *
     if (error == ERROR_OK)
         error = precondition_parse(&request->headers, op, problem);
     if (error == ERROR_OK && query->value[QUERY_RAW] && !query_has(query, QUERY_ADD))
-        error =
-            problem_set(problem, ERROR_BAD_QUERY, "\"raw\" needs \"add\": it answers the number");
+        error = problem_set(problem, ERROR_BAD_QUERY,
+                            "\"raw\" needs \"add\": it returns the resulting number");
     return error != ERROR_OK ? error : revision_begin(request, problem);
 }
 

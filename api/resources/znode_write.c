@@ -157,8 +157,8 @@ static enum error set_lifetime(const struct request *request, struct op *op,
 
     if (lifetime.ephemeral && request->session.id == 0)
         return problem_set(problem, ERROR_SESSION_REQUIRED,
-                           "an ephemeral znode needs an owner: the header Curlew-Session with the "
-                           "credential that POST /v1/sessions answers");
+                           "an ephemeral znode needs a session; send the header Curlew-Session "
+                           "with the credential that POST /v1/sessions returns");
     return lifetime_apply(&lifetime, ERROR_BAD_QUERY, "the query", op, problem);
 }
 

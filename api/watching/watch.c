@@ -334,8 +334,9 @@ static enum error hold_paths(struct watch *watch, struct problem *problem)
     if (bytes <= FREE_BYTES)
         return ERROR_OK;
     if (!budget_take(budget, bytes, UINT64_MAX))
-        return problem_set(problem, ERROR_OVERLOADED,
-                           "there is no memory for so many paths now (--max-bodies-bytes)");
+        return problem_set(
+            problem, ERROR_OVERLOADED,
+            "not enough memory for so many paths at the moment (--max-bodies-bytes)");
     watch->held = bytes;
     return ERROR_OK;
 }
@@ -410,7 +411,8 @@ void watch_get(struct request *request)
 
     if (query->value[QUERY_INITIAL] != 0 && query_has(query, QUERY_SAMPLE)) {
         problem_set(&problem, ERROR_BAD_QUERY,
-                    "\"initial\" tells everything, and \"sample\" only some of what happens");
+                    "\"initial\" and \"sample\" exclude each other: a snapshot is complete, but a "
+                    "sample skips events");
         reply_problem(request, &problem);
     } else {
         read_check_session(request, open_watch);

@@ -23,7 +23,7 @@ static enum status load_other(const struct call *call, const char *source, struc
     enum status status;
 
     if (colon == NULL)
-        return complain(STATUS_USAGE, "%s has no path: @CLUSTER:/PATH", source);
+        return complain(STATUS_USAGE, "%s has no path; use @CLUSTER:/PATH", source);
     char *name = memory_format("%.*s", (int)(colon - source - 1), source + 1);
     if (settings_load(name, &other.settings, &failure) != ERROR_OK) {
         status = complain(STATUS_USAGE, "%s", failure.text);

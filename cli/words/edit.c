@@ -75,7 +75,7 @@ static bool make_file(struct edit *edit)
              directory != NULL && directory[0] != '\0' ? directory : "/tmp", suffix);
     int file = mkstemps(edit->file, (int)strlen(suffix)); // mode 0600
     if (file < 0) {
-        fprintf(stderr, "curlew: %s cannot be made: %s\n", edit->file, strerror(errno));
+        fprintf(stderr, "curlew: %s cannot be created: %s\n", edit->file, strerror(errno));
         return false;
     }
     close(file);
@@ -168,7 +168,7 @@ static void show_difference(const struct edit *edit, const struct buffer *theirs
 static bool merge(const struct edit *edit, const struct buffer *theirs)
 {
     static char git[] = "git", word[] = "merge-file", print[] = "-p", label[] = "-L",
-                mine[] = "you", old[] = "as you found it", other[] = "the other one";
+                mine[] = "you", old[] = "as you found it", other[] = "the other client";
     char base[NAME_MAX_BYTES + 8], now[NAME_MAX_BYTES + 8], file[NAME_MAX_BYTES];
     struct buffer both = {0};
 
@@ -232,7 +232,7 @@ static enum next settle(struct edit *edit, enum status *status)
 
     *status = load(edit, &theirs);
     if (*status == STATUS_DONE) {
-        fprintf(stderr, "curlew: somebody else has changed %s meanwhile:\n", edit->path);
+        fprintf(stderr, "curlew: another client has changed %s in the meantime:\n", edit->path);
         show_difference(edit, &theirs);
         char answer = ask("[m]erge and edit, [o]verwrite, or [l]eave?", "mol");
         *status = STATUS_LATE;
@@ -275,8 +275,8 @@ static bool has_marks(const struct buffer *value)
 static const char *doubt(const struct edit *edit, const struct buffer *value)
 {
     if (has_marks(value) && !has_marks(&edit->base))
-        return "git's marks are left where both have changed the same lines";
-    return is_json(&edit->base) && !is_json(value) ? "this was JSON and is no longer" : NULL;
+        return "the text still has git's conflict markers";
+    return is_json(&edit->base) && !is_json(value) ? "the value is no longer valid JSON" : NULL;
 }
 
 // Decides whether to store the edited value, edit it again, or end.
@@ -323,7 +323,8 @@ static enum status edit_until_done(struct edit *edit, struct buffer *value)
         if (!read_back(edit, value))
             return STATUS_OUTPUT;
         if (failed != 0)
-            return complain(STATUS_NO, "the editor has ended with %d, nothing was stored", failed);
+            return complain(STATUS_NO, "the editor exited with status %d; nothing was stored",
+                            failed);
         if (next == NEXT_EDIT) {
             next = judge(edit, value);
             status =

@@ -25,8 +25,8 @@ static enum status load(const struct merge *merge, struct copy *copy)
     for (size_t i = 0; i < copy->count && merge->url[0] != '\0'; i++) {
         if (copy->items[i].left_out != NULL && !copy->items[i].live)
             return complain(STATUS_DENIED,
-                            "you may not read %s%s. Nothing was changed; let CURLEW_TOKEN_FILE "
-                            "name a token that may",
+                            "you may not read %s%s. Nothing was changed; set CURLEW_TOKEN_FILE "
+                            "to a token that may",
                             merge->source_top, brief(copy->items[i].path).text);
     }
     return status;
@@ -41,7 +41,8 @@ static enum status write_files(struct call *call, const struct copy *copy, const
         return STATUS_OUTPUT;
     deletes &= surplus.count > 0;
     if (deletes && (surplus.shared == 0 || (!surplus.exported && surplus.shared < surplus.count)))
-        return complain(STATUS_NO, "%s has files but %s of this copy: is it the right directory?",
+        return complain(STATUS_NO,
+                        "%s is not empty, and contains %s of this copy: is it the right directory?",
                         directory, surplus.shared == 0 ? "nothing" : "little");
     if (deletes ? !call_permits(call, true, "write %zu znodes to %s, deleting %zu files there",
                                 copy->count, directory, surplus.count)
@@ -53,7 +54,7 @@ static enum status write_files(struct call *call, const struct copy *copy, const
     if (!copy_write_directory(copy, directory, deletes))
         return STATUS_OUTPUT;
     if (!deletes && surplus.count > 0)
-        notify("files in %s that are not of this copy: %zu. An import would take them, too",
+        notify("files in %s that are not part of this copy: %zu. An import would include them",
                directory, surplus.count);
     return STATUS_DONE;
 }
@@ -69,7 +70,8 @@ static enum status export_copy(const struct merge *merge, const char *where, boo
         copy_drop_lists(&copy);
     copy_tell_left_out(&copy, merge->source_top);
     if (status == STATUS_DONE && copy.count == 0)
-        status = complain(STATUS_NO, "%s is ephemeral: --all takes it", brief(merge->source).text);
+        status = complain(STATUS_NO, "%s is ephemeral; use --all to export it",
+                          brief(merge->source).text);
     else if (status == STATUS_DONE && strcmp(where, "-") == 0)
         copy_print(&copy, merge->source_top);
     else if (status == STATUS_DONE)

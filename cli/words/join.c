@@ -126,7 +126,7 @@ static int run_command(struct join *join, char *const *command)
     pid_t child = start(join, command);
 
     if (child < 0)
-        return complain(GUARDED_FAILED, "no process can be started: %s", strerror(errno));
+        return complain(GUARDED_FAILED, "cannot start a process: %s", strerror(errno));
     int status = wait_for_command(join, child);
     if (WIFSIGNALED(status) && WTERMSIG(status) == SIGINT) {
         leave(join);
@@ -170,7 +170,7 @@ static const char *check(const struct place_wish *wish)
     if (length == 0 || length > VALUE_MAX || wish->value[length] != '\0')
         return "VALUE must be one line of 1 to 4096 bytes, such as 10.0.0.7:8080";
     if (wish->path[strspn(wish->path, "/")] == '\0')
-        return "a group has a name, such as /web";
+        return "GROUP must be a path below /, such as /web";
     if (wish->timeout_ms < PLACE_TIMEOUT_LEAST_MS || wish->timeout_ms > PLACE_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     return NULL;

@@ -123,7 +123,7 @@ static void step_back(void)
     foreground_init(&foreground);
     foreground_step_back(&foreground, STANDING_NS);
     foreground_deinit(&foreground);
-    fputs("curlew: who waits for a lock cannot stand still: it waits on\n", stderr);
+    fputs("curlew: cannot be suspended while waiting for a lock; still waiting\n", stderr);
 }
 
 // Waits for a signal and handles it. Returns whether one arrived in time. A second request to end
@@ -223,7 +223,7 @@ static void warn_if_kept(const struct lock *lock, const struct place *place)
 {
     if (place_may_be_kept(place))
         notify(
-            "the job did not run, but %s may be taken, so that other machines skip it; `curlew "
+            "the job did not run, but %s may be taken, so other machines may skip it too; `curlew "
             "unlock` frees the lock",
             lock->wish.path);
 }
@@ -262,7 +262,7 @@ static int run_once(struct lock *lock)
         status = GUARDED_LOST;
         break;
     case PLACE_WAITS:
-        fputs("curlew: nobody has said in time whether the lock is free\n", stderr);
+        fputs("curlew: the cluster did not report in time whether the lock is free\n", stderr);
         break;
     case PLACE_FAILED:
         break;
@@ -371,7 +371,7 @@ static bool is_right(const struct lock *lock)
     else if (lock->taken_status < 0 || lock->taken_status > UINT8_MAX)
         wrong = "--conflict-exit-code must be from 0 to 255";
     else if (lock->wish.path[strspn(lock->wish.path, "/")] == '\0')
-        wrong = "a lock has a name, such as /jobs/report";
+        wrong = "PATH must be below /, such as /jobs/report";
     else if (lock->wish.keep_ms >= 0)
         wrong = check_keep(lock);
     if (wrong != NULL)

@@ -74,7 +74,7 @@ static enum status list(struct call *call, const char *path, int64_t since_ms)
     } while (status == STATUS_DONE && !listing.complete && listing.from < end &&
              continues(&listing));
     if (status == STATUS_DONE && !listing.complete)
-        notify("older changes are not known any more");
+        notify("the history does not go back further");
     buffer_deinit(&listing.target);
     return status;
 }

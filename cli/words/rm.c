@@ -75,7 +75,7 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
         json_object_put(deleted);
     }
     if (status != STATUS_DONE && count > 0)
-        notify("%" PRId64 " znodes below %s were deleted before", count, brief(path).text);
+        notify("%" PRId64 " znodes below %s were already deleted", count, brief(path).text);
     if (count > PIECE)
         problem_name_undo(first, path);
     reply_deinit(&reply);
@@ -110,7 +110,7 @@ static enum status explain(struct call *call, const struct request *request, con
     if (strcmp(slug.text, "not-empty") != 0 || call->common.json)
         return call_fail(call, request, reply);
     int64_t children = children_of(call, path);
-    fprintf(stderr, "curlew: %s has %" PRId64 " %s, nothing was deleted; `rm -r` takes %s along\n",
+    fprintf(stderr, "curlew: %s has %" PRId64 " %s, nothing was deleted; `rm -r` deletes %s too\n",
             path, children, children == 1 ? "child" : "children", children == 1 ? "it" : "them");
     return STATUS_LATE;
 }

@@ -7,8 +7,8 @@
 #include "cli/target.h"
 #include "cli/words/words.h"
 
-static const char *const headings[] = {"session", "name",     "address", "since",
-                                       "timeout", "hangs on", "owns",    NULL};
+static const char *const headings[] = {"session", "name",    "address", "since",
+                                       "timeout", "tied to", "owns",    NULL};
 
 static void add_session(struct table *table, struct json_object *session)
 {

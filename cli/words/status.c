@@ -211,7 +211,7 @@ static struct json_object *ask(struct call *call, const struct request *request,
         if (settings->node_count == 1 || call->common.json)
             continue;
         printf("%s ", settings->nodes[i]);
-        print_alarm(call, reply->status == 0 ? "does not answer" : "refuses to tell");
+        print_alarm(call, reply->status == 0 ? "does not answer" : "refuses the request");
         print_reason(reply->status == 0 ? reply->trouble : problem_slug(reply).text);
     }
     json_object_put(told);

@@ -43,7 +43,7 @@ static enum status report_absence(struct call *call, const char *path)
     if (status != STATUS_DONE)
         return status;
     return held ? complain(STATUS_LATE, "another client holds %s; nothing was changed", path)
-                : complain(STATUS_NO, "nobody holds %s", path);
+                : complain(STATUS_NO, "no client holds %s", path);
 }
 
 // Returns STATUS_LATE if the entry had already ended.

@@ -108,9 +108,9 @@ static enum status set(struct call *call, const char *target, struct json_object
     } else if (!done && find(call, target, &now) != STATUS_DONE) {
         status = STATUS_UNKNOWN;
     } else if (!done && !is_as_wanted(now.user, body)) {
-        status = complain(
-            STATUS_LATE, "somebody else has changed user %s in the meantime, and that change stays",
-            call->operands.at[0]);
+        status = complain(STATUS_LATE,
+                          "another client has changed user %s in the meantime; that change is kept",
+                          call->operands.at[0]);
     } else if (!done && !json_is_null(body, "token")) {
         request.headers[0] = now.condition;
         status = call_send(call, &request, &reply);
@@ -149,14 +149,15 @@ static enum status make(struct call *call, const char *target, struct json_objec
         return status;
     }
     if (has_own_token(call, file))
-        return complain(STATUS_USAGE,
-                        "%s has your own token; --token-file is for that of the new user", file);
+        return complain(
+            STATUS_USAGE,
+            "%s has your own token; --token-file names the file for the new user's token", file);
     char *part = memory_format("%s.XXXXXX", file);
     int opened = mkstemp(part);
     bool written = opened >= 0 && dprintf(opened, "%s\n", token) > 0 && fsync(opened) == 0;
     enum status status = written ? set(call, target, body, found) : complain_of_file(file);
     if (status == STATUS_UNKNOWN)
-        notify("if the user was made, its token is in %s", part);
+        notify("if the user was created, its token is in %s", part);
     else if (status == STATUS_DONE && rename(part, file) != 0)
         status = complain(STATUS_OUTPUT, "%s: %s; the token is in %s", file, strerror(errno), part);
     else if (status != STATUS_DONE && opened >= 0)
@@ -207,7 +208,8 @@ static enum status change(struct call *call, const char *target, const char *tok
     bool keeps_token = token_file != NULL && stat(token_file, &file) == 0 && file.st_size > 0;
     if (status == STATUS_DONE && found.user != NULL && has_tokens && !keeps_token)
         notify(
-            "user %s exists, so it gets these grants but no new token; `curlew token %s` makes one",
+            "user %s exists, so it gets these grants but no new token; `curlew token %s` creates "
+            "one",
             name, name);
     json_object_put(body);
     json_object_put(grants);
@@ -238,7 +240,7 @@ static enum status delete_user(struct call *call, const char *target, const char
     const struct request request = {.method = "DELETE", .target = target};
     struct reply reply = {0};
 
-    if (!call_permits(call, false, "delete user %s, whose tokens end at once", name))
+    if (!call_permits(call, false, "delete user %s and its tokens", name))
         return call_declined(call);
     enum status status = call_send(call, &request, &reply);
     reply_deinit(&reply);

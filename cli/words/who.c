@@ -154,7 +154,7 @@ static enum status tell_line(struct call *call, const char *path)
     } else if (status == STATUS_DONE) {
         status = STATUS_NO;
         if (isatty(STDERR_FILENO) == 1)
-            fprintf(stderr, "curlew: nobody holds %s\n", path);
+            fprintf(stderr, "curlew: no client holds %s\n", path);
     }
     json_object_put(lock);
     json_object_put(group);

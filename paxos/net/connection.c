@@ -123,7 +123,7 @@ static void on_deadline(uv_timer_t *timer)
     struct connection *connection = timer->data;
 
     if (connection->state == ENDING || !session_waits(connection->session))
-        lose(connection, LOSS_LATE, "it did not introduce itself in time");
+        lose(connection, LOSS_LATE, "it did not complete the handshake in time");
 }
 
 void connection_set_deadline(struct connection *connection, uint64_t delay_ms)
@@ -254,9 +254,9 @@ static void lose_session(struct connection *connection)
     if (problem != NULL)
         lose(connection, LOSS_BROKEN, problem);
     else if (session_farewell(connection->session))
-        lose(connection, LOSS_FAREWELL, "it makes its connections anew");
+        lose(connection, LOSS_FAREWELL, "it closed the connection in order to reconnect");
     else
-        lose(connection, LOSS_BROKEN, "it ended the conversation");
+        lose(connection, LOSS_BROKEN, "it ended the HTTP/2 stream");
 }
 
 static void lose_socket(struct connection *connection, ssize_t got, int error)
@@ -264,7 +264,7 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
     bool gone = got == 0 || error == ECONNRESET || error == EPIPE;
 
     if (gone && session_farewell(connection->session))
-        lose(connection, LOSS_FAREWELL, "it makes its connections anew");
+        lose(connection, LOSS_FAREWELL, "it closed the connection in order to reconnect");
     else if (gone)
         lose(connection, LOSS_GONE,
              got == 0 ? "the other end closed the connection" : strerror(error));
@@ -360,7 +360,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     if (events & UV_READABLE)
         read_some(connection);
     if (connection->state != CLOSED && connection->failed)
-        lose(connection, LOSS_SILENT, "it cannot be written to");
+        lose(connection, LOSS_SILENT, "writing to the connection failed");
     if (connection->state == OPEN && connection->woken) {
         connection->woken = false;
         connection->events->turn(connection->context);

@@ -41,11 +41,11 @@ static bool header_good(struct frame_reader *reader, const uint8_t *header, size
 
     *body = bytes_get_u32(header);
     if (check != header_check(header))
-        return bad(reader, "the header of a frame is damaged or not one");
+        return bad(reader, "a frame header is damaged or invalid");
     if (type < FRAME_HELLO || type > FRAME_PROOF)
         return bad(reader, "a frame has an unknown type");
     if (type == FRAME_DATA && reader->data_max == 0)
-        return bad(reader, "data came before the introduction was accepted");
+        return bad(reader, "data arrived before the handshake was complete");
     if (*body > (type == FRAME_DATA ? reader->data_max : FRAME_SMALL_MAX))
         return bad(reader, "a frame is longer than the limit");
     return true;

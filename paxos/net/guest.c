@@ -28,7 +28,7 @@ static void log_trouble(const struct guest *guest, const char *why)
     if (peers->trouble_logged_ms != 0 &&
         table_now(peers) < peers->trouble_logged_ms + LOG_AGAIN_MS / 10)
         return;
-    log_write(LOG_WARNING, "a connection to the port of the nodes was closed",
+    log_write(LOG_WARNING, "closed an inbound connection on the peer port",
               "address=%s reason=%s count=%u", guest->address, log_quote(quoted, why),
               peers->trouble);
     peers->trouble = 0;
@@ -280,7 +280,7 @@ void guest_arrived(struct peers *peers, int fd)
     TAILQ_INSERT_TAIL(&peers->strangers, guest, link);
     if (++peers->stranger_count > STRANGERS_MAX) {
         struct guest *oldest = TAILQ_FIRST(&peers->strangers);
-        log_trouble(oldest, "too many connections wait to be introduced");
+        log_trouble(oldest, "too many connections are waiting for their handshake");
         end(oldest, 0);
     }
 }

@@ -146,7 +146,7 @@ bool hello_counts(const struct hello *own, bool secret, const struct introductio
     else
         snprintf(sentence, SENTENCE_MAX,
                  "%s was started without --peer-secret, and %s with it: start all nodes with the "
-                 "same",
+                 "same secret",
                  secret ? they : we, secret ? we : they);
     return false;
 }
@@ -163,11 +163,10 @@ bool hello_suits(const struct hello *own, const struct hello *theirs, uint16_t e
     unsigned we = own->node, they = theirs->node;
 
     if (they == own->node)
-        snprintf(
-            sentence, SENTENCE_MAX,
-            "two nodes met that both have the id %u: give each node its own id, and check that "
-            "no address of another node leads to itself",
-            we);
+        snprintf(sentence, SENTENCE_MAX,
+                 "two nodes both have the id %u: give each node its own id, and check that no peer "
+                 "address points to the node itself",
+                 we);
     else if (expected == 0)
         snprintf(sentence, SENTENCE_MAX,
                  "node %u is not among the members that node %u was started with: start all nodes "

@@ -74,7 +74,7 @@ static void on_lost(void *context, enum loss how, const char *why)
     else if (how != LOSS_GONE)
         complain(link, why);
     else if (link->silent_ends++ > 0) // once is normal for a process that has just died
-        complain(link, "it closed the connection before saying who it is (do both use TLS?)");
+        complain(link, "it closed the connection during the handshake (do both nodes use TLS?)");
     if (worked)
         dialler_start(&link->dialler);
     else
@@ -249,7 +249,7 @@ static void drop(struct link *link)
     link->dropped++;
     if (link->dropped_logged_ms != 0 && now(link) < link->dropped_logged_ms + LOG_AGAIN_MS)
         return;
-    log_write(LOG_WARNING, "messages to another node are dropped: too many wait",
+    log_write(LOG_WARNING, "messages to another node are dropped: the send queue is full",
               "node=%u channel=%s dropped=%" PRIu64, link->peer->address.node,
               channel_name(link->channel), link->dropped);
     link->dropped = 0;

@@ -33,7 +33,7 @@ static void on_pause_over(uv_timer_t *timer)
 // Without free descriptors, the socket would stay readable and the loop would spin.
 static void pause_accepting(struct listener *listener, int error)
 {
-    log_write(LOG_ERROR, "no connection of another node can be accepted for now", "reason=\"%s\"",
+    log_write(LOG_ERROR, "cannot accept connections from other nodes; retrying", "reason=\"%s\"",
               strerror(error));
     uv_poll_stop(&listener->poll);
     uv_timer_start(&listener->pause, on_pause_over, PAUSE_MS, 0);

@@ -102,8 +102,8 @@ static enum error open_tls(const struct peer_tls *files, struct tls_context **co
         return ERROR_OK;
     if (files->certificate == NULL || files->key == NULL || files->authority == NULL)
         return failure_set(failure, ERROR_IO,
-                           "TLS between nodes needs a certificate, its key and the authority's "
-                           "certificate, all three");
+                           "TLS between nodes needs all three files: a certificate, its key and "
+                           "the authority's certificate");
     return tls_context_open(&settings, context, failure);
 }
 

@@ -34,7 +34,7 @@ static const char *add_line(struct secret *secret, const char *text, size_t leng
         return NULL;
     for (size_t i = 0; i < length; i++) {
         if ((unsigned char)text[i] < ' ')
-            return "it is not text: take a line of letters and digits";
+            return "it is not text: use a line of letters and digits";
     }
     if (length < SECRET_BYTES_MIN)
         return "a secret in it is shorter than 16 characters";
@@ -92,7 +92,7 @@ enum error secret_read(const char *path, struct secret **secret, struct failure 
     const char *problem = path != NULL ? read_file(path, secret) : NULL;
     if (problem == NULL)
         return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "the secret of the nodes in %s cannot be used: %s", path,
+    return failure_set(failure, ERROR_IO, "the peer secret in %s cannot be used: %s", path,
                        problem);
 }
 

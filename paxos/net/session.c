@@ -121,9 +121,9 @@ static int take_hello(struct session *session, const struct frame *frame)
     static const uint8_t none[NONCE_BYTES];
 
     if (session->met)
-        return give_up(session, "it introduced itself twice");
+        return give_up(session, "it sent its hello twice");
     if (!hello_decode(frame->body, frame->length, &session->theirs))
-        return give_up(session, "its introduction is malformed");
+        return give_up(session, "its hello is malformed");
     session->met = true;
     bool has_secret = memcmp(session->theirs.nonce, none, sizeof none) != 0;
     session->doubted = has_secret && session->secret != NULL;
@@ -138,7 +138,7 @@ static int take_challenge(struct session *session, const struct frame *frame)
 {
     if (!session->dialled || session->secret == NULL || session->asked || session->met ||
         frame->length != NONCE_BYTES)
-        return give_up(session, "it asked for a proof out of turn");
+        return give_up(session, "it sent an unexpected challenge for the secret");
     session->asked = true;
     prove(session, frame->body);
     return 0;
@@ -149,7 +149,7 @@ static int take_proof(struct session *session, const struct frame *frame)
     enum prover other = session->dialled ? PROVER_LISTENER : PROVER_DIALLER;
 
     if (!session->doubted || frame->length != PROOF_BYTES)
-        return give_up(session, "it proved what was not asked");
+        return give_up(session, "it sent an unexpected proof of the secret");
     session->theirs.proven =
         secret_is_proved(session->secret, other, &session->theirs, session->own.nonce, frame->body);
     session->doubted = false;
@@ -161,7 +161,7 @@ static int take_proof(struct session *session, const struct frame *frame)
 static int take_refusal(struct session *session, const struct frame *frame)
 {
     if (session->dialled ? session->met : session->frames.data_max == 0)
-        return give_up(session, "it refused what was not said");
+        return give_up(session, "it sent an unexpected refusal");
     keep_sentence(session, frame->body, frame->length);
     session->muted = true;
     session->events->refused(session->context, session->sentence);
@@ -397,11 +397,10 @@ static void tell_purpose(struct session *session)
 {
     char text[TEXT_MAX];
 
-    snprintf(
-        text, sizeof text,
-        "Curlew node %u: the nodes of a cluster talk to each other here. Clients use the other "
-        "port, that of the HTTP API.\n",
-        session->node);
+    snprintf(text, sizeof text,
+             "Curlew node %u: this port is for connections between the nodes of a cluster. Clients "
+             "use the port of the HTTP API.\n",
+             session->node);
     respond_text(session, "200", "text/plain; charset=utf-8", text);
 }
 
@@ -414,13 +413,13 @@ static void answer_request(struct session *session, bool has_body)
         session->talking = true;
     else if (known)
         respond_problem(session, "405", "Method not allowed",
-                        "Here the other nodes of the cluster POST frames.");
+                        "This path is only for POST requests from other nodes of the cluster.");
     else if (strcmp(session->path, "/") == 0 && reads)
         tell_purpose(session);
     else
         respond_problem(session, "404", "Not found",
-                        "On this port the nodes of a cluster talk to each other; the HTTP API has "
-                        "a port of its own.");
+                        "This port is for connections between the nodes of a cluster; the HTTP API "
+                        "has a port of its own.");
 }
 
 // A node's request never ends. A request that ends without a hello is probably from a person who
@@ -431,7 +430,7 @@ static void end_request(struct session *session)
     session->talking = false;
     if (!session->met)
         respond_problem(session, "400", "Bad request",
-                        "The body is no conversation between nodes of a cluster.");
+                        "The body is not a stream of frames from a node of the cluster.");
 }
 
 static void end_response(struct session *session)
@@ -441,7 +440,7 @@ static void end_response(struct session *session)
     if (session->status == 403)
         session->events->refused(session->context, session->sentence);
     else if (session->status != 200)
-        session->problem = "it did not answer as a node of a cluster does";
+        session->problem = "it did not reply like a Curlew node";
 }
 
 static int on_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *context)
@@ -627,7 +626,7 @@ bool session_receive(struct session *session, const void *data, size_t length)
     if (done < 0)
         return false;
     if (session->budget < 0) {
-        session->problem = "it sends too much HTTP/2 without data";
+        session->problem = "it sent too many HTTP/2 bytes without data";
         return false;
     }
     if (session->budget > BUDGET_BYTES)

@@ -124,8 +124,8 @@ static struct voters count_voters(const struct adopt *adopt)
 static enum error require_majority(const struct adopt *adopt, struct failure *failure)
 {
     static const char way_out[] =
-        "or give --stopped-last if it led and was stopped after the others; "
-        "any other server may lack acknowledged writes";
+        "or give --stopped-last if this server was the leader and was stopped last; any other "
+        "server may lack acknowledged writes";
     struct voters voters = count_voters(adopt);
     size_t needed = adopt->survey.has_groups ? voters.all : voters.all / 2 + 1;
 
@@ -403,7 +403,9 @@ static void report(const struct adopt *adopt)
     report_proof(&adopt->progress);
     report_assumptions(adopt);
     if (adopt->final)
-        puts("the user anonymous has write on /, so clients need no token, over HTTP either");
+        puts(
+            "the user anonymous has write permission on /, so clients need no token, even over "
+            "HTTP");
     if (survey->odd > 0)
         printf("left out or changed: %" PRIu64 " znode%s:%s\n", survey->odd, plural(survey->odd),
                (const char *)survey->faults.data);

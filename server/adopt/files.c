@@ -140,9 +140,10 @@ enum error server_files_require_same(const struct server_files *files, struct fa
         server_files_list(files->directory, files->log_directory, &now, &ignored) == ERROR_OK &&
         now.fingerprint == files->fingerprint && now.epoch == files->epoch;
     server_files_deinit(&now);
-    return same ? ERROR_OK
-                : failure_set(failure, ERROR_LOCKED, "%s changes: stop ZooKeeper first",
-                              files->directory);
+    return same
+               ? ERROR_OK
+               : failure_set(failure, ERROR_LOCKED,
+                             "%s changes while it is read: stop ZooKeeper first", files->directory);
 }
 
 // ---- Choosing ----------------------------------------------------------------------------------

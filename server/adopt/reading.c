@@ -45,7 +45,7 @@ static enum error refuse_gap(const struct reading *reading, uint64_t next)
 
     if (reading->earlier == NULL)
         return failure_set(reading->failure, ERROR_CORRUPT,
-                           "%s has no whole snapshot, and %s begins at 0x%" PRIx64
+                           "%s has no complete snapshot, and %s begins at 0x%" PRIx64
                            ": name the dataDir of zoo.cfg, or the directory of another server",
                            reading->files->directory, reading->log, next);
     if (next >> 32 == last >> 32)
@@ -217,7 +217,7 @@ static enum error load_newest_snapshot(struct reading *reading)
             reading->earlier = file->path;
             return error;
         }
-        fprintf(stderr, "curlewd: %s; it is passed over\n", reading->failure->text);
+        fprintf(stderr, "curlewd: %s; skipping it\n", reading->failure->text);
         *reading->failure = (struct failure){0};
         end(reading, error);
     }

@@ -52,11 +52,11 @@ enum error new_cluster_require_complete(struct disk *disk, struct failure *failu
     enum error error = find_marker(disk, &there);
 
     if (error != ERROR_OK)
-        return failure_set(failure, error, "the file \"%s\" could not be looked for", marker);
+        return failure_set(failure, error, "cannot check whether the file \"%s\" exists", marker);
     if (there)
         return failure_set(failure, ERROR_FOREIGN,
                            "curlewd restore or curlewd adopt in this data directory was only "
-                           "prepared or was broken off: run it again, without --prepare");
+                           "prepared or was interrupted: run it again, without --prepare");
     return ERROR_OK;
 }
 

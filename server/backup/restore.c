@@ -86,8 +86,8 @@ static enum error begin_anew(struct restore *restore)
     if (now_ms < last_ms)
         return failure_set(&restore->failure, ERROR_USAGE,
                            "the clock of this machine is %" PRIu64
-                           " s behind the last write of the backup: set it right first, since the "
-                           "positions of the new cluster follow it",
+                           " s behind the last write of the backup: correct the clock first, "
+                           "because the zxids of the new cluster are derived from it",
                            (last_ms - now_ms) / 1000 + 1);
     restore->zxid = restart_zxid(restore->position.zxid, now_ms);
     struct paxos_members self = new_cluster_members(restore->options);
@@ -95,7 +95,7 @@ static enum error begin_anew(struct restore *restore)
         state_restart(restore->cluster.state, restore->zxid, &self, &restore->sessions);
     return error == ERROR_OK ? error
                              : failure_set(&restore->failure, error,
-                                           "the state could not be made that of a new cluster: %s",
+                                           "the state could not be prepared for a new cluster: %s",
                                            error_entry(error)->title);
 }
 
@@ -132,7 +132,7 @@ static enum error open_source(struct restore *restore)
     if (source->count > 1)
         return failure_set(
             &restore->failure, ERROR_USAGE,
-            "%s is no directory: name one backup, or the directories of several nodes",
+            "%s is not a directory: name one backup, or the data directories of several nodes",
             source->names[directories]);
     enum error error = backup_source_open(source->names[0], &restore->backup, &restore->failure);
     if (error != ERROR_OK)
@@ -140,10 +140,9 @@ static enum error open_source(struct restore *restore)
     restore->chosen = restore->backup.called;
     bool exists = strcmp(source->names[0], "-") == 0 || access(source->names[0], F_OK) == 0;
     if (exists && (source->lost != NULL || source->up_to_damage))
-        return failure_set(&restore->failure, ERROR_USAGE,
-                           "%s belongs to the directory of a node, and %s is a file",
-                           source->lost != NULL ? "--lost" : "--up-to-damage",
-                           restore->backup.called);
+        return failure_set(
+            &restore->failure, ERROR_USAGE, "%s applies only to data directories, and %s is a file",
+            source->lost != NULL ? "--lost" : "--up-to-damage", restore->backup.called);
     return checkpoint_read_backup(restore->backup.disk, restore->backup.path,
                                   restore->backup.called, NULL, &info, &restore->failure);
 }
@@ -173,7 +172,7 @@ static void tell_last_write(const struct restore *restore)
 
     gmtime_r(&seconds, &when);
     strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &when);
-    printf("the last entry of its log that was saved is of %s; anything written later is lost\n",
+    printf("the last log entry that was recovered is from %s; anything written later is lost\n",
            text);
 }
 

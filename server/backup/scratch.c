@@ -27,7 +27,8 @@ enum error scratch_state_open(uint64_t map_bytes, struct state **state, struct f
     snprintf(directory, sizeof directory, "%s/curlew-scratch-XXXXXX",
              temporary != NULL ? temporary : "/tmp");
     if (mkdtemp(directory) == NULL)
-        return failure_set(failure, ERROR_IO, "%s cannot be made", directory);
+        return failure_set(failure, ERROR_IO, "the temporary directory %s cannot be created",
+                           directory);
     enum error error = state_open(directory, map_bytes, state, failure);
     scratch_remove(directory);
     return error;

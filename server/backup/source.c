@@ -59,7 +59,7 @@ static enum error spool(struct backup_source *source, struct failure *failure)
     source->spooled = open_nameless(directory);
     enum error error = source->spooled >= 0 ? copy_input(source->spooled) : ERROR_IO;
     if (error != ERROR_OK)
-        return failure_set(failure, error, "standard input could not be kept in %s (TMPDIR): %s",
+        return failure_set(failure, error, "standard input could not be saved in %s (TMPDIR): %s",
                            directory, strerror(errno));
     snprintf(source->path, sizeof source->path, "/proc/self/fd/%d", source->spooled);
     return ERROR_OK;
@@ -83,11 +83,10 @@ enum error backup_source_open(const char *name, struct backup_source *source,
     if ((size_t)snprintf(source->path, sizeof source->path, "%s", name) >= sizeof source->path)
         return failure_set(failure, ERROR_USAGE, "the name of the backup is too long");
     if (backup_is_directory(name))
-        return failure_set(
-            failure, ERROR_USAGE,
-            "%s is a directory, and no backup: `curlewd restore` makes a new cluster "
-            "of it, whose backup can be read",
-            name);
+        return failure_set(failure, ERROR_USAGE,
+                           "%s is a directory, not a backup: use `curlewd restore` to create a new "
+                           "cluster from it, then take a backup of that",
+                           name);
     return ERROR_OK;
 }
 

@@ -150,7 +150,8 @@ static enum error copy(const struct survivor *survivor, struct failure *failure)
     enum error error = from >= 0 && to >= 0 ? lock_try(from) : ERROR_IO;
 
     if (error == ERROR_LOCKED)
-        failure_set(failure, error, "a curlewd runs in %s: stop it first", survivor->directory);
+        failure_set(failure, error, "a curlewd is running in %s: stop it first",
+                    survivor->directory);
     else if (error != ERROR_OK || !copy_all(from, to))
         error = failure_set(failure, errno == ENOSPC ? ERROR_DISK_FULL : ERROR_IO,
                             "%s could not be copied to %s: %s", survivor->directory, survivor->copy,
@@ -252,6 +253,6 @@ enum error survivor_execute_rest(const struct survivor *survivor, struct state *
 
     return error == ERROR_OK
                ? error
-               : failure_set(failure, error, "%s: the end of the log does not execute: %s",
+               : failure_set(failure, error, "%s: the end of the log cannot be executed: %s",
                              survivor->directory, error_entry(error)->title);
 }

@@ -47,11 +47,12 @@ static enum error check_owner(const struct survivor *all, size_t at, struct fail
     const struct identity *identity = &one->identity;
 
     if (memcmp(identity->cluster, all[0].identity.cluster, sizeof identity->cluster) != 0)
-        return failure_set(failure, ERROR_USAGE, "%s and %s belong to two clusters",
+        return failure_set(failure, ERROR_USAGE, "%s and %s belong to different clusters",
                            all[0].directory, one->directory);
     const struct survivor *same = find(all, at, identity->node);
     if (same != NULL)
-        return failure_set(failure, ERROR_USAGE, "%s and %s are both of node %u: give the newer",
+        return failure_set(failure, ERROR_USAGE,
+                           "%s and %s are both of node %u: give only the newer one",
                            same->directory, one->directory, (unsigned)identity->node);
     return ERROR_OK;
 }
@@ -62,8 +63,8 @@ static enum error check_known(const struct survivors *survivors, const struct su
     if (one->members_known || survivors->lost != NULL)
         return ERROR_OK;
     return failure_set(failure, ERROR_CORRUPT,
-                       "%s. Who else belonged to its cluster is not known: if all others are lost "
-                       "for good, name them with --lost; if there were none, say --lost none",
+                       "%s. The other members of its cluster are unknown: if all others are lost "
+                       "for good, name them with --lost; if there were none, use --lost none",
                        one->damage.text);
 }
 
@@ -91,7 +92,7 @@ static enum error refuse_missing(const struct missing *missing, struct failure *
         buffer_printf(&numbers, "%s%u", i > 0 ? "," : "", (unsigned)missing->node[i]);
     buffer_u8(&numbers, 0);
     failure_set(failure, ERROR_USAGE,
-                "node%s %s belonged to the cluster, too, and what was acknowledged there may be "
+                "node%s %s belonged to the cluster, too, and may hold acknowledged writes that are "
                 "missing here: put the directories back, or name them as well; or, if all others "
                 "are lost for good, name them all with --lost",
                 missing->count > 1 ? "s" : "", (const char *)numbers.data);
@@ -115,7 +116,7 @@ static enum error check_others(const struct survivors *survivors, const struct s
     error = view_members(view, &members);
     view_close(view);
     if (error != ERROR_OK)
-        return failure_set(failure, error, "the members in the state are damaged");
+        return failure_set(failure, error, "the member rows of the state are damaged");
     for (size_t i = 0; i < voters.count; i++)
         note_missing(survivors, all, voters.node[i], &missing);
     for (size_t i = 0; i < members.count; i++)
@@ -150,8 +151,8 @@ static enum error recover(struct survivor *one, struct state *state, struct fail
         return error;
     const struct failure why = *failure;
     return failure_set(failure, error, "%s; %s", why.text,
-                       one->up_to_damage ? "only a backup helps"
-                                         : "--up-to-damage takes what stands before the damage");
+                       one->up_to_damage ? "restore from a backup instead"
+                                         : "--up-to-damage restores the data before the damage");
 }
 
 static size_t choose(const struct survivor *all, size_t count)

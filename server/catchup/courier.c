@@ -41,7 +41,7 @@ static void *run(void *argument)
     while ((errand = next(courier)) != NULL) {
         enum error error = errands_run(courier->errands, errand, clock_monotonic_ns(), &rest_ns);
         if (error != ERROR_OK)
-            fatal_exit("a peer could not be brought up to date", error);
+            fatal_exit("catch-up between this node and a peer failed", error);
         const struct timespec rest = {.tv_sec = (time_t)(rest_ns / 1000000000),
                                       .tv_nsec = (long)(rest_ns % 1000000000)};
         if (rest_ns > 0)

@@ -99,7 +99,7 @@ static void trim(struct keeper *keeper)
     if (error == ERROR_OK)
         error = journal_trim(keeper->ports.journal, keeper->retention.older);
     if (error != ERROR_OK)
-        fatal_exit("old files could not be removed", error);
+        fatal_exit("old checkpoints or journal segments could not be removed", error);
 }
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -112,7 +112,7 @@ static struct state_position read_position(struct keeper *keeper)
     struct live_view live;
 
     if (live_acquire(keeper->ports.live, &live) != ERROR_OK)
-        fatal_exit("the live state could not be read", ERROR_IO);
+        fatal_exit("the database could not be read", ERROR_IO);
     struct state_position position = *view_position(live.view);
     live_release(keeper->ports.live, &live);
     return position;
@@ -192,7 +192,7 @@ static void relieve(struct keeper *keeper)
                                          NULL, &info, &failure);
     if (error != ERROR_OK)
         return;
-    log_write(LOG_WARNING, "space is short: only the newest checkpoint is kept",
+    log_write(LOG_WARNING, "disk space is low: only the newest checkpoint is kept",
               "slot=%" PRIu64 " freed_bytes=%" PRIu64, slot, bytes);
     keeper->retention.older = slot;
     trim(keeper);
@@ -213,7 +213,7 @@ static void check_live(struct keeper *keeper)
     struct state_room room;
 
     if (tree_room_read(keeper->ports.live, keeper->settings.disk_reserve_bytes, &room) != ERROR_OK)
-        fatal_exit("the room of the live state could not be read", ERROR_IO);
+        fatal_exit("the free space of the database could not be read", ERROR_IO);
     uint64_t quarter = room.total_bytes / 4;
     uint64_t reserve = keeper->settings.disk_reserve_bytes;
     if (reserve > quarter)
@@ -222,8 +222,9 @@ static void check_live(struct keeper *keeper)
     bool cramped = room.free_bytes < (keeper->cramped ? reserve + reserve / 16 : reserve);
     if (cramped != keeper->cramped)
         log_write(cramped ? LOG_ERROR : LOG_INFO,
-                  cramped ? "the live tree has nearly no room: only reads and deletes are served"
-                          : "the live tree has room again: all requests are served",
+                  cramped ? "the database is nearly full: only reads and deletes are served; check "
+                            "--map-size and the free space of the live directory"
+                          : "the database has room again: all requests are served",
                   "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 " total_bytes=%" PRIu64,
                   room.free_bytes, reserve, room.total_bytes);
     keeper->cramped = cramped;
@@ -241,7 +242,7 @@ static uint64_t uncounted_bytes(struct keeper *keeper)
     if (!keeper->ports.disk->counts_late || !keeper->settings.tree_on_disk)
         return 0;
     if (live_room(keeper->ports.live, 0, &room) != ERROR_OK)
-        fatal_exit("the room of the live state could not be read", ERROR_IO);
+        fatal_exit("the free space of the database could not be read", ERROR_IO);
     if (keeper->period_ns == 0 || now_ns - keeper->period_ns >= WRITE_BACK_S * 1000000000ull) {
         keeper->counted_bytes = keeper->period_ns == 0 ? room.used_bytes : keeper->period_bytes;
         keeper->period_bytes = room.used_bytes;
@@ -260,7 +261,7 @@ static void check_disk(struct keeper *keeper, uint64_t written)
                        missing_spares(keeper) * JOURNAL_SEGMENT_BYTES;
 
     if (disk->operations->free_bytes(disk, "", &keeper->available) != ERROR_OK)
-        fatal_exit("the free space could not be read", ERROR_IO);
+        fatal_exit("the free space of the data directory could not be read", ERROR_IO);
     uint64_t uncounted = uncounted_bytes(keeper);
     keeper->available = larger(keeper->available, uncounted) - uncounted;
     atomic_store(&keeper->disk_reserve, reserve + uncounted); // for keeper_has_room
@@ -325,7 +326,7 @@ static void make_spares(struct keeper *keeper)
         return;
     enum error error = journal_make_spares(keeper->ports.journal, JOURNAL_SPARES);
     if (error != ERROR_OK && error != ERROR_DISK_FULL)
-        fatal_exit("a journal segment could not be made", error);
+        fatal_exit("a journal segment could not be created", error);
 }
 
 // Returns whether writes are refused until the next checkpoint, or soon will be because the journal
@@ -352,7 +353,7 @@ static void begin_growth(struct keeper *keeper)
     };
 
     if (tree_room_read(keeper->ports.live, UINT64_MAX, &start.room) != ERROR_OK)
-        fatal_exit("the room of the live state could not be read", ERROR_IO);
+        fatal_exit("the free space of the database could not be read", ERROR_IO);
     keeper->growth = growth_begin(&start);
     keeper->pace.hurry = keeper->given_up || is_short_of_room(keeper);
     keeper->given_up = false;
@@ -364,7 +365,7 @@ static bool check_growth(struct keeper *keeper)
     struct state_room room;
 
     if (tree_room_read(keeper->ports.live, keeper->growth.comfortable_bytes, &room) != ERROR_OK)
-        fatal_exit("the room of the live state could not be read", ERROR_IO);
+        fatal_exit("the free space of the database could not be read", ERROR_IO);
     enum growth_advice advice = growth_look(&keeper->growth, &room);
     keeper->pace.hurry |= advice == GROWTH_HURRY;
     keeper->given_up = advice == GROWTH_GIVE_UP;
@@ -421,7 +422,7 @@ static enum error copy_state(struct keeper *keeper, struct checkpoint_draft **dr
     keeper->pace = (struct checkpoint_pace){.go_on = pace_checkpoint, .context = keeper};
     begin_growth(keeper);
     if (live_acquire(keeper->ports.live, &live) != ERROR_OK)
-        fatal_exit("the live state could not be read", ERROR_IO);
+        fatal_exit("the database could not be read", ERROR_IO);
     keeper->is_reading = true;
     enum error error = ERROR_DRAINING; // if nothing is executed yet, try later
     if (view_position(live.view)->applied > 0)
@@ -452,7 +453,8 @@ static bool write_checkpoint(struct keeper *keeper)
         pause_checkpoints(keeper, GIVEN_UP_PAUSE_MS,
                           "a checkpoint was cancelled because writes need its space");
     if (error == ERROR_DISK_FULL)
-        pause_checkpoints(keeper, NO_ROOM_PAUSE_MS, "no room for a checkpoint");
+        pause_checkpoints(keeper, NO_ROOM_PAUSE_MS,
+                          "not enough disk space for a checkpoint; will retry");
     if (error == ERROR_DRAINING || error == ERROR_DISK_FULL)
         return false;
     if (error != ERROR_OK)
@@ -487,7 +489,7 @@ static enum error look_at_newest(struct keeper *keeper)
     if (error != ERROR_CORRUPT)
         return error;
     atomic_store(&keeper->damaged, true);
-    log_write(LOG_ERROR, "the newest checkpoint is damaged; another one is written", "reason=%s",
+    log_write(LOG_ERROR, "the newest checkpoint is damaged; writing another one", "reason=%s",
               log_quote(quoted, failure.text));
     return error;
 }

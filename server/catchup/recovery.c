@@ -82,7 +82,7 @@ static enum error replay_record(void *context, const struct paxos_record *record
 static const char *reason_of(enum error error)
 {
     return error == ERROR_DISK_FULL
-               ? "the tree needs more room, by --map-size or where --live-dir lies"
+               ? "the database needs more space: raise --map-size, or free space for --live-dir"
                : error_entry(error)->title;
 }
 
@@ -94,7 +94,7 @@ static enum error commit(struct replay *replay, struct failure *failure)
     replay->value_bytes = 0;
     enum error error = state_commit(replay->state);
     if (error != ERROR_OK)
-        return failure_set(failure, error, "the live tree could not be written: %s",
+        return failure_set(failure, error, "the database could not be written: %s",
                            reason_of(error));
     return ERROR_OK;
 }
@@ -186,11 +186,11 @@ static enum error load_checkpoint(struct disk *disk, struct identity *identity, 
         result->damaged = true;
         error = state_reset(state);
         if (error != ERROR_OK)
-            return failure_set(failure, error, "the live tree could not be emptied");
+            return failure_set(failure, error, "the database could not be emptied");
     }
     error = state_writing_position(state)->applied > 0 ? state_reset(state) : ERROR_OK;
     return error == ERROR_OK ? error
-                             : failure_set(failure, error, "the live tree could not be emptied");
+                             : failure_set(failure, error, "the database could not be emptied");
 }
 
 // Recovers from the checkpoint alone, as if the journal were empty.
@@ -201,7 +201,7 @@ static enum error go_without_journal(struct replay *replay, struct failure *fail
         .epoch = position->members.epoch, .last = position->applied, .last_hash = position->hash};
     char quoted[LOG_QUOTED_MAX];
 
-    log_write(LOG_WARNING, "the journal is given up: it ends before the checkpoint", "reason=%s",
+    log_write(LOG_WARNING, "the journal is ignored: it ends before the checkpoint", "reason=%s",
               log_quote(quoted, failure->text));
     enum error error = replay_start(replay, &scalars, failure);
     return error == ERROR_OK ? paxos_recover_end(*replay->paxos, failure) : error;
@@ -285,7 +285,7 @@ static enum error try_without_received(struct disk *disk, struct identity *ident
         slot = result->checkpoint.position.applied;
         error = state_reset(state);
         if (error != ERROR_OK)
-            return failure_set(failure, error, "the live tree could not be emptied");
+            return failure_set(failure, error, "the database could not be emptied");
         error = try_below(disk, identity, settings, slot, state, result, failure);
     }
     if (error == ERROR_OK)

@@ -351,7 +351,7 @@ static enum error has_room(const struct transfer *transfer, paxos_slot slot, uin
         error = transfer->ports.tree_room(transfer->ports.context, &tree_free);
     *enough = disk_free >= for_file && tree_free >= for_tree;
     if (error == ERROR_OK && !*enough)
-        log_write(LOG_WARNING, "no room for the checkpoint of a peer and its tree",
+        log_write(LOG_WARNING, "not enough space to receive and load the checkpoint of a peer",
                   "slot=%" PRIu64 " bytes=%" PRIu64 " free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
                   slot, bytes, tree_free, for_tree);
     return error;
@@ -361,7 +361,7 @@ static enum error give_back_room(struct transfer *transfer)
 {
     struct incoming *incoming = &transfer->incoming;
 
-    log_write(LOG_WARNING, "the checkpoint of a peer is given up for want of room",
+    log_write(LOG_WARNING, "stopped receiving a checkpoint: not enough disk space",
               "peer=%u slot=%" PRIu64 " bytes=%" PRIu64 " present_bytes=%" PRIu64,
               (unsigned)incoming->from, incoming->file.slot, incoming->file.bytes,
               incoming->offset);
@@ -416,7 +416,7 @@ static enum error finish(struct transfer *transfer, paxos_slot executed)
     if (error == ERROR_MISSING)
         return ERROR_OK; // a newer checkpoint of this node has superseded it
     if (error == ERROR_CORRUPT || error == ERROR_FOREIGN) {
-        log_write(LOG_WARNING, "the checkpoint of a peer is not taken", "reason=%s",
+        log_write(LOG_WARNING, "a checkpoint received from a peer was rejected", "reason=%s",
                   log_quote(quoted, failure.text));
         pause_offers(transfer, UINT64_MAX);
         return ERROR_OK;
@@ -552,7 +552,7 @@ static void ask_again(struct transfer *transfer)
         ask(transfer);
         return;
     }
-    log_write(LOG_WARNING, "the peer that gives a checkpoint is silent",
+    log_write(LOG_WARNING, "stopped receiving a checkpoint: the peer does not answer",
               "peer=%u slot=%" PRIu64 " bytes=%" PRIu64 " present_bytes=%" PRIu64,
               (unsigned)incoming->from, incoming->file.slot, incoming->file.bytes,
               incoming->offset);

@@ -60,9 +60,8 @@ static enum error check_host(const struct directory_owner *owner, const struct i
     if (identity->member_count <= 1)
         return failure_set(
             failure, ERROR_FOREIGN,
-            "the data directory belongs to node %u, which was alone until now, but "
-            "this host, %s, is node %u in --peers: if nothing in it is needed, start "
-            "with a blank one",
+            "the data directory belongs to node %u, which was alone until now, but this host, %s, "
+            "is node %u in --peers: if its data is not needed, start with an empty directory",
             (unsigned)identity->node, host, (unsigned)named);
     return failure_set(failure, ERROR_FOREIGN,
                        "the data directory belongs to node %u, but this host, %s, is node %u in "

@@ -316,8 +316,8 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
         finish(founding, store(founding, &genesis));
     } else if (error == ERROR_FOREIGN) {
         char quoted[LOG_QUOTED_MAX];
-        log_write(LOG_ERROR, "a genesis was refused", "from=%u reason=%s", (unsigned)from,
-                  log_quote(quoted, why.text));
+        log_write(LOG_ERROR, "refused the bootstrap record of a cluster", "from=%u reason=%s",
+                  (unsigned)from, log_quote(quoted, why.text));
     }
 }
 
@@ -372,7 +372,7 @@ static bool is_astray(const struct founding *founding, struct buffer *into)
         "node %u, at %s, expects the data directory that was here, but no node in --peers "
         "answers for its cluster: see \"A data directory is lost\" in "
         "docs/troubleshooting.md",
-        (unsigned)seeker->node, told ? place : "an address that is none");
+        (unsigned)seeker->node, told ? place : "an invalid address");
     return true;
 }
 
@@ -385,14 +385,15 @@ static void tell(const struct founding *founding)
         return;
     if (is_astray(founding, &missing)) {
         buffer_u8(&missing, 0);
-        start_status_say(founding->settings->start, "this node is blank: %s",
+        start_status_say(founding->settings->start, "this node has an empty data directory: %s",
                          (const char *)missing.data);
         buffer_deinit(&missing);
         return;
     }
     if (!joins(founding) && is_first(founding) && all_are_here_and_blank(founding)) {
-        start_status_say(founding->settings->start,
-                         "this node founds a cluster in a moment, unless one seeks it");
+        start_status_say(
+            founding->settings->start,
+            "this node will create a cluster shortly, unless an existing cluster contacts it");
         return;
     }
     list_missing(founding, &missing);
@@ -401,16 +402,17 @@ static void tell(const struct founding *founding)
         host_port_text(self->host, self->port, place);
         start_status_say(founding->settings->start,
                          founding->identity->node == 0
-                             ? "this node, %s, is not in --peers (if it is, say which with "
-                               "--id): waiting to be let into the cluster by %s"
-                             : "this node, %s, is blank: waiting to be let into the cluster by %s",
+                             ? "this node, %s, is not in --peers (if it is, set its number with "
+                               "--id): waiting to be admitted to the cluster by %s"
+                             : "this node, %s, has an empty data directory: waiting to be admitted "
+                               "to the cluster by %s",
                          place, missing.length > 1 ? (const char *)missing.data : "its leader");
         buffer_deinit(&missing);
         return;
     }
     start_status_say(founding->settings->start, "waiting for %s to create the cluster",
                      missing.length > 1 ? (const char *)missing.data
-                                        : "the node of the lowest number");
+                                        : "the node with the lowest number");
     buffer_deinit(&missing);
 }
 
@@ -426,12 +428,12 @@ static void report(struct founding *founding)
         buffer_printf(&missing, "%snode %u: %s", missing.length > 0 ? "; " : "",
                       (unsigned)founding->others[i].node,
                       state.refused[0] != '\0' ? state.refused
-                      : state.connected        ? "is here"
+                      : state.connected        ? "is connected"
                                                : "cannot be reached");
     }
     buffer_u8(&missing, 0);
     log_write(LOG_WARNING,
-              joins(founding) ? "waiting to be let into the cluster"
+              joins(founding) ? "waiting to join the cluster"
                               : "waiting for all members to create the cluster",
               "members=%s", log_quote(quoted, (const char *)missing.data));
     buffer_deinit(&missing);

@@ -66,8 +66,8 @@ static enum genesis_verdict judge_blank(const struct identity *identity, const s
     if (awaits_genesis(identity, hello))
         return GENESIS_GIVE;
     failure_set(failure, ERROR_FOREIGN,
-                "the data directory of node %u is blank, but the cluster knows another one of it: "
-                "what it voted for is gone, so it cannot go on under that number",
+                "the data directory of node %u is empty, but the cluster knows that node with "
+                "another one: its votes are lost, so it cannot continue under that number",
                 (unsigned)hello->node);
     return GENESIS_REFUSE;
 }
@@ -100,8 +100,8 @@ enum genesis_verdict genesis_judge(const struct identity *identity, const struct
     if (!founded || memcmp(hello->cluster, identity->cluster, sizeof hello->cluster) == 0)
         return GENESIS_ACCEPT;
     failure_set(failure, ERROR_FOREIGN,
-                "node %u belongs to another cluster than node %u: one of the two has the data "
-                "directory, or the address, of something else",
+                "node %u belongs to another cluster than node %u: one of the two has the wrong "
+                "data directory or address",
                 (unsigned)hello->node, (unsigned)identity->node);
     return GENESIS_REFUSE;
 }
@@ -274,16 +274,16 @@ enum error genesis_decode(const void *data, size_t length, const struct identity
 {
     ASSERT(identity->member_count == 0);
     if (!decode(data, length, genesis))
-        return failure_set(failure, ERROR_CORRUPT, "a genesis that makes no sense was received");
+        return failure_set(failure, ERROR_CORRUPT, "a malformed bootstrap record was received");
     const struct cluster_member *self = genesis_self(genesis, identity);
     if (self == NULL)
         return failure_set(failure, ERROR_FOREIGN,
-                           "the cluster was founded with another data directory of this node");
+                           "the cluster was created with another data directory of this node");
     if (is_founder(genesis, self->node) &&
         !same_nodes(genesis->founders, genesis->founder_count, list))
-        return failure_set(failure, ERROR_FOREIGN,
-                           "the cluster was founded with other members than this node's --peers "
-                           "names");
+        return failure_set(
+            failure, ERROR_FOREIGN,
+            "the cluster was created with members that differ from this node's --peers");
     return ERROR_OK;
 }
 
@@ -310,13 +310,12 @@ enum error genesis_check_list(const struct identity *identity, const struct peer
         return ERROR_OK;
     write_ids(&stored, identity->founders, identity->founder_count);
     write_ids(&given, listed, count);
-    failure_set(
-        failure, ERROR_FOREIGN,
-        "the data directory belongs to a cluster of the nodes %s, but --peers names %s: the "
-        "members cannot be changed by editing the list, which gives addresses only; start "
-        "with the nodes %s",
-        (const char *)stored.data, count > 0 ? (const char *)given.data : "nobody",
-        (const char *)stored.data);
+    failure_set(failure, ERROR_FOREIGN,
+                "the data directory belongs to a cluster of the nodes %s, but --peers names %s: "
+                "the members cannot be changed by editing the list, which gives addresses only; "
+                "start with the nodes %s",
+                (const char *)stored.data, count > 0 ? (const char *)given.data : "no nodes",
+                (const char *)stored.data);
     buffer_deinit(&stored);
     buffer_deinit(&given);
     return ERROR_FOREIGN;

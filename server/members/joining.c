@@ -17,11 +17,10 @@ static enum error judge_member(const struct identity *identity, const struct mem
                                const struct hello *hello, struct failure *failure)
 {
     if (memcmp(hello->cluster, identity->cluster, sizeof hello->cluster) != 0)
-        return failure_set(
-            failure, ERROR_FOREIGN,
-            "node %u belongs to another cluster than node %u: one of the two has the "
-            "data directory, or the address, of something else",
-            (unsigned)hello->node, (unsigned)identity->node);
+        return failure_set(failure, ERROR_FOREIGN,
+                           "node %u belongs to another cluster than node %u: one of the two has "
+                           "the wrong data directory or address",
+                           (unsigned)hello->node, (unsigned)identity->node);
     return joining_require_member(members, hello, failure);
 }
 
@@ -30,7 +29,7 @@ enum error joining_require_member(const struct members *members, const struct he
 {
     if (members_is_former(members, hello->node, hello->incarnation, hello->boot))
         return failure_set(failure, ERROR_FOREIGN,
-                           "node %u was removed from the cluster: stop it; with a blank data "
+                           "node %u was removed from the cluster: stop it; with an empty data "
                            "directory it can join again",
                            (unsigned)hello->node);
     return ERROR_OK;
@@ -75,18 +74,18 @@ static enum error require_place(const struct joining_view *view, const struct he
             continue;
         if (same_place && view->silent_ms[i] != 0 && is_awaited(view, i))
             return failure_set(failure, ERROR_FOREIGN,
-                               "node %u, which is new as well, is awaited at %s for a minute: each "
-                               "node needs an address of its own, where the others reach it",
+                               "node %u, which is also new, is expected at %s for up to a minute: "
+                               "each node needs its own address at which the others can reach it",
                                (unsigned)row->node, address);
         if (view->silent_ms[i] != 0)
             continue;
         if (same_disk)
             return failure_set(failure, ERROR_FOREIGN,
                                "the new node at %s has a copy of the data directory of node %u: "
-                               "start it with a blank one",
+                               "start it with an empty one",
                                address, (unsigned)row->node);
         return failure_set(failure, ERROR_FOREIGN,
-                           "node %u is at %s, and answers: a new node needs an address of its own",
+                           "node %u is running at %s: a new node needs an address of its own",
                            (unsigned)row->node, address);
     }
     return ERROR_OK;
@@ -147,12 +146,13 @@ static enum error judge_blank(const struct joining_view *view, const struct hell
     char address[HOST_PORT_MAX];
 
     if (!joining_address(hello, address))
-        return failure_set(failure, ERROR_FOREIGN,
-                           "a new node did not say where it is: start it with --peer-address");
+        return failure_set(
+            failure, ERROR_FOREIGN,
+            "a new node did not state a valid address: start it with --peer-address");
     if (!view->expected && !members_invites(view->members, address, view->wall_ms))
         return failure_set(failure, ERROR_FOREIGN,
                            "the node at %s is not invited: invite it with POST /v1/cluster/members "
-                           "at a member, or give all nodes a secret",
+                           "on a member, or give all nodes the same --peer-secret",
                            address);
     if (require_place(view, hello, address, failure) != ERROR_OK)
         return ERROR_FOREIGN;
@@ -162,8 +162,7 @@ static enum error judge_blank(const struct joining_view *view, const struct hell
     if (is_new && members_full(view->members, address))
         return failure_set(
             failure, ERROR_FOREIGN,
-            "the cluster has as many nodes as it can have: remove one before the one "
-            "at %s joins",
+            "the cluster has the maximum number of nodes: remove one before the node at %s joins",
             address);
     return require_quorum(view, failure);
 }

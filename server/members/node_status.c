@@ -144,14 +144,15 @@ static void explain_lag(const struct node_facts *facts, const struct core_loop_s
     if (loop->paxos.role == PAXOS_LEADER || (lag <= LAG_SLOTS && !old))
         return;
     if (facts->age_us == UINT64_MAX && lag == 0)
-        snprintf(reason, NODE_REASON_MAX,
-                 "the node has just begun to follow and waits for the leader's next heartbeat");
+        snprintf(
+            reason, NODE_REASON_MAX,
+            "the node has just started to follow and is waiting for the leader's next heartbeat");
     else if (!old || facts->age_us == UINT64_MAX)
         snprintf(reason, NODE_REASON_MAX,
                  "the node is catching up: %" PRIu64 " slots behind the leader", lag);
     else
         snprintf(reason, NODE_REASON_MAX,
-                 "the node is behind: what it holds is %" PRIu64 " s old, %" PRIu64
+                 "the node is behind: its data is %" PRIu64 " s old, %" PRIu64
                  " slots behind the leader",
                  facts->age_us / 1000000, lag);
 }
@@ -175,7 +176,7 @@ static bool explain_hang(const struct node_facts *facts, const struct core_loop_
     if (execute_s > 0)
         snprintf(reason, NODE_REASON_MAX,
                  "the node has executed nothing for %" PRIu64
-                 " s: the file system of its live tree hangs, or it has no processor",
+                 " s: the file system of its live directory hangs, or it gets no CPU time",
                  execute_s);
     else if (flush_s > 0)
         snprintf(reason, NODE_REASON_MAX,
@@ -237,10 +238,11 @@ static void explain_silence(const struct node_facts *facts, const struct core_lo
     if (peer != NULL && peer->connection.refused[0] != '\0')
         snprintf(reason, NODE_REASON_MAX, "%s", peer->connection.refused);
     else if (peer == NULL || peer->heard_ns == 0)
-        snprintf(reason, NODE_REASON_MAX, "node %u has not heard of it since its own start",
+        snprintf(reason, NODE_REASON_MAX, "node %u has not heard from this member since it started",
                  (unsigned)facts->identity->node);
     else
-        snprintf(reason, NODE_REASON_MAX, "node %u has heard nothing of it for %" PRIu64 " s",
+        snprintf(reason, NODE_REASON_MAX,
+                 "node %u has not heard from this member for %" PRIu64 " s",
                  (unsigned)facts->identity->node,
                  (facts->now_ns - peer->heard_ns + 1000000000 - SILENT_NS) / 1000000000);
 }
@@ -372,8 +374,7 @@ static void explain_place(const struct node_facts *facts, const struct core_loop
 
     if (before != NULL && votes(loop, before->node) && !votes(loop, self->node) &&
         self->wish <= MEMBER_ALWAYS_VOTES)
-        snprintf(reason, NODE_REASON_MAX,
-                 "the node takes the place of node %u, and does not vote yet",
+        snprintf(reason, NODE_REASON_MAX, "the node replaces node %u, and does not vote yet",
                  (unsigned)before->node);
 }
 

@@ -60,7 +60,7 @@ static enum error parse_item(struct peer_list *list, const char *item, const cha
                            (int)(end - item > 300 ? 300 : end - item), item);
     if (!host_port_parse(address, (size_t)(end - address), PEER_PORT_DEFAULT, &place))
         return failure_set(failure, ERROR_USAGE,
-                           "--peers: \"%.*s\" is no address; give HOST, HOST:PORT or [V6]:PORT",
+                           "--peers: \"%.*s\" is not an address; give HOST, HOST:PORT or [V6]:PORT",
                            (int)(end - address > 300 ? 300 : end - address), address);
     memcpy(entry.host, place.host, sizeof entry.host);
     entry.port = place.port;

@@ -36,10 +36,11 @@ bool recollection_refuses(const struct recollection *recollection, const struct 
         hello->run == met->runs.of[met->boot % PAXOS_RUNS_KEPT] ||
         hello->log_end >= recollection->executed)
         return false;
-    failure_set(why, ERROR_FOREIGN,
-                "node %u runs from an older copy of its data directory (its log ends at slot "
-                "%" PRIu64 ", and it had executed slot %" PRIu64
-                "): what it voted for since is gone; put the newest back",
-                (unsigned)hello->node, hello->log_end, recollection->executed);
+    failure_set(
+        why, ERROR_FOREIGN,
+        "node %u runs from an older copy of its data directory (its log ends at slot %" PRIu64
+        ", and it had executed slot %" PRIu64
+        "): its later votes are lost; put the newest directory back",
+        (unsigned)hello->node, hello->log_end, recollection->executed);
     return true;
 }

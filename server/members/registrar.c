@@ -88,7 +88,7 @@ void registrar_read(struct registrar *registrar, struct live *live)
         live_release(live, &view);
     }
     if (error != ERROR_OK)
-        fatal_exit("the members could not be read", error);
+        fatal_exit("the members could not be read from the database", error);
     pthread_mutex_lock(&registrar->lock);
     registrar->members = members;
     pthread_mutex_unlock(&registrar->lock);

@@ -32,8 +32,8 @@ static void add_member(struct node_status *status, uint16_t node)
     if (node == status->node)
         memcpy(member->reason, status->reason, sizeof member->reason);
     else
-        snprintf(member->reason, sizeof member->reason, "node %u has not heard of it yet",
-                 (unsigned)status->node);
+        snprintf(member->reason, sizeof member->reason,
+                 "node %u has not heard from this member yet", (unsigned)status->node);
 }
 
 void start_status_fill(struct start_status *start, struct node_status *status)

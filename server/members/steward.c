@@ -157,11 +157,11 @@ static void explain_risk(const struct steward_view *view, uint32_t next, struct 
     if (!must_wait(step))
         return;
     step->node = first_of(view, next & ~level(view))->node;
-    snprintf(
-        step->reason, sizeof step->reason,
-        "node %u is not level: of the %zu voters that there would be only %zu are, and %zu are "
-        "needed",
-        (unsigned)step->node, size_of(next), size_of(next & level(view)), size_of(next) / 2 + 1);
+    snprintf(step->reason, sizeof step->reason,
+             "node %u is not caught up: of the %zu voters after the change only %zu would be "
+             "caught up, and %zu are needed",
+             (unsigned)step->node, size_of(next), size_of(next & level(view)),
+             size_of(next) / 2 + 1);
 }
 
 // Changes the voters to `next` if rule 6 allows it.
@@ -219,7 +219,7 @@ static void explain_place(const struct steward_member *member, const struct stew
 {
     step->node = member->node;
     snprintf(step->reason, sizeof step->reason,
-             "node %u takes the place of node %u as soon as it is level", (unsigned)member->node,
+             "node %u replaces node %u as soon as it is caught up", (unsigned)member->node,
              (unsigned)before->node);
 }
 
@@ -295,8 +295,8 @@ static bool replace(const struct steward_view *view, struct steward_step *step)
             return true;
         if (spare == 0 && must_wait(step))
             snprintf(step->reason, sizeof step->reason,
-                     "node %u was not level for %" PRIu64
-                     " s: it is replaced as soon as there is a spare that is",
+                     "node %u has not been caught up for %" PRIu64
+                     " s: it is replaced as soon as a spare is caught up",
                      (unsigned)(step->node = member->node), member->lost_ns / NS_PER_S);
     }
     return false;
@@ -335,7 +335,7 @@ static bool grow(const struct steward_view *view, struct steward_step *step)
         return change_to(view, voters(view) | added, step);
     added = addition(view, spares) & ~level(view);
     if (added != 0 && must_wait(step))
-        snprintf(step->reason, sizeof step->reason, "node %u is to vote as soon as it is level",
+        snprintf(step->reason, sizeof step->reason, "node %u will vote as soon as it is caught up",
                  (unsigned)(step->node = first_of(view, added)->node));
     return false;
 }

@@ -93,7 +93,7 @@ static void read_state(struct succession *succession, struct members *members,
         live_release(succession->ports.live, &live);
     }
     if (error != ERROR_OK)
-        fatal_exit("the members could not be read", error);
+        fatal_exit("the members could not be read from the database", error);
 }
 
 // Computes the next step from the current state, and sets `position` to that state's position.

@@ -133,7 +133,7 @@ static void look(struct reaper *reaper)
         error = view_quotas(view.view, "", 0, found_quota, reaper);
     live_release(reaper->live, &view);
     if (error != ERROR_OK)
-        fatal_exit("what is due could not be read", error);
+        fatal_exit("expired znodes, tokens or quotas could not be read from the database", error);
 }
 
 // Runs after the view is closed, because a thread must not block while it holds a view.

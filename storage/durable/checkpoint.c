@@ -33,8 +33,9 @@ static enum error corrupt(const struct source *source, const char *what)
 static enum error take(struct source *source, size_t length, const char *what)
 {
     if (length > source->size - source->offset)
-        return failure_set(source->failure, ERROR_CORRUPT, "%s: it ends within %s at offset %llu",
-                           source->name, what, (unsigned long long)source->offset);
+        return failure_set(source->failure, ERROR_CORRUPT,
+                           "%s: the file ends within %s at offset %llu", source->name, what,
+                           (unsigned long long)source->offset);
     buffer_clear(&source->bytes);
     buffer_reserve(&source->bytes, length);
     enum error error = source->file->disk->operations->read(source->file, source->offset,
@@ -69,7 +70,7 @@ static enum error check_owner(struct source *source, const struct identity *iden
     source->received = memcmp(at + 30, identity->incarnation, sizeof identity->incarnation) != 0;
     return source->position.applied == slot
                ? ERROR_OK
-               : corrupt(source, "the header's slot, which is not that of the name, ");
+               : corrupt(source, "the header's slot (it differs from the file name)");
 }
 
 static enum error read_header(struct source *source, const struct identity *identity,
@@ -128,10 +129,11 @@ static enum error read_trailer(struct source *source)
 
 static enum error cannot_load(struct source *source, enum error error)
 {
-    return failure_set(source->failure, error, "%s: cannot load it%s", source->name,
-                       error == ERROR_DISK_FULL
-                           ? ": the tree needs more room, by --map-size or where --live-dir lies"
-                           : "");
+    return failure_set(
+        source->failure, error, "%s: cannot load it%s", source->name,
+        error == ERROR_DISK_FULL
+            ? ": the database needs more space; raise --map-size, or free space in --live-dir"
+            : "");
 }
 
 static enum error load_rows(struct source *source, struct state *state, uint32_t rows)
@@ -215,7 +217,8 @@ static enum error load(struct source *source, struct state *state)
         return cannot_load(source, error);
     if (error != ERROR_OK)
         return failure_set(source->failure, error,
-                           "%s: its rows are not the state that its header names", source->name);
+                           "%s: its rows do not match the state described in its header",
+                           source->name);
     return ERROR_OK;
 }
 
@@ -225,7 +228,7 @@ static enum error read_file(struct source *source, const struct identity *identi
     enum error error = source->file->disk->operations->size(source->file, &source->size);
 
     if (error != ERROR_OK)
-        return failure_set(source->failure, error, "%s: cannot tell its size", source->name);
+        return failure_set(source->failure, error, "%s: cannot get its size", source->name);
     error = read_header(source, identity, slot);
     if (error != ERROR_OK)
         return error;

@@ -170,7 +170,7 @@ static enum error take_for_checkpoint(struct checkpoint_part *part, struct disk 
         error = disk->operations->sync_directory(disk, CHECKPOINT_DIRECTORY);
     if (error == ERROR_OK)
         return ERROR_OK;
-    return failure_set(failure, error, "%s: cannot be renamed to its name", part->name);
+    return failure_set(failure, error, "%s: cannot rename it to its final name", part->name);
 }
 
 enum error checkpoint_part_finish(struct checkpoint_part *part, const struct identity *identity,
@@ -184,7 +184,7 @@ enum error checkpoint_part_finish(struct checkpoint_part *part, const struct ide
     if (error == ERROR_OK)
         error = checkpoint_verify_name(disk, identity, part->name, part->slot, info, failure);
     else
-        failure_set(failure, error, "%s: cannot be made durable", part->name);
+        failure_set(failure, error, "%s: cannot sync it to disk", part->name);
     if (error == ERROR_OK)
         error = take_for_checkpoint(part, disk, failure);
     else if (error == ERROR_CORRUPT || error == ERROR_FOREIGN)

@@ -404,7 +404,7 @@ static enum error open_data_directory(const char *directory, int *descriptor,
     bool made = mkdir(directory, DIRECTORY_MODE) == 0;
 
     if (!made && errno != EEXIST)
-        return failure_set(failure, ERROR_IO, "cannot make the data directory \"%s\": %s",
+        return failure_set(failure, ERROR_IO, "cannot create the data directory \"%s\": %s",
                            directory, strerror(errno));
     *descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (*descriptor < 0)
@@ -456,8 +456,8 @@ static enum error refuse_other_files(const char *directory, struct failure *fail
     if (ours || other[0] == '\0')
         return ERROR_OK;
     return failure_set(failure, ERROR_FOREIGN,
-                       "\"%s\" is no data directory and holds other files (\"%s\"): give a node a "
-                       "directory of its own with --data-dir",
+                       "\"%s\" is not a data directory and holds other files (\"%s\"): give the "
+                       "node a directory of its own with --data-dir",
                        directory, other);
 }
 

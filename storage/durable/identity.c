@@ -48,7 +48,7 @@ _Static_assert(MEMBERS_AT + PAXOS_NODES_MAX * MEMBER_BYTES <= FOUNDERS_AT &&
                    FOUNDERS_AT + PAXOS_VOTERS_MAX * 2 <= RUNS_AT &&
                    RUNS_AT + PAXOS_RUNS_KEPT * 8 <= ADDRESSES_AT &&
                    ADDRESSES_AT + PAXOS_NODES_MAX * ADDRESS_BYTES <= COPY_BYTES,
-               "the parts of a block lie one behind the other");
+               "the parts of a block do not overlap");
 
 static const char file_name[] = "identity";
 static const char second_name[] = "identity.copy";
@@ -179,7 +179,7 @@ enum error identity_require_none(struct disk *disk, struct failure *failure)
         disk->operations->close(file);
         return failure_set(failure, ERROR_FOREIGN,
                            "the data directory belongs to a node already (it holds the file "
-                           "\"identity\"); give a blank directory");
+                           "\"identity\"); use an empty directory");
     }
     return require_blank(disk, failure);
 }
@@ -337,7 +337,7 @@ static void count_boot(const struct copy copies[COPIES], const struct copy *newe
     identity->boot_count += damaged ? 2 : 1;
     identity->runs.of[identity->boot_count % PAXOS_RUNS_KEPT] = random_u64();
     if (damaged)
-        log_write(LOG_WARNING, "one copy in the identity file was unreadable and is written anew",
+        log_write(LOG_WARNING, "one copy in the identity file was unreadable; rewriting it",
                   "file=%s boot_count=%llu", file_name, (unsigned long long)identity->boot_count);
 }
 
@@ -349,11 +349,11 @@ static enum error require_node(uint16_t node, const struct copy *copy, struct fa
         (stored->member_count > 0 && !identity_is_founder(stored, stored->node)))
         return ERROR_OK;
     if (stored->member_count <= 1)
-        return failure_set(failure, ERROR_FOREIGN,
-                           "the data directory belongs to node %u, which was alone until now, but "
-                           "node %u was to be started: if nothing in it is needed, start node %u "
-                           "with a blank one",
-                           (unsigned)stored->node, (unsigned)node, (unsigned)node);
+        return failure_set(
+            failure, ERROR_FOREIGN,
+            "the data directory belongs to node %u, which was alone until now, but node %u was to "
+            "be started: if nothing in it is needed, start node %u with an empty directory",
+            (unsigned)stored->node, (unsigned)node, (unsigned)node);
     return failure_set(failure, ERROR_FOREIGN,
                        "the data directory belongs to node %u, but node %u was to be started; give "
                        "the directory of node %u, or leave the number out",
@@ -368,7 +368,7 @@ static enum error open_missing(struct disk *disk, enum error error, struct failu
     error = require_blank(disk, failure);
     if (error != ERROR_OK)
         return error;
-    return failure_set(failure, ERROR_MISSING, "the data directory is blank");
+    return failure_set(failure, ERROR_MISSING, "the data directory is empty");
 }
 
 static enum error boot(struct disk *disk, uint16_t node, struct identity *identity,
@@ -418,7 +418,7 @@ static bool is_restored(struct disk *disk, enum error error)
 {
     if ((error != ERROR_MISSING && error != ERROR_CORRUPT) || !restore(disk))
         return false;
-    log_write(LOG_WARNING, "the identity file was missing or damaged and is made from its copy",
+    log_write(LOG_WARNING, "the identity file was missing or damaged; restored it from its copy",
               "file=%s copy=%s", file_name, second_name);
     return true;
 }
@@ -555,15 +555,15 @@ static enum error check_met(const struct identity *identity, const struct node_m
     if (memcmp(known->incarnation, met->incarnation, sizeof met->incarnation) != 0)
         return failure_set(
             failure, ERROR_FOREIGN,
-            "node %u has another data directory than at the founding of the cluster: "
-            "what it voted for is gone, so it cannot vote again; put its directory back",
+            "node %u has another data directory than when it became a member: its earlier votes "
+            "are lost, so it cannot vote again; put its directory back",
             (unsigned)met->node);
     if (met->boot < known->boot || !remembers(met, known))
         return failure_set(
             failure, ERROR_FOREIGN,
             "node %u runs from an older copy of its data directory (this is its "
-            "start %" PRIu64 ", and it knows nothing of start %" PRIu64
-            ", which was seen): what it voted for since is gone; put the newest back",
+            "start %" PRIu64 ", and it has no record of start %" PRIu64
+            ", which was seen here): its later votes are lost; put the newest copy back",
             (unsigned)met->node, met->boot, known->boot);
     return ERROR_OK;
 }

@@ -69,7 +69,8 @@ void journal_damage_describe(const struct journal_extent *extent, char text[JOUR
     struct journal_group group;
 
     if (!open_whole_copy(extent, false, &group) && !open_whole_copy(extent, true, &group)) {
-        snprintf(text, JOURNAL_DAMAGE_MAX, "which slots it held is lost with both of its heads");
+        snprintf(text, JOURNAL_DAMAGE_MAX,
+                 "its slots are unknown, because both of its heads are damaged");
         return;
     }
     find_slots(extent, &group, &all, &lost);
@@ -78,11 +79,11 @@ void journal_damage_describe(const struct journal_extent *extent, char text[JOUR
         snprintf(text, JOURNAL_DAMAGE_MAX, "it holds no entries");
     else if (lost.first == 0)
         snprintf(text, JOURNAL_DAMAGE_MAX,
-                 "it holds slots %" PRIu64 " to %" PRIu64 ", none of whose values is hit",
+                 "it holds slots %" PRIu64 " to %" PRIu64 ", whose values are all intact",
                  all.first, all.last);
     else
         snprintf(text, JOURNAL_DAMAGE_MAX,
                  "it holds slots %" PRIu64 " to %" PRIu64 ", of which %" PRIu64 " to %" PRIu64
-                 " are hit",
+                 " are damaged",
                  all.first, all.last, lost.first, lost.last);
 }

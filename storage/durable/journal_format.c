@@ -148,12 +148,12 @@ enum error journal_header_check(const uint8_t block[JOURNAL_HEADER_BYTES],
         return error;
     if (bytes_get_u64(block + HEADER_SEQUENCE_AT) != sequence)
         return failure_set(failure, ERROR_CORRUPT,
-                           "%s: byte 24: is segment %" PRIu64 " by its header", name,
+                           "%s: byte 24: its header says that it is segment %" PRIu64, name,
                            bytes_get_u64(block + HEADER_SEQUENCE_AT));
     if (bytes_get_u64(block + HEADER_BYTES_AT) != segment_bytes)
         return failure_set(failure, ERROR_CORRUPT,
-                           "%s: byte 32: should have %" PRIu64
-                           " bytes by its header and has %" PRIu64,
+                           "%s: byte 32: its header says that it has %" PRIu64
+                           " bytes, but it has %" PRIu64,
                            name, bytes_get_u64(block + HEADER_BYTES_AT), segment_bytes);
     return ERROR_OK;
 }

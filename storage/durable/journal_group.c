@@ -357,7 +357,7 @@ enum error journal_group_open(const uint8_t *sectors, uint64_t sector_count,
         if (!heads_agree(sectors, sector_count, head))
             *reason = "its two heads differ";
         else if (!gap_is_zero(sectors, head + group->body_bytes, tail_offset(sector_count, head)))
-            *reason = "something stands between its values and its second head";
+            *reason = "the gap between its values and its second head is not zero";
     }
     if (*reason == NULL)
         return ERROR_OK;

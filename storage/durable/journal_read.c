@@ -155,7 +155,7 @@ static enum error fill(struct journal_reader *reader, uint64_t need, uint64_t en
                                                             (size_t)wanted);
     if (error == ERROR_OK)
         reader->bytes_length = (size_t)wanted;
-    return error == ERROR_CORRUPT ? damaged(reader, "the device does not read it") : error;
+    return error == ERROR_CORRUPT ? damaged(reader, "the device cannot read it") : error;
 }
 
 // Reads the next group into memory: *sectors points to it.
@@ -172,7 +172,7 @@ static enum error load_group(struct journal_reader *reader, uint64_t end, const 
         return damaged(reader, "the checksum of a sector is wrong");
     uint64_t bytes = (uint64_t)first->sectors * JOURNAL_SECTOR;
     if (bytes > end - reader->at || (reader->flush != 0 && first->flush != reader->flush + 1))
-        return damaged(reader, "another group stands there");
+        return damaged(reader, "an unexpected group is at this offset");
     error = fill(reader, bytes, end);
     if (error != ERROR_OK)
         return error;

@@ -103,7 +103,7 @@ static enum error check_header(const struct recovery *recovery, uint64_t size)
     if (error != ERROR_CORRUPT || recovery->index > recovery->used_count)
         return error;
     if (size == journal->segment_bytes && journal_header_is_hit(recovery->bytes)) {
-        log_write(LOG_WARNING, "the header of a file of the journal is damaged and not needed",
+        log_write(LOG_WARNING, "the header of a journal file is damaged; continuing without it",
                   "file=%s", recovery->name);
         return ERROR_OK;
     }
@@ -154,7 +154,7 @@ static enum error load_segment(struct recovery *recovery, size_t index)
         journal->disk->operations->open(journal->disk, recovery->name, DISK_WRITE, &file);
     if (error == ERROR_MISSING)
         return failure_set(recovery->failure, ERROR_CORRUPT,
-                           "%s: is missing, though there are segments before and behind it",
+                           "%s: is missing, though there are segments before and after it",
                            recovery->name);
     if (error != ERROR_OK)
         return io_failure(recovery, error);
@@ -174,7 +174,7 @@ static enum journal_sector_state sector_at(struct recovery *recovery, uint64_t a
 static enum error group_failure(struct recovery *recovery, uint64_t at, const char *reason)
 {
     return failure_set(recovery->failure, ERROR_CORRUPT,
-                       "%s: byte %" PRIu64 ": flush %" PRIu64 " is whole by its checksums, but %s",
+                       "%s: byte %" PRIu64 ": flush %" PRIu64 " has valid checksums, but %s",
                        recovery->name, at, recovery->next_flush, reason);
 }
 
@@ -291,7 +291,7 @@ static const char *complain_about_group(const struct recovery *recovery, uint64_
     if (base == JOURNAL_HEADER_BYTES && bytes <= recovery->previous_rest)
         return "it would have fitted into the segment before";
     if (sector->boot_count < recovery->boot_count)
-        return "it was written by an earlier start than what lies before it";
+        return "it was written by an earlier start than the group before it";
     if (sector->boot_count >= recovery->journal->identity.boot_count)
         return "the file \"identity\" does not know of the start that wrote it";
     return NULL;
@@ -372,11 +372,11 @@ static enum error check_torn_sector(struct recovery *recovery, uint64_t base, ui
 
     if (recovery->ended || sector->flush != recovery->next_flush)
         return failure_set(recovery->failure, ERROR_CORRUPT,
-                           "%s: byte %" PRIu64 ": flush %" PRIu64 " stands here, but flush %" PRIu64
-                           " before it is missing or not whole",
+                           "%s: byte %" PRIu64 ": flush %" PRIu64 " is here, but flush %" PRIu64
+                           " before it is missing or incomplete",
                            recovery->name, at, sector->flush, recovery->next_flush);
     if (at - base != (uint64_t)sector->index * JOURNAL_SECTOR || sector->index >= sector->sectors)
-        complaint = "it lies at the wrong place";
+        complaint = "it is at the wrong offset";
     else
         complaint = complain_about_group(recovery, base, sector);
     uint64_t bytes = (uint64_t)sector->sectors * JOURNAL_SECTOR;
@@ -386,7 +386,7 @@ static enum error check_torn_sector(struct recovery *recovery, uint64_t base, ui
     if (complaint != NULL)
         return failure_set(recovery->failure, ERROR_CORRUPT,
                            "%s: byte %" PRIu64 ": a sector of flush %" PRIu64
-                           " is whole by its checksum, but %s",
+                           " has a valid checksum, but %s",
                            recovery->name, at, sector->flush, complaint);
     recovery->torn = true;
     recovery->torn_sequence = recovery->journal->segments[recovery->index].sequence;
@@ -581,8 +581,8 @@ static enum error load_or_replace(struct recovery *recovery, size_t index)
                   (index == recovery->used_count && recovery->previous_rest >= largest_group());
     if (error != ERROR_CORRUPT || !unused || recovery->lost)
         return error;
-    log_write(LOG_WARNING, "a damaged file of the journal was never used and is made anew",
-              "file=%s", recovery->name);
+    log_write(LOG_WARNING, "an unused journal file is damaged; recreating it", "file=%s",
+              recovery->name);
     error = journal_segment_make(journal->disk, &journal->identity,
                                  journal->segments[index].sequence, journal->segment_bytes);
     return error != ERROR_OK ? io_failure(recovery, error) : load_segment(recovery, index);
@@ -597,8 +597,8 @@ static enum error end_at_damage(struct recovery *recovery)
         *recovery->failure = recovery->damage;
         return ERROR_CORRUPT;
     }
-    log_write(LOG_WARNING, "what the journal holds behind damage is given up", "reason=%s",
-              log_quote(quoted, recovery->damage.text));
+    log_write(LOG_WARNING, "the journal is damaged; ignoring everything after the damage",
+              "reason=%s", log_quote(quoted, recovery->damage.text));
     if (recovery->next_flush == 0)
         recovery->next_flush = 1;
     return ERROR_OK;
@@ -677,7 +677,7 @@ static enum error repair_stray(struct recovery *recovery)
     enum error error =
         write_zeros(recovery, recovery->stray_sequence, recovery->stray_at, recovery->stray_end);
     if (error == ERROR_OK)
-        log_write(LOG_WARNING, "a damaged place of the journal was never used and is cleared",
+        log_write(LOG_WARNING, "cleared a damaged part of the journal that was never used",
                   "file=%s offset=%" PRIu64 " bytes=%" PRIu64, recovery->name, recovery->stray_at,
                   recovery->stray_end - recovery->stray_at);
     return error;

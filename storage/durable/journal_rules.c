@@ -75,7 +75,7 @@ const char *journal_rules_begin(struct journal_rules *rules, const struct paxos_
     if (scalars->last != known->last || !hash128_equal(scalars->last_hash, known->last_hash))
         return "the last slot in its head is not the one of the records before it";
     if (scalars->sealed != known->sealed)
-        return "its head is mistaken about the end of the epoch";
+        return "its head and the records before it disagree about the end of the epoch";
     if (known->decided > rules->settled)
         rules->settled = known->decided;
     known->decided = scalars->decided;
@@ -91,7 +91,7 @@ static bool ballot_is_admissible(const struct journal_rules *rules,
 static const char *apply_promise(struct journal_rules *rules, const struct paxos_record *record)
 {
     if (!ballot_is_admissible(rules, record))
-        return "a promise goes back behind an earlier one";
+        return "a promise has a lower ballot than an earlier one";
     rules->scalars.promised = record->ballot;
     return NULL;
 }
@@ -113,7 +113,7 @@ static const char *apply_cut(struct journal_rules *rules, const struct paxos_rec
     struct paxos_scalars *scalars = &rules->scalars;
 
     if (record->slot > scalars->last)
-        return "a synchronisation keeps more than there is";
+        return "a synchronisation keeps more slots than the log has";
     if (!sync_hash_is_right(rules, record))
         return "a synchronisation keeps a slot with another hash";
     if (record->slot < rules->base)
@@ -176,7 +176,7 @@ static const char *apply_append(struct journal_rules *rules, const struct entry 
     if (!hash128_equal(entry->prev_hash, scalars->last_hash))
         return "an entry does not continue the hash chain";
     if (scalars->sealed)
-        return "an entry stands behind the last one of its epoch";
+        return "an entry follows the last one of its epoch";
     if (entry->epoch != scalars->epoch)
         return "an entry is of another epoch than the log";
     scalars->sealed = entry->type == ENTRY_MEMBERS;

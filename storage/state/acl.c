@@ -244,7 +244,7 @@ static enum error explain_id(uint8_t scheme, const char **reason)
 {
     static const char *const forms[SCHEME_COUNT] = {
         [SCHEME_WORLD] = "the only id of \"world\" is \"anyone\"",
-        [SCHEME_IP] = "an id of \"ip\" is an address, or a network as 10.0.0.0/8",
+        [SCHEME_IP] = "an id of \"ip\" is an address, or a network such as 10.0.0.0/8",
         [SCHEME_DIGEST] = "an id of \"digest\" is name:hash",
         [SCHEME_SASL] = "an id of \"sasl\" is the name of a user",
         [SCHEME_X509] = "an id of \"x509\" is the subject of a certificate, as in CN=web,O=Example",
@@ -263,7 +263,8 @@ enum error acl_add(struct buffer *list, const struct acl_words *words,
         return ERROR_OK; // acl_take refuses it
     if (is_text(words->scheme, words->scheme_length, "auth")) {
         if (!has_name(asker) && asker->who.digests_length == 0)
-            return refuse(reason, "\"auth\" stands for who asks, and he has not said who he is");
+            return refuse(reason,
+                          "the scheme \"auth\" needs an authenticated client: authenticate first");
         acl_add_asker(list, words->permissions, asker);
         return ERROR_OK;
     }
@@ -285,7 +286,7 @@ enum error acl_take(const struct buffer *list, struct acl *acl, const char **rea
 
     *acl = rest;
     if (list->length == 0)
-        return refuse(reason, "it has no entry");
+        return refuse(reason, "it has no entries");
     if (list->length > ACL_BYTES_MAX)
         return refuse(reason, "it is longer than 900 bytes");
     if (acl_next(&rest, &entry) && rest.length == 0 && entry.scheme == SCHEME_WORLD &&

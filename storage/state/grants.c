@@ -78,7 +78,7 @@ enum error grants_write(struct buffer *into, struct grant *grants, size_t count,
         qsort(grants, count, sizeof *grants, compare_grants);
     for (size_t i = 1; i < count; i++) {
         if (compare_paths(&grants[i - 1], &grants[i]) == 0)
-            return refuse(reason, "a path stands there twice");
+            return refuse(reason, "a path is listed twice");
     }
     for (size_t i = 0; i < count; i++)
         write_grant(into, &grants[i]);

@@ -64,7 +64,7 @@ enum error state_open(const char *directory, uint64_t map_bytes, struct state **
     error = make_initial(opened);
     if (error != ERROR_OK) {
         state_close(opened);
-        return failure_set(failure, error, "cannot write the live state in %s: %s", directory,
+        return failure_set(failure, error, "cannot write the database in %s: %s", directory,
                            error_entry(error)->title);
     }
     *state = opened;

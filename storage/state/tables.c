@@ -157,7 +157,7 @@ static enum error lock_directory(struct tables *tables, const char *directory,
                                  struct failure *failure)
 {
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
-        return failure_set(failure, ERROR_IO, "cannot make the live directory \"%s\": %s",
+        return failure_set(failure, ERROR_IO, "cannot create the live directory \"%s\": %s",
                            directory, strerror(errno));
     tables->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (tables->directory < 0)
@@ -187,7 +187,7 @@ static enum error make_tables(struct tables *tables, const char *directory, uint
     if (code == 0)
         return ERROR_OK;
     return failure_set(failure, code == ENOSPC ? ERROR_DISK_FULL : ERROR_IO,
-                       "cannot make the live state in \"%s\": %s", directory, mdb_strerror(code));
+                       "cannot create the database in \"%s\": %s", directory, mdb_strerror(code));
 }
 
 enum error tables_open(const char *directory, uint64_t map_bytes, struct tables **tables,

@@ -69,7 +69,7 @@ def test_a_failed_filter_is_run_again(curlew, top, service):
     curlew('put', top, 'new')
     service.agent(top, '--filter', 'if [ -e tried ]; then cat; else touch tried; echo half; false; fi')
     service.await_running('new')
-    assert service.begun() == ['new'] and 'has ended with 1' in service.errors()
+    assert service.begun() == ['new'] and 'exited with status 1' in service.errors()
 
 
 @pytest.mark.long(20)
@@ -92,7 +92,7 @@ def test_the_old_text_is_loaded_again_when_a_failed_value_is_withdrawn(curlew, t
     service.agent(top)
     service.await_running('good')
     curlew('put', top, 'bad')
-    service.await_error('has its old text again')
+    service.await_error('restored the previous contents')
     curlew(words[0], top, *words[1:])
     wait_until(lambda: service.finished() == ['good', 'good'])
     service.await_running('good')
@@ -102,7 +102,7 @@ def test_the_old_text_is_loaded_again_when_a_failed_value_is_withdrawn(curlew, t
 def test_without_a_file_a_failed_command_is_not_run_again(curlew, top, service):
     curlew('put', top, 'one')
     service.watch(top, '--', 'sh', '-c', 'cat >>seen; echo >>seen; false')
-    service.await_error('has ended with 1')
+    service.await_error('exited with status 1')
     time.sleep(6)  # longer than the first pause
     curlew('put', top, 'two')
     wait_until(lambda: 'two' in lines_of(service.home / 'seen'))
@@ -112,7 +112,7 @@ def test_without_a_file_a_failed_command_is_not_run_again(curlew, top, service):
 def test_a_failure_is_noticed_if_the_caller_ignores_sigchld(curlew, top, service):
     curlew('put', top, 'bad')
     service.agent(top, prefix=need('env', '--ignore-signal=CHLD'))
-    service.await_error('has ended with 1')
+    service.await_error('exited with status 1')
 
 
 # ---- Timing

@@ -191,7 +191,7 @@ def test_a_mounted_file_is_written_in_place(curlew, top, service, old):
     wait_until(lambda: service.finished() == ['new'] and os.listdir(service.directory) == ['app.conf'])
     assert lines_of(outside) == ['new']
     curlew('put', top, 'bad')
-    service.await_error('has its old text again')
+    service.await_error('restored the previous contents')
     assert lines_of(outside) == ['new']
 
 

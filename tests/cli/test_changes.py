@@ -78,7 +78,7 @@ def test_a_short_history_says_so(start, tmp_path):
     assert curlew.run('log').stderr == ''
     lines = ''.join(json.dumps({'path': path, 'data': 'x' * 60000}) + '\n' for path in ['/big', *(f'/big/{i}' for i in range(600))])
     curlew('import', '-', '/', stdin=lines.encode())
-    assert curlew.run('log', '/a').stderr == 'curlew: older changes are not known any more\n'
+    assert curlew.run('log', '/a').stderr == 'curlew: the history does not go back further\n'
 
 
 def test_log_erases_values_or_everything(start, tmp_path):
@@ -129,7 +129,7 @@ def test_a_file_follows_a_value(curlew, top, watch, tmp_path):
     curlew('put', top, 'a=2')
     wait_until(lambda: lines_of(file) == ['A=2'])
     process.terminate()
-    assert b'has its old text again' in process.communicate()[1]
+    assert b'restored the previous contents' in process.communicate()[1]
 
 
 def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
@@ -142,7 +142,7 @@ def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
     assert lines_of(file) == ['new']
     process.terminate()
     over.touch()
-    assert b'has its old text again' in process.communicate()[1]
+    assert b'restored the previous contents' in process.communicate()[1]
     assert process.returncode == -signal.SIGTERM and lines_of(file) == ['old']
 
 

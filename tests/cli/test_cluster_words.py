@@ -17,7 +17,7 @@ def test_what_is_no_file_is_not_replaced(curlew, tmp_path, words):
     """Such as /dev/null, for root."""
     os.mkfifo(tmp_path / 'pipe')
     ended = curlew.run(*words, tmp_path / 'pipe')
-    assert ended.returncode == 74 and 'no file that could be replaced' in ended.stderr
+    assert ended.returncode == 74 and 'it is not a regular file' in ended.stderr
     assert (tmp_path / 'pipe').is_fifo()
 
 

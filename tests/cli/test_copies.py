@@ -155,7 +155,7 @@ def test_what_is_to_be_closed_is_closed_before_its_value_comes(daemon, curlew, a
     def lines(acl):
         return f'{{"path":"/a"}}\n{{"path":"/a/password","data":"precious","acl":["{acl}"]}}\n'.encode()
     ended = curlew.run('import', '-', top, stdin=lines('ip:127.0.0.1:r'))
-    assert ended.returncode == 77 and 'would shut you out' in ended.stderr and curlew('get', f'{top}/password') == 'none yet'
+    assert ended.returncode == 77 and 'would lock you out' in ended.stderr and curlew('get', f'{top}/password') == 'none yet'
     relay = Relay(daemon.port)
     try:
         Curlew(relay.url, home=tmp_path)('import', '-', top, stdin=lines('ip:127.0.0.1:cdrwa'))
@@ -194,7 +194,7 @@ def test_an_empty_directory_deletes_nothing(curlew, top, tmp_path):
     (tmp_path / 'in').mkdir()
     curlew('put', f'{top}/a', 'precious')
     ended = curlew.run('import', '--delete', tmp_path / 'in', top)
-    assert ended.returncode == 1 and 'is empty: nothing was deleted' in ended.stderr
+    assert ended.returncode == 1 and 'is empty, so nothing was deleted' in ended.stderr
     assert curlew('get', f'{top}/a') == 'precious'
     curlew('import', '--delete', tmp_path / 'in', f'{top}/a')
 
@@ -238,7 +238,7 @@ def test_who_would_open_znodes_is_asked(curlew, api, other, top):
     other('put', '/open/closed', 'x')
     source = f'zookeeper://{other.environ["CURLEW_URL"]}/open'
     ended, shown = at_terminal(curlew.environ, 'import', source, top, answers=[('[y/N]', 'n\n')])
-    assert ended == 1 and 'opening 1 to everybody?' in shown
+    assert ended == 1 and 'opening 1 to all clients?' in shown
     assert api.request('GET', f'/v1/acl{top}/closed').json['acl'] == ['ip:127.0.0.1:cdrwa']
     assert at_terminal(curlew.environ, 'import', '--drop-acl', source, top)[0] == 0
 

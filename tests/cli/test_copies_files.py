@@ -147,7 +147,7 @@ def test_a_later_export_deletes_files_only_on_demand(curlew, api, top, tmp_path)
     before = files_of(out)
     for path in ('/b', '/c/d', '/e/f', '/e'):
         api.delete(top + path)
-    assert 'not of this copy: 4.' in curlew.run('export', top, out).stderr
+    assert 'not part of this copy: 4.' in curlew.run('export', top, out).stderr
     assert 'deleting 6 files' in curlew('export', '--delete', '--dry-run', top, out)
     assert at_terminal(curlew.environ, 'export', '--delete', top, out, answers=[('[y/N]', 'n\n')])[0] == 1 and files_of(out) == before
     curlew('export', '--delete', top, out)

@@ -21,9 +21,9 @@ def test_a_cut_copy_says_what_it_lacks_and_is_imported_without_delete(curlew, ap
     head = b''.join(curlew('export', top, '-').encode().splitlines(keepends=True)[:4])
     for options in (['--delete'], ['--delete', '--dry-run']):
         ended = curlew.run('import', *options, '-', top, stdin=head)
-        assert ended.returncode == 74 and f'{top} has 9 children and 3 of them came. Nothing was changed' in ended.stderr
+        assert ended.returncode == 74 and f'{top} has 9 children, but the input has 3. Nothing was changed' in ended.stderr
     ended = curlew.run('import', '-', f'{top}-part', stdin=head)
-    assert ended.returncode == 0 and 'not whole' in ended.stderr and sorted(read(api, f'{top}-part')) == ['', '/k1', '/k2', '/k3']
+    assert ended.returncode == 0 and 'is incomplete' in ended.stderr and sorted(read(api, f'{top}-part')) == ['', '/k1', '/k2', '/k3']
 
 
 def test_the_root_counts_zookeeper(start, tmp_path):
@@ -32,7 +32,7 @@ def test_the_root_counts_zookeeper(start, tmp_path):
     plant(api, '', {'/a': b'1', '/z': b'2'})
     for lines in (api_lines(api, '/'), curlew('export', '/', '-').encode()):
         ended = curlew.run('import', '--delete', '-', '/', stdin=b''.join(lines.splitlines(keepends=True)[:-1]))
-        assert ended.returncode == 74 and '/ has 2 children and 1 of them came' in ended.stderr
+        assert ended.returncode == 74 and '/ has 2 children, but the input has 1' in ended.stderr
         api.put('/surplus')
         curlew('import', '--delete', '-', '/', stdin=lines)
         assert api.children('/') == ['a', 'z', 'zookeeper']
@@ -109,7 +109,7 @@ def test_ephemeral_znodes_are_shown_but_never_imported_or_set(curlew, api, top, 
     curlew('import', where, f'{top}-copy', stdin=lines.encode())
     assert api.children(f'{top}-copy') == ['a']
     ended = curlew.run('import', write_files(tmp_path / 'in', {'a': b'2', 'mine': b'x'}), top)
-    assert ended.returncode == 2 and f'{top}/mine belongs to a session' in ended.stderr and api.data(f'{top}/a') == b'1'
+    assert ended.returncode == 2 and f'{top}/mine is ephemeral' in ended.stderr and api.data(f'{top}/a') == b'1'
 
 
 @pytest.mark.parametrize('form', ['lines', 'files'])
@@ -141,7 +141,7 @@ def test_an_import_that_meets_newer_work_counts_what_it_has_done(daemon, curlew,
         api.put(top)
         relay.before = {b'POST /v1/multi': lambda: api.put(f'{top}/1200', 'newer')}
         ended = Curlew(relay.url, home=tmp_path).run('import', '-', top, stdin=lines)
-    assert ended.returncode == 2 and f'{top}/1200 has changed since it was compared. 1000 changes were made before' in ended.stderr
+    assert ended.returncode == 2 and f'{top}/1200 has changed since it was compared. 1000 changes were already made' in ended.stderr
     assert api.data(f'{top}/1200') == b'newer'
     curlew('import', '-', top, stdin=lines)
     assert len(api.children(top)) == 1500
@@ -200,13 +200,13 @@ def test_lines_are_read_in_any_layout_and_get_their_parents(curlew, api, top, te
     (LINES.encode('utf-16'), 74, 'line 1 is not UTF-8'),
     ('{"path":"/a"}\n{"path":"/a/b","data":"ß","encoding":"utf8"}'.encode('latin-1'), 74, 'line 2 is not UTF-8'),
     ('{"path":"/a"}\n{"path":"/a/ß"}'.encode('latin-1'), 64, '/\\xdf cannot be a znode'),
-    (b'key,value\na,1\n', 74, 'line 1 is not a znode. A line looks like'),
+    (b'key,value\na,1\n', 74, 'line 1 is not a znode. Expected a line like'),
     (b'{"path":"/a","value":"1"}', 74, 'line 1 is not a znode'),
     (b'{"path":"/a","nodes":[]}', 74, 'line 1 is not a znode'),
     (b'{"type":"/problems/no-node","path":"/a","request_id":"1"}', 74, 'line 1 is not a znode'),
     (b'{"path":"/a"}\n{"path":"/a/b\\u0000c"}', 74, 'line 2 is not a znode'),
     (b'{"path":"/a"}\n\n{"path":"/a/b","data":"x', 74, 'line 3 is cut off'),
-    (b'[{"key":"a","value":"MQ=="},{"key":"a/","value":"Mg=="}]', 74, 'are the same znode'),
+    (b'[{"key":"a","value":"MQ=="},{"key":"a/","value":"Mg=="}]', 74, 'maps to the same znode'),
     (b'[{"key":"a//b","value":"MQ=="}]', 64, 'cannot be a znode'),
     (b'[{"key":"a","value":"%"}]', 74, 'not base64'), (b'[1]', 74, 'without a key'), (b'[]', 1, 'has no znodes'), (b'', 1, 'has no znodes')])
 def test_what_is_no_copy_changes_nothing(curlew, api, top, text, status, says):
@@ -235,7 +235,7 @@ def test_an_export_of_etcd_is_read(curlew, api, top):
     curlew('import', '-', top, stdin=export(entries))
     assert read(api, top) == wanted
     ended = curlew.run('import', '--delete', '-', top, stdin=export(entries[:1], count=3, more=True))
-    assert ended.returncode == 74 and 'etcd has 3 keys and 1 of them came' in ended.stderr
+    assert ended.returncode == 74 and 'etcd has 3 keys, but the input has 1' in ended.stderr
     curlew('import', '-', top, stdin=export([{'key': entry['key']} for entry in entries[:2]]))  # --keys-only
     assert read(api, top) == wanted
 
@@ -247,6 +247,6 @@ def test_an_import_below_a_full_quota_tries_its_lists_with_format_19(start, tmp_
     expect(api.request('PUT', '/v1/quotas/q', b'{"max_nodes":2}'), 201)
     lines = b'{"path":"/x"}\n{"path":"/x/new","acl":["%s"]}\n'
     ended = curlew.run('import', '--delete', '--yes', '-', '/q', stdin=lines % b'sasl:other:r')
-    assert 'would shut you out' in ended.stderr and api.children('/q') == ['old']
+    assert 'would lock you out' in ended.stderr and api.children('/q') == ['old']
     curlew('import', '--delete', '--yes', '-', '/q', stdin=lines % b'world:anyone:r')
     assert api.children('/q') == ['new']

@@ -43,8 +43,8 @@ def test_what_is_not_there_is_made(curlew, editor, top):
 
 
 @pytest.mark.parametrize('line, status, says', [
-    (':', 0, 'unchanged'), ('echo >>"$1"', 0, 'unchanged'), (': >"$1"', 0, 'the file is empty'), ('exit 3', 1, 'ended with 3'),
-    ('echo "{" >"$1"', 1, 'what you wrote is in'), ('echo "{" >"$1"', 1, 'this was JSON and is no longer')])
+    (':', 0, 'unchanged'), ('echo >>"$1"', 0, 'unchanged'), (': >"$1"', 0, 'the file is empty'), ('exit 3', 1, 'exited with status 3'),
+    ('echo "{" >"$1"', 1, 'what you wrote is in'), ('echo "{" >"$1"', 1, 'the value is no longer valid JSON')])
 def test_nothing_is_stored_by_mistake(curlew, editor, api, top, line, status, says):
     curlew('put', top, '{}')
     editor(line)
@@ -103,7 +103,7 @@ def test_no_marks_of_a_merge_are_stored_by_mistake(curlew, editor, api, top, tmp
     curlew('put', top, 'one\n')
     editor(f'[ -e {tmp_path}/once ] && exit', f'touch {tmp_path}/once', 'echo mine >"$1"',
            f"curl -sS -X PUT -d theirs 'http://127.0.0.1:{api.port}/v1/znodes{top}' >/dev/null")
-    status, shown = at_terminal(curlew.environ, 'edit', top, answers=[('[l]eave?', 'm\n'), ("git's marks are left", 'l\n')])
+    status, shown = at_terminal(curlew.environ, 'edit', top, answers=[('[l]eave?', 'm\n'), ("git's conflict markers", 'l\n')])
     assert status == 1 and api.data(top) == b'theirs', shown
     assert '<<<<<<< you\nmine\n' in left_files(tmp_path)[0].read_text(encoding='utf-8')
 

@@ -24,7 +24,7 @@ def shell(curlew):
 
 def test_a_background_job_that_reads_waits_for_the_terminal(shell, curlew, top):
     shell.type(f"curlew lock {top} -- sh -c '{ASKS}' &\n")
-    shell.expect('waits for the terminal')
+    shell.expect('needs the terminal')
     shell.type('echo still $((40 + 2))\n')
     assert 'waits for' not in shell.expect('still 42')
     assert not is_free(curlew, top)
@@ -39,7 +39,7 @@ def test_ctrl_z_sends_the_job_to_the_background(shell, curlew, top):
     shell.type(f"curlew lock {top} -- sh -c '{ASKS}'\n")
     shell.expect('asking')
     shell.type('\x1a')
-    shell.expect('Stopped', 'cannot stand still')
+    shell.expect('Stopped', 'cannot be suspended')
     shell.type('echo still $((40 + 2))\n')
     shell.expect('still 42')
     assert not is_free(curlew, top)
@@ -85,7 +85,7 @@ def test_a_pager_behind_it_keeps_the_terminal(shell, top):
 
 def test_ctrl_c_ends_what_the_command_has_left(shell, curlew, top):
     shell.type(f"curlew lock {top} -- sh -c 'sleep 600 & echo in'\n")
-    shell.expect('in\n', 'still runs under the lock')
+    shell.expect('in\n', 'still run under the lock')
     shell.type('\x03')
     shell.type('echo still $((40 + 2))\n')
     shell.expect('still 42')
@@ -104,7 +104,7 @@ def test_who_waits_can_be_interrupted(shell, curlew, top):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     shell.type(f'curlew lock {top} true\n')
-    shell.expect('others have')
+    shell.expect('waiting for')
     shell.type('\x03')
     shell.expect('> ')
     assert [state for _, state in holder(curlew, top)] == ['holds']
@@ -116,9 +116,9 @@ def test_who_waits_does_not_stand_still(shell, curlew, top):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     shell.type(f"curlew lock {top} echo mi''ne\n")
-    shell.expect('others have')
+    shell.expect('waiting for')
     shell.type('\x1a')
-    shell.expect('Stopped', 'cannot stand still')
+    shell.expect('Stopped', 'cannot be suspended')
     first.communicate(b'\n')
     shell.expect('mine')
     wait_until(lambda: is_free(curlew, top))

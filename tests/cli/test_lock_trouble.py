@@ -65,7 +65,7 @@ def test_an_election_that_has_queued_outlasts_an_outage(node, tmp_path):
         'elect', '--wait', f'{leisure(1000):.0f}ms', '-t', f'{leisure(1500):.0f}ms', '/leader', '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
     node.kill()
-    assert any(b'the command is ended' in line for line in process.stderr)
+    assert any(b'ending the command' in line for line in process.stderr)
     with pytest.raises(subprocess.TimeoutExpired):
         process.wait(leisure(3))
     node.start()
@@ -221,7 +221,7 @@ def test_the_200_of_a_proxy_is_no_proof(site, top):
     assert process.stdout.readline() == b'in\n'
     site.relay.refusal, site.relay.refuses_all = 200, True
     site.relay.cut()
-    assert b'cannot be proven' in process.communicate(timeout=patience(20))[1] and process.returncode == 123
+    assert b'can no longer be confirmed' in process.communicate(timeout=patience(20))[1] and process.returncode == 123
 
 
 def test_a_waiting_lock_outlasts_the_404_of_a_proxy(site, top):

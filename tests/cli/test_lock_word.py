@@ -102,7 +102,7 @@ def test_a_lock_that_cannot_be_proven_ends_the_command_in_time(start, tmp_path):
     assert process.stdout.readline() == b'in\n'
     node.process.send_signal(signal.SIGSTOP)
     try:
-        assert b'cannot be proven' in process.communicate()[1]
+        assert b'can no longer be confirmed' in process.communicate()[1]
         assert process.returncode == 123
     finally:
         node.process.send_signal(signal.SIGCONT)
@@ -185,7 +185,7 @@ def test_a_stopped_wrapper_keeps_nobody_alive_too_long(curlew, top, runner):
     wait_until(lambda: not runs(command), what='the end of the command')
     os.killpg(process.pid, signal.SIGCONT)
     # It says so before or after it has seen the end.
-    assert b' be proven ' in process.communicate()[1] and process.returncode == 123
+    assert b' confirm' in process.communicate()[1] and process.returncode == 123
 
 
 def test_a_stopped_wrapper_holds_no_lock_for_ever(curlew, top):
@@ -194,7 +194,7 @@ def test_a_stopped_wrapper_holds_no_lock_for_ever(curlew, top):
     assert process.stdout.readline() == b'in\n'
     process.send_signal(signal.SIGSTOP)
     wait_until(lambda: is_free(curlew, top))
-    assert b' be proven ' in process.communicate()[1] and process.returncode == 123
+    assert b' confirm' in process.communicate()[1] and process.returncode == 123
 
 
 def test_the_command_dies_of_a_closed_pipe(curlew, top):
@@ -227,7 +227,7 @@ def test_the_lock_is_held_until_all_have_ended(curlew, top):
     process = curlew.start('lock', top, '--', 'sh', '-c', '(trap "" TERM; echo in; read line; echo out) 2>/dev/null; :')
     assert process.stdout.readline() == b'in\n'
     process.terminate()
-    assert b'still runs under the lock' in process.stderr.readline()
+    assert b'still run under the lock' in process.stderr.readline()
     assert not is_free(curlew, top)
     assert process.communicate(b'\n') == (b'out\n', b'') and process.returncode == 128 + signal.SIGTERM
     assert is_free(curlew, top)
@@ -258,7 +258,7 @@ def test_who_cannot_be_ended_is_waited_for(curlew, daemon, top, monkeypatch):
             'lock', top, '--', 'sh', '-c', f'{rise} --reuid 0 sh -c "echo \\$\\$; exec sleep 600"; :', user=65534)
         job = int(process.stdout.readline())
         process.terminate()
-        assert b'still runs under the lock' in process.stderr.readline()
+        assert b'still run under the lock' in process.stderr.readline()
         assert not is_free(curlew, top)
         os.kill(job, signal.SIGKILL)
         assert process.wait(patience(20)) == 128 + signal.SIGTERM and is_free(curlew, top)
@@ -321,7 +321,7 @@ def test_who_waits_only_so_long_needs_no_answer(start, tmp_path):
         assert second.wait(patience(20)) == 125
     finally:
         node.process.send_signal(signal.SIGCONT)
-    assert b'nobody has said in time' in second.communicate()[1]
+    assert b'did not report in time' in second.communicate()[1]
     first.communicate(b'\n')
 
 
@@ -338,7 +338,7 @@ def test_what_lives_on_keeps_no_lock(curlew, relay, top, tmp_path):
         'lock', '-t', '4s', top, '--', 'sh', '-c', 'setsid sleep 600 >/dev/null 2>&1 & echo $!; read line')
     service = int(process.stdout.readline())
     wait_until(lambda: os.getsid(service) == service)
-    assert b'free after its timeout' in process.communicate(b'\n')[1] and process.returncode == 0
+    assert b'expires after its timeout' in process.communicate(b'\n')[1] and process.returncode == 0
     wait_until(lambda: is_free(curlew, top))
     os.kill(service, signal.SIGKILL)
 
@@ -370,7 +370,7 @@ def test_writes_end_with_the_lock(curlew, top, tmp_path):
     late = Curlew(curlew.environ['CURLEW_URL'], home=tmp_path)
     late.environ['CURLEW_LOCK'], late.environ['CURLEW_FENCE'] = curlew('lock', f'{top}/lock', '--', 'sh', '-c', script).split()
     ended = late.run('put', f'{top}/a', 2)
-    assert ended.returncode == 2 and '$CURLEW_FENCE has the token' in ended.stderr
+    assert ended.returncode == 2 and 'token is in $CURLEW_FENCE' in ended.stderr
     assert curlew('get', f'{top}/a') == '1'
     assert curlew('lock', '-o', f'{top}/lock', '--', 'sh', '-c', 'echo "$CURLEW_LOCK$CURLEW_FENCE"') == '\n'
 
@@ -415,9 +415,9 @@ def test_a_person_is_told_that_others_have_it(curlew, top):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     status, shown = at_terminal(curlew.environ, 'lock', '-w', '1s', top, 'true')
-    assert status == 1 and shown == f'curlew: others have {top}, `curlew who {top}` tells who; waiting\n'
+    assert status == 1 and shown == f'curlew: waiting for {top}; `curlew who {top}` shows who holds it\n'
     first.communicate(b'\n')
-    assert at_terminal(curlew.environ, 'who', top) == (1, f'curlew: nobody holds {top}\n')
+    assert at_terminal(curlew.environ, 'who', top) == (1, f'curlew: no client holds {top}\n')
 
 
 def test_the_command_has_the_terminal(curlew, top):

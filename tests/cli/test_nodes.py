@@ -104,7 +104,7 @@ def test_who_does_not_accept_a_certificate_is_told_how_to(start, tmp_path):
     node = start('--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key')
     environ = Curlew(f'https://127.0.0.1:{node.port}', home=tmp_path).environ
     status, shown = at_terminal(environ, 'get', '/')
-    assert status == 69 and 'its certificate is not accepted; CURLEW_AUTHORITY names the file' in shown
+    assert status == 69 and 'its certificate is not accepted; for a private CA, set CURLEW_AUTHORITY' in shown
     assert at_terminal({**environ, 'CURLEW_AUTHORITY': str(files / 'authority.pem')}, 'get', '/') == (0, '')
 
 

@@ -129,6 +129,6 @@ def test_ten_jobs_are_one_command_each(cluster, curlew, tmp_path):
 
 def why_is_a_node_not_ready(cluster, curlew):
     cluster[0].kill()
-    wait_until(lambda: (status := curlew.run('status')).returncode == 1 and re.search(b'Node 1 is not well: .*heard nothing', status.stdout))
+    wait_until(lambda: (status := curlew.run('status')).returncode == 1 and re.search(b'Node 1 is not well: .*has not heard from', status.stdout))
     cluster[0].start()
     wait_until(lambda: curlew.run('status').returncode == 0)

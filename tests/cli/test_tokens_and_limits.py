@@ -106,7 +106,7 @@ def test_change_in_doubt_is_not_repeated_as_another_user(site, top, line):
 
     site.relay.before[b'PUT '] = lose_answer
     ended = site.curlew.run('--wait', f'{leisure(2):.0f}s', *line.format(top).split(), 'value')
-    assert ended.returncode == 75 and 'it may have happened' in ended.stderr
+    assert ended.returncode == 75 and 'may have been applied' in ended.stderr
     assert site.root('get', top) == 'value'
 
 

@@ -40,7 +40,7 @@ def test_unlock_shows_the_holder_and_ends_its_command(curlew, top):
     holder.communicate()
     assert holder.returncode == 123
     ended = curlew.run('unlock', top)
-    assert (ended.returncode, ended.stderr) == (1, f'curlew: nobody holds {top}\n')
+    assert (ended.returncode, ended.stderr) == (1, f'curlew: no client holds {top}\n')
 
 
 def test_a_terminal_lists_each_lock_once_and_those_with_a_queue_first(start, tmp_path):
@@ -147,4 +147,4 @@ def test_paths_are_completed(curlew, top, word):
 
 
 def test_nobody_holds_the_root(curlew):
-    assert at_terminal(curlew.environ, 'who', '/') == (1, 'curlew: nobody holds /\n')
+    assert at_terminal(curlew.environ, 'who', '/') == (1, 'curlew: no client holds /\n')

@@ -73,7 +73,7 @@ def test_a_node_that_asks_who_comes_has_answered(known):
     stranger = by(None)
     stranger.environ['CURLEW_URL'] += f',{stranger.environ["CURLEW_URL"]}'
     told = stranger.run('status')
-    assert (told.returncode, told.stdout.count(b' refuses to tell: unauthenticated.')) == (77, 2)
+    assert (told.returncode, told.stdout.count(b' refuses the request: unauthenticated.')) == (77, 2)
 
 
 def test_new_grants_take_nothing_else(known):

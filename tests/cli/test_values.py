@@ -107,7 +107,7 @@ def test_names_are_taken_as_they_are(curlew, api, top):
     (['frobnicate'], 64, 'unknown subcommand "frobnicate"'),
     (['help', 'frobnicate'], 64, 'unknown subcommand "frobnicate"'),
     (['get', '/a', '--wait', 'soon'], 64, 'a time such as'),
-    (['@nowhere', 'get', '/a'], 64, '@nowhere is looked up in'),
+    (['@nowhere', 'get', '/a'], 64, 'cannot look up @nowhere in'),
     (['api', 'GET', 'v1'], 64, 'must begin with a slash'),
 ])
 def test_what_is_wrong_is_said_and_has_its_status(curlew, words, status, says):
@@ -118,7 +118,7 @@ def test_what_is_wrong_is_said_and_has_its_status(curlew, words, status, says):
 
 def test_a_node_speaks_http(tmp_path):
     ended = Curlew('ftp://n1', home=tmp_path).run('get', '/a')
-    assert ended.returncode == 64 and 'begins with http:// or https://' in ended.stderr
+    assert ended.returncode == 64 and 'must begin with http:// or https://' in ended.stderr
 
 
 def test_conditions_are_kept(curlew, top):
@@ -137,7 +137,7 @@ def test_a_subtree_is_deleted_on_demand_only(curlew, api, top):
         curlew('put', f'{top}/{name}')
     refused = curlew.run('rm', top)
     assert refused.returncode == 2
-    assert refused.stderr == f'curlew: {top} has 3 children, nothing was deleted; `rm -r` takes them along\n'
+    assert refused.stderr == f'curlew: {top} has 3 children, nothing was deleted; `rm -r` deletes them too\n'
     assert curlew('rm', '-r', '--dry-run', top) == f'would delete {top} and 3 below it\n'
     assert len(api.children(top)) == 3
     curlew('rm', '-r', top)

@@ -198,7 +198,7 @@ def test_checkpoint_without_room_for_its_tree_is_refused(make_cluster, disks):
     for number in range(100):
         assert cluster[1].ask('PUT', f'/v1/znodes/n{number % 6}', bytes([number]) * 1000000).status in (200, 201)
     node.spawn()
-    cluster.wait(lambda: 'no room for the checkpoint' in tail(node.log), 'the checkpoint is refused')
+    cluster.wait(lambda: 'not enough space to receive' in tail(node.log), 'the checkpoint is refused')
     lives(node)
     assert not node.is_ready()
     disk.grow(400)

@@ -47,5 +47,5 @@ def test_who_cannot_lead_now_is_refused_with_the_reason(make_cluster):
     silent.kill()
     cluster.wait(lambda: asked.status()['members'][silent.number - 1]['reason'], 'it is missed')
     refused = hand_over(asked, silent.number, 1)
-    assert (refused.status, refused.json['code']) == (409, 'NOT-LEVEL') and 'heard nothing' in refused.json['detail']
+    assert (refused.status, refused.json['code']) == (409, 'NOT-LEVEL') and 'has not heard from' in refused.json['detail']
     assert cluster.leader([leader, asked]) is leader

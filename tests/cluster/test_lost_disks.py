@@ -19,7 +19,7 @@ def test_every_disk_is_lost_one_after_the_other(make_cluster):
         node.kill()
         shutil.rmtree(node.directory)
         node.spawn()
-        cluster.wait(lambda node=node: 'takes the place of node' in why(node), f'{node} is let in')
+        cluster.wait(lambda node=node: 'replaces node' in why(node), f'{node} is let in')
         cluster.wait_ready([node])
         assert voters(node) == peers
 

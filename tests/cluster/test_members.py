@@ -115,7 +115,7 @@ def test_a_second_node_with_the_address_of_a_spare_throws_nobody_out(make_cluste
     fifth.place = fourth.peer
     fifth.space.ip([f'address add {cluster.network.peer_address(4)}/32 dev lo'])  # where it listens in vain
     fifth.spawn()
-    sentence = f'node 8 is at {fourth.peer}, and answers'
+    sentence = f'node 8 is running at {fourth.peer}'
     cluster.wait(lambda: sentence in why(fifth), 'the fifth says who is there')
     fourth.kill()
     cluster.wait(lambda: sentence not in why(fifth), 'the others take it for lost')

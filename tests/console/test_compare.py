@@ -160,7 +160,7 @@ def test_nothing_is_written_if_somebody_else_was_first(visit, api, top):
     take(tab, 'b2')
     api.put(f'{top}/prod/b', 'theirs')
     button(tab, 'Save 2 znodes')
-    tab.wait(shows('somebody else was first'))
+    tab.wait(shows('saved a change first'))
     button(tab, 'Go back')
     tab.wait(f'!{has("dialog")}')
     button(tab, 'Save 2 znodes')  # the taken lines are still there

@@ -132,7 +132,7 @@ def test_escape_asks_once(edit):
     tab.wait(has('dialog[open]'))
     tab.run('[...document.querySelectorAll("button")].find((each) => each.textContent.startsWith("Cancel")).click()')
     assert tab.run('document.querySelectorAll("dialog").length') == 1
-    reach(tab, 'Throw away')
+    reach(tab, 'Discard')
     tab.wait(f'!{FIELD} && !{DRAFTS}')
 
 
@@ -269,7 +269,7 @@ def test_a_draft_goes_on_at_another_node_and_is_saved_once(api, nodes, top, edit
     nodes[0].kill()
     try:
         tab.run('release()')
-        tab.wait(shows('Go on at'), 15)
+        tab.wait(shows('Continue at'), 15)
         with opened_by(tab, '[...document.querySelectorAll("#tide a")].find((link) => link.text === "n2").click()') as new:
             new.wait(shows(f'This draft came from {tab.run("origin")}') + f' && {FIELD}.value === "precious"')
             assert new.run('location.href') == f'http://{nodes[1].host}:{nodes[1].port}/console/#{top}'

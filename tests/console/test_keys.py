@@ -70,7 +70,7 @@ def test_sessions_end_and_locks_are_freed_with_keys_alone(api, top, look):
     reach(tab, 'Free it')
     tab.wait(has('dialog'))
     reach(tab, 'Free')
-    tab.wait(shows('Nobody holds it'))
+    tab.wait(shows('No client holds it'))
 
 
 def test_one_types_on_to_a_name_in_a_long_folder(api, look):
@@ -106,8 +106,8 @@ def test_a_long_folder_is_read_once_at_a_time(api, top, look):
     tab.wait(has('[aria-setsize="2005"]'))
 
 
-@pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Next in line'),
-                                          ('events', 'Live'), ('cluster', 'May fail now')])
+@pytest.mark.parametrize('place, words', [('/', 'Happening now'), ('sessions', 'the newest first'), ('locks', 'Next in the queue'),
+                                          ('events', 'Live'), ('cluster', 'Can tolerate the failure of')])
 def test_a_screen_reader_has_a_name_for_each_control(api, look, place, words):
     expect(api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}'), 201)
     tab = look(place)

@@ -78,7 +78,7 @@ def test_a_rolling_restart_under_open_pages(nodes, top, look):
         reading.wait(shows(f'after {number}') + f' && !{has(".silent")}', 20)
     writing.show()
     writing.press('s', control=True)
-    writing.wait(shows('was first'))
+    writing.wait(shows('saved first'))
     assert writing.run('document.querySelector(".diff").textContent').count('written through it all') == 1
 
 
@@ -125,7 +125,7 @@ def test_a_lost_majority_is_no_silence(nodes, top, look):
     for node in nodes[1:]:
         node.kill()
     try:
-        tab.wait(shows('n1 answers, but has known no leader'), 30)
+        tab.wait(shows('n1 answers, but has had no leader'), 30)
     finally:
         for node in nodes[1:]:
             node.start()
@@ -139,7 +139,7 @@ def test_who_cannot_be_reached_is_told(nodes, top, look):
     tab.wait(shows('nodes agree'))
     nodes[0].kill()
     try:
-        tab.wait(shows('Last heard') + ' && ' + shows('Go on at n2 or n3'), 15)
+        tab.wait(shows('Last heard') + ' && ' + shows('Continue at n2 or n3'), 15)
     finally:
         nodes[0].start()
     tab.wait(shows('nodes agree'), 15)

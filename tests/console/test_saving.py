@@ -17,7 +17,7 @@ def test_whoever_saves_second_loses_nothing(api, top, look):
     write(tab, before.replace('oncall', 'mine'))
     api.put(top, before.replace('EUR', 'CHF'))
     tab.press('s', control=True)
-    tab.wait(shows('somebody else was first') + ' && ' + shows('No line was changed by both of you'))
+    tab.wait(shows('saved first') + ' && ' + shows('No line was changed by both of you'))
     assert api.data(top).decode() == before.replace('EUR', 'CHF')
     tab.press('s', control=True)
     tab.wait(shows('Version 3'))
@@ -48,7 +48,7 @@ def test_a_line_inserted_beside_a_changed_line_is_a_conflict(api, top, look):
     write(tab, 'a\nb\nmine\nc')
     api.put(top, 'a\ntheirs\nc')
     tab.press('s', control=True)
-    tab.wait(shows('was first'))
+    tab.wait(shows('saved first'))
     assert tab.run(shows('changed the same lines')) and not tab.run(shows('Take both'))
 
 
@@ -95,7 +95,7 @@ def test_two_tabs_save_the_same_znode(api, top, look):
     one.wait(shows('Version 2'))
     other.show()
     other.press('s', control=True)
-    other.wait(shows('was first'))
+    other.wait(shows('saved first'))
     other.press('s', control=True)
     other.wait(shows('Version 3'))
     one.show()
@@ -110,7 +110,7 @@ def test_what_was_deleted_meanwhile_is_made_again(api, top, look):
     write(tab, 'kept')
     api.delete(top)
     tab.press('s', control=True)
-    button(tab, 'Make it again')
+    button(tab, 'Create it again')
     tab.wait(shows('Version 0') + ' && ' + shows('kept'))
     assert api.data(top) == b'kept'
 
@@ -127,7 +127,7 @@ def test_line_ends_stay_as_they_are(api, top, look):
     api.put(top, 'a\r\nb\n')
     tab.wait(shows('Version 3'))
     tab.press('e')
-    tab.wait(shows('line ends are mixed'))
+    tab.wait(shows('mixed line endings'))
 
 
 def test_a_change_is_saved_once_while_the_leader_is_lost(api, nodes, top, look):
@@ -176,7 +176,7 @@ def test_who_left_while_it_was_saved_is_not_called_back(api, top, look):
     tab.wait('held.length && ' + shows('Saving…'))
     button(tab, 'Cancel')
     tab.wait(shows('that may still happen'))
-    button(tab, 'Throw away')
+    button(tab, 'Discard')
     tab.wait(f'!{has("textarea.field")}')
     tab.run(f'location.hash = "#{top}/other"')
     tab.wait(shows('elsewhere') + ' && document.title.split(" ")[0].endsWith("other")')
@@ -210,7 +210,7 @@ def test_a_member_that_both_have_added_is_a_conflict(api, top, look):
     api.put(top, before.replace('250000,', '250000,\n  "retries": 9,'))
     tab.run('document.activeElement.blur()')  # the key works outside the field too
     tab.press('s', control=True)
-    tab.wait(shows('was first'))
+    tab.wait(shows('saved first'))
     assert not tab.run(shows('Take both'))
 
 

@@ -56,14 +56,14 @@ def test_nothing_that_is_shown_becomes_markup(api, top, look):
     api.put(path, MARKUP)
     tab.wait(shows(path))
     tab.run(f'location.hash = "#sessions/{session["id"]}"')
-    tab.wait(shows('Owns nothing') + ' && ' + shows(MARKUP) + ' && ' + shows('\nIts holder is told'))
+    tab.wait(shows('Owns nothing') + ' && ' + shows(MARKUP) + ' && ' + shows('\nIts client is notified'))
     assert tab.run('document.images.length') == 0 and tab.run('document.title') != 'ran'
 
 
 def test_a_subtree_is_found_by_its_name_and_deleted_after_a_question(api, top, look):
     api.put(f'{top}/a')
     tab = look('cluster')
-    tab.wait(shows('May fail now'))
+    tab.wait(shows('Can tolerate the failure of'))
     tab.press('/')
     tab.type(top)
     tab.wait(has('#found [aria-selected=true]'))
@@ -83,7 +83,7 @@ def test_what_is_deleted_is_what_was_asked_about(api, top, look):
     tab = look(f'{top}/a')
     tab.wait(shows('Version 0'))
     button(tab, 'Delete…')
-    tab.wait(shows('Its value is gone then'))
+    tab.wait(shows('Its value is deleted too'))
     tab.run(f'location.hash = "#{top}/b"')  # as the way back of the browser does
     tab.wait('document.title.includes("/b ·")')
     button(tab, f'Delete {top}/a')
@@ -97,7 +97,7 @@ def test_who_deletes_one_znode_deletes_no_child(api, top, look):
     tab = look(top)
     tab.wait(shows('Version 0'))
     button(tab, 'Delete…')
-    tab.wait(shows('Its value is gone then'))
+    tab.wait(shows('Its value is deleted too'))
     expect(api.put(f'{top}/new'), 201)
     button(tab, f'Delete {top}')
     tab.wait(shows('That did not work'))
@@ -126,7 +126,7 @@ def test_a_stuck_lock_is_freed(api, top, look):
     tab.wait(shows('etl-7') + ' && ' + shows('process 4711'))
     button(tab, 'Free it…')
     button(tab, f'Free {top}')
-    tab.wait(shows('Nobody holds it'))
+    tab.wait(shows('No client holds it'))
     assert api.request('GET', f'/v1/locks{top}').json['held'] == []
 
 
@@ -256,7 +256,7 @@ def test_events_are_shown_where_the_user_may_read(tmp_path, browser):
         tab.wait(has('.login'))
         tab.type(user.token)
         tab.press('Enter')
-        tab.wait(shows('Live, at most 20 a second'))
+        tab.wait(shows('Live, up to 20 events per second'))
         tab.run('(() => { const field = document.querySelector(".filters [type=text]"); field.value = "/db"; field.dispatchEvent(new Event("change")); })()')
         tab.wait(shows('web may not read /db') + ' && !' + shows('Nothing has happened lately'))
     finally:
@@ -321,7 +321,7 @@ def test_what_happens_begins_with_the_newest(api, top, look):
     tab = look('/')
     tab.wait(has(f'.feed li a[title="{top}/newest"]'))  # before which the end of somebody's lock may come
     tab.run('location.hash = "#events"')  # which does not wait for the next change
-    tab.wait(shows('Live, at most 20 a second') + ' && ' + shows(f'{top}/newest'))
+    tab.wait(shows('Live, up to 20 events per second') + ' && ' + shows(f'{top}/newest'))
 
 
 def test_events_begin_with_the_newest_whatever_the_page_knew(api, top, look):

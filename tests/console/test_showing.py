@@ -201,7 +201,7 @@ def test_the_tree_shows_children_that_came_while_it_was_closed_or_to_a_leaf(api,
     expect(api.put(f'{top}/leaf/child'), 201)
     tab.wait(has('[title=leaf][aria-expanded=false]'))
     tab.run('location.hash = "#cluster"')
-    tab.wait(shows('May fail now'))
+    tab.wait(shows('Can tolerate the failure of'))
     expect(api.put(f'{top}/unseen'), 201)
     tab.run(f'location.hash = "#{top}"')
     tab.wait(has('[role=treeitem][title=unseen]'))

@@ -87,7 +87,7 @@ def test_a_foreign_volume_is_refused(single):
     status, log = single.ended(single.run('--hostname', 'n2', *PEERS, *volume))  # as n1 it would go on, with two others
     assert status == 78
     assert ('the data directory belongs to node 1, which was alone until now, but this host, n2, is node 2 in --peers: '
-            'if nothing in it is needed, start with a blank one') in log
+            'if its data is not needed, start with an empty directory') in log
 
 
 def test_a_volume_that_is_not_writable_is_named(single):

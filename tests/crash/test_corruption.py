@@ -210,7 +210,7 @@ def test_what_stands_before_damage_is_saved(original, tmp_path):
         file.write(bytes(100))
     assert re.search(r'journal/\w+: byte \d+', refusal(copy))
     refused = restore(copy, tmp_path / 'refused')
-    assert refused.returncode == 65 and '--up-to-damage takes what stands before' in refused.stderr
+    assert refused.returncode == 65 and '--up-to-damage restores the data before' in refused.stderr
     saved = restore(copy, tmp_path / 'saved', '--up-to-damage')
     assert [path for path, _, _ in saved] == [path for path, _, _ in content]
     assert newest_write(content) - 20 < newest_write(saved) < newest_write(content)

@@ -111,7 +111,7 @@ def test_a_restore_without_room_says_so_and_is_done_again(node, disk, tmp_path):
     command = [binary(), 'restore', backup, '--data-dir', disk / 'restored']
     fill(disk, 3 * MIB)
     done = subprocess.run(command, env=environment(), capture_output=True, text=True)
-    assert done.returncode == 71 and 'has no room' in done.stderr, done
+    assert done.returncode == 71 and 'is full' in done.stderr, done
     (disk / 'ballast').unlink()
     assert subprocess.run(command, env=environment()).returncode == 0
     node.stop()
@@ -224,7 +224,7 @@ def test_a_live_tree_that_is_gone_ends_the_node_with_a_sentence(make, tmp_path):
     with pytest.raises(OSError):
         api.get('/a')
     assert node.finish() == 71
-    assert 'the live directory has no room or cannot be read' in node.log()
+    assert 'the live directory is full or cannot be read' in node.log()
     assert Client(node.start().port).data('/a') == b'kept'
     node.stop()
 

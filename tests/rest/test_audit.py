@@ -182,4 +182,4 @@ def test_a_file_that_cannot_be_opened_stops_the_start(tmp_path):
 def test_without_a_file_the_log_tells_of_users(start):
     closed = Closed(start('--access', 'closed'))
     closed.user('web', {'/web': 'write'})
-    closed.server.wait_line(r'msg="who may do what was changed" operation=user_put target="web" user=root address=127\.0\.0\.1')
+    closed.server.wait_line(r'msg="access rules or quotas changed" operation=user_put target="web" user=root address=127\.0\.0\.1')

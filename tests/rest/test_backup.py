@@ -93,7 +93,7 @@ def test_a_damaged_checkpoint_is_no_backup(start, restore):
         return 'the newest checkpoint is damaged' in server.log()
 
     assert any(damage_is_noticed() for _ in range(5))
-    assert 'look at the disk' in expect(api.request('GET', '/v1/cluster'), 200).json['warnings'][0]
+    assert 'check the disk' in expect(api.request('GET', '/v1/cluster'), 200).json['warnings'][0]
 
 
 def test_a_backup_is_whole_or_refused(api, top):
@@ -247,7 +247,7 @@ def test_a_restore_needs_a_blank_directory_and_a_whole_backup(tmp_path, start, a
     assert done.returncode == 1 and b'in use' in done.stderr
     server.stop()
     done = curlewd('restore', '-', '--data-dir', target, data=data)
-    assert done.returncode == 1 and b'blank' in done.stderr
+    assert done.returncode == 1 and b'use an empty directory' in done.stderr
     start(directory=target)
 
 
@@ -276,7 +276,7 @@ def test_a_restore_that_was_broken_off_is_noticed_and_done_again(tmp_path, start
     (target / 'survivor0' / 'journal').mkdir(parents=True)  # as if one of a directory had died before
     (target / 'survivor0' / 'journal' / '0000000000000001').touch()
     refused = curlewd('--data-dir', target, '--listen', '127.0.0.1:0')
-    assert refused.returncode == 78 and b'was broken off: run it again' in refused.stderr
+    assert refused.returncode == 78 and b'was interrupted: run it again' in refused.stderr
     assert curlewd('restore', '-', '--data-dir', target, data=data).returncode == 0
     assert not (target / 'survivor0').exists()
     copy = Client(start(directory=target).port)
@@ -350,7 +350,7 @@ def test_a_directory_that_stood_alone_is_saved_without_its_identity(tmp_path, st
     before = durable(server.directory)
     if damage != 'none':
         unknown = curlewd('restore', server.directory, '--data-dir', target)
-        assert unknown.returncode == 65 and b'say --lost none' in unknown.stderr
+        assert unknown.returncode == 65 and b'use --lost none' in unknown.stderr
     lost = [] if damage == 'none' else ['--lost', 'none']
     done = curlewd('restore', server.directory, '--data-dir', target, *lost)
     assert done.returncode == 0, done.stderr
@@ -380,7 +380,7 @@ def test_what_is_not_understood_of_lost_directories_is_refused(tmp_path):
         refused = curlewd('restore', tmp_path, '--data-dir', target, '--lost', lost)
         assert refused.returncode == 64 and b'as in --lost 2,3' in refused.stderr
     refused = curlewd('restore', tmp_path, tmp_path / 'nothing', '--data-dir', target)
-    assert refused.returncode == 1 and b'/nothing is no directory' in refused.stderr
+    assert refused.returncode == 1 and b'/nothing is not a directory' in refused.stderr
     assert not target.exists()
 
 
@@ -394,6 +394,6 @@ def test_a_refused_restore_leaves_its_directory_as_it_was(tmp_path, start, exist
     server.stop()
     for name in ('identity', 'identity.copy'):
         (server.directory / name).unlink()
-    assert b'say --lost none' in curlewd('restore', server.directory, '--data-dir', target).stderr
+    assert b'use --lost none' in curlewd('restore', server.directory, '--data-dir', target).stderr
     assert target.exists() == exists and not list(target.glob('*'))
     start(directory=target)

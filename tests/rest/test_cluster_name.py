@@ -106,7 +106,7 @@ def test_a_member_that_is_gone_has_no_round_trip_time(spawn):
 
     def silent():
         member = status(first)['members'][1]
-        return 'has heard nothing' in (member['reason'] or '') and member
+        return 'has not heard from' in (member['reason'] or '') and member
 
     member = wait_until(silent, what='the silence of node 2')
     assert member['rtt_ms'] is None and member['version'] is not None

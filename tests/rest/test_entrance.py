@@ -71,7 +71,7 @@ def test_an_open_node_beside_a_closed_one_is_warned_of(tmp_path):
             return reply['warnings'] and [member['access'] for member in reply['members']]
 
         assert wait_until(told, what='the warning') == ['open', 'closed']
-        assert nodes[0].wait_line('this node is open beside closed ones.*closed_node=2')
+        assert nodes[0].wait_line('this node is open while another node is closed.*closed_node=2')
         client.close()
     finally:
         for node in nodes:
@@ -80,7 +80,7 @@ def test_an_open_node_beside_a_closed_one_is_warned_of(tmp_path):
 
 @pytest.mark.parametrize('options, warned', [((), True), (('--access', 'open'), False), (('--access', 'closed'), False)])
 def test_names_for_clients_of_an_open_node_tell_of_a_proxy(start, options, warned):
-    assert ('if it is behind a proxy, everybody may write' in start('--allowed-host', 'curlew.example', *options).log()) == warned
+    assert ('if it is behind a proxy, every client of the proxy can write' in start('--allowed-host', 'curlew.example', *options).log()) == warned
 
 
 def test_a_proxy_that_says_nothing_is_warned_of(start):

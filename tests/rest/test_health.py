@@ -108,12 +108,12 @@ def test_the_reason_is_told(answers, reply, line):
                                    b'HTTP/1.1 404 \r\n\r\n', b'HTTP/1.1 2000 \r\n\r\n'])
 def test_what_is_no_node_is_not_ready(answers, reply):
     status, line = health(answers(reply))
-    assert status == 1 and ('is no node of Curlew' in line or 'is closed' in line)
+    assert status == 1 and ('is not a Curlew node' in line or 'is closed' in line)
 
 
 def test_a_connection_that_is_closed(answers):
     status, line = health(answers(b''))
-    assert (status, line) == (1, 'not ready: the connection is closed without an answer')
+    assert (status, line) == (1, 'not ready: the connection was closed without an answer')
 
 
 def test_wrong_options_are_named():

@@ -133,7 +133,7 @@ def test_nobody_joins_unasked(cluster):
 def test_who_forgot_its_number_is_told_of_it(cluster):
     lost = cluster.start('lost', '--peer-address', f'{cluster.address}:2284')
     lost.port = int(lost.wait_line(rf'msg="{PEERS_OPEN}" address=\S+:(\d+)').group(1))
-    sentence = 'is not in --peers (if it is, say which with --id): waiting to be let into the cluster by node 1'
+    sentence = 'is not in --peers (if it is, set its number with --id): waiting to be admitted to the cluster by node 1'
     wait_until(lambda: sentence in Client(lost.port).request('GET', '/readyz?verbose').json['detail'],
                what='that it is told of --id')
 

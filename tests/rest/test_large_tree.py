@@ -39,7 +39,7 @@ def test_a_start_with_too_small_a_map_says_so(start, source):
     cramped = Daemon(daemon.directory, '--map-size', '32MiB')
     cramped.spawn()
     assert cramped.finish() > 0
-    assert 'needs more room, by --map-size' in cramped.log()
+    assert 'needs more space' in cramped.log()
 
 
 def test_a_database_that_cannot_be_written_is_no_fault_of_the_checkpoint(start):

@@ -72,7 +72,7 @@ def test_a_list_and_a_value_change_at_one_zxid(closed, web, path):
     assert acl_of(web, path) == (['sasl:web:cdrwa'], 1)
     other = closed.who_may({'/': 'write'})
     expect(other.get(path), 403, 'no-auth')
-    assert '("a")' in expect(other.multi(set_acl(path, ALL)), 403, 'no-auth').json['detail']
+    assert '(needs "a")' in expect(other.multi(set_acl(path, ALL)), 403, 'no-auth').json['detail']
 
 
 def test_a_later_operation_obeys_the_list_and_rolls_it_back(web, path):

@@ -248,7 +248,7 @@ def test_a_lost_quorum(trio):
     assert (status['voters'], status['tolerates']) == (3, 0)
     assert [member['ready'] for member in status['members']] == [False, False, False]
     assert why(node) == status['members'][1]['reason']
-    assert 'node 2 has heard nothing of it for' in status['members'][0]['reason']
+    assert 'node 2 has not heard from this member for' in status['members'][0]['reason']
     assert (ask(node, '/v1/znodes/a').slug, ask(node, '/livez').status) == ('no-leader', 200)
     refused = ask(node, '/v1/znodes/a', 'PUT', b'y')
     assert (refused.slug, refused.json['outcome']) == ('no-leader', 'not_applied')
@@ -264,7 +264,7 @@ def test_a_lost_quorum(trio):
     node.port = int(node.wait_line(r'msg="listening" address=\S+:(\d+)').group(1))
     assert 'X-Staleness-Ms' not in ask(node, '/v1/znodes/a?consistency=local').headers
     reasons = [member['reason'] for member in ask(node, '/v1/cluster').json['members']]
-    assert reasons[0] == reasons[2] == 'node 2 has not heard of it since its own start'
+    assert reasons[0] == reasons[2] == 'node 2 has not heard from this member since it started'
 
 
 def test_waits_of_a_follower(trio):

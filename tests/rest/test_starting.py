@@ -122,7 +122,7 @@ def test_a_replay_is_told(spawn, start):
     obstacle = daemon.directory / 'checkpoint' / '0000000000000001'
     os.mkfifo(obstacle)  # to open it takes for ever
     node = spawn(daemon.directory)
-    assert 'reads its journal' in expect(why(node), 503, 'starting').json['detail']
+    assert 'is reading its journal' in expect(why(node), 503, 'starting').json['detail']
     assert Client(node.port).request('GET', '/livez').status == 200
     node.terminate()
     obstacle.unlink()

@@ -146,7 +146,7 @@ def test_who_started_before_he_was_configured_is_told_to_begin_blank(start, opti
     daemon.terminate()
     result = run('--data-dir', daemon.directory, '--listen', '127.0.0.1:0', *options)
     assert result.returncode != 0
-    assert 'node 1, which was alone until now' in result.stderr and 'with a blank one' in result.stderr
+    assert 'node 1, which was alone until now' in result.stderr and 'with an empty directory' in result.stderr
 
 
 def test_a_directory_remembers_its_node(start):

@@ -271,7 +271,7 @@ def test_the_authority_of_the_nodes_is_none_for_clients(tmp_path, files, people)
                   files / 'node.pem', '--peer-key', files / 'node.key', '--peer-authority', files / 'authority.pem')
     node.spawn()
     assert node.finish() == 78
-    assert 'could pass for a node: make one for clients alone' in node.log()
+    assert 'could pass for a node: create a separate authority for clients' in node.log()
 
 
 # ---- Those who wait ------------------------------------------------------------------------------

@@ -198,7 +198,7 @@ def test_a_subtree_is_deleted_only_by_who_may_write_all_of_it(closed):
         expect(closed.root.put(path), 201)
     asker = closed.user('sweeper', {'/t': 'write', '/t/tree/kept': 'read'})
     refused = expect(asker.delete('/t/tree', recursive=True), 403, 'no-auth').json
-    assert refused['detail'] == 'sweeper may not write all below /t/tree ("read" is granted on /t/tree/kept)'
+    assert refused['detail'] == 'sweeper may not write everything below /t/tree ("read" is granted on /t/tree/kept)'
     closed.user('sweeper', {'/t': 'write'})
     expect(asker.delete('/t/tree', recursive=True), 204)
 

@@ -65,7 +65,7 @@ LINES = [
     ('ASSERT(keeper->proposed > 0)', 0, 'gcov counts the branch that ends the process'),
     ('if (count == TOUCH_IDS_MAX && has_leader(status))', 1, 'takes 4,096 sessions; test_session_keeper'),
     ('if (ids[i] == 0)', 1, 'no peer says so; test_touch_frame'),
-    ('"the checkpoint of a peer is not taken"', 3, 'only a faulty peer gives one; test_transfer'),
+    ('"a checkpoint received from a peer was rejected"', 3, 'only a faulty peer gives one; test_transfer'),
     ('return install_again(transfer, executed)', 0, 'seldom; test_transfer'),
     ('checkpoint_part_write(incoming->part', 2, 'a disk that fills up between two looks; test_transfer'),
     ('return give_back_room(transfer);', 3, 'likewise'),

@@ -5,4 +5,4 @@ noinst_PROGRAMS += tests/upgrades/next_release
 tests_upgrades_next_release_SOURCES = tests/upgrades/next_release.c server/main.c
 tests_upgrades_next_release_LDADD = $(curlewd_LDADD)
 # Not the whole directory: `make dist` would also take what was built in it.
-EXTRA_DIST += tests/upgrades/18 $(wildcard $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)
+EXTRA_DIST += tests/upgrades/18 tests/upgrades/reworded.txt $(wildcard $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)

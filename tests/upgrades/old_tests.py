@@ -10,7 +10,7 @@ Two kinds of tests are left out: those that are long today, and those that start
 old files with each other.
 
 As a program it unpacks the old tests and prints the selected ones as arguments of pytest. corrections.patch corrects faults of
-the old tests themselves. accepted.py lists accepted differences between the programs."""
+the old tests themselves. reworded.txt updates the messages that they quote. accepted.py lists accepted differences between the programs."""
 import ast
 import pathlib
 import re
@@ -99,6 +99,16 @@ def select(old, today):
                   if name.startswith('test_') and long.isdisjoint({(file, name), (file, before[file, name].text)}))
 
 
+def reword(tree):
+    """Replaces the quoted messages that reworded.txt lists."""
+    lines = (HERE / 'reworded.txt').read_text(encoding='utf-8').splitlines()
+    for path in [*tree.glob('docs/*.md'), *(path for suite in SUITES for path in tree.glob(f'tests/{suite}/*.py'))]:
+        text = path.read_text(encoding='utf-8')
+        for old, new in (line.split(' => ') for line in lines if not line.startswith('#')):
+            text = text.replace(old, new)
+        path.write_text(text, encoding='utf-8')
+
+
 def main():
     sys.path.insert(0, str(HERE.parent / 'lib'))
     import released
@@ -106,6 +116,7 @@ def main():
     shutil.rmtree(tree, ignore_errors=True)
     released.unpack(released.FIRST, tree)
     subprocess.run(['patch', '-s', '-p1', '-d', tree, '-i', HERE / 'corrections.patch'], check=True)
+    reword(tree)
     print(*(tree / 'tests' / test for test in select(tree / 'tests', HERE.parent)), sep='\n')
 
 

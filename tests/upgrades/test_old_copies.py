@@ -47,6 +47,6 @@ def test_a_node_of_the_first_release_is_read_but_nothing_is_replaced_there(tmp_p
         ended = new.run('undo', '/from')
         assert ended.returncode == 69 and 'upgrade the nodes first' in ended.stderr and read(api, '/from') == TREE
         new('api', 'PUT', '/v1/history/from')
-        assert new.run('log', '/from').stderr == 'curlew: older changes are not known any more\n'
+        assert new.run('log', '/from').stderr == 'curlew: the history does not go back further\n'
     finally:
         node.stop()

@@ -177,7 +177,7 @@ def test_an_old_node_that_receives_the_switch_ends_and_loses_nothing(start):
     cluster.leader(cluster.others(late))
     cluster[1].switch_format(without=[3])
     for node in cluster:
-        node.expected_faults = REFUSALS + '|the live state could not be changed'
+        node.expected_faults = REFUSALS + '|the live state could not be changed|the database could not be updated'
     late.resume()
     cluster.wait(lambda: not late.alive() or 'does not know format 19' in late.log.read_text(), 'the old node is out')
     if not late.alive():

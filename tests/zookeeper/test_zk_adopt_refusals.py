@@ -181,7 +181,8 @@ def three_logs(server):
 
 @pytest.mark.parametrize('release', ['3.4', '3.6'])
 @pytest.mark.parametrize('lost, sentence', [
-    (0, 'missing|no snapshot'), (1, 'log.1 ends at 0x2 and .*/log.5 begins at 0x5: 2 transactions are missing; name the directory of another server')])
+    (0, 'missing|no complete snapshot'),
+    (1, 'log.1 ends at 0x2 and .*/log.5 begins at 0x5: 2 transactions are missing; name the directory of another server')])
 def test_a_gap(tmp_path, target, release, lost, sentence):
     server = Server(tmp_path / 'zookeeper', release=release)
     three_logs(server)[lost].unlink()
@@ -384,7 +385,7 @@ def test_files_that_change(server, target):
     finally:
         done.set()
         writer.join()
-    assert result.status == REFUSED and f'{server.directory} changes: stop ZooKeeper first' in result.text
+    assert result.status == REFUSED and f'{server.directory} changes while it is read: stop ZooKeeper first' in result.text
     assert contents(target) == {}
 
 
@@ -405,7 +406,7 @@ def directories(*servers):
 def test_one_of_three(tmp_path, target):
     server = members(tmp_path, 3)[1]
     assert_refuses(REFUSED, 'the ensemble has 3 servers that vote, and you have named the directory of 1: name 2 or more, '
-                   'or give --stopped-last if it led and was stopped after the others', target, server.directory)
+                   'or give --stopped-last if this server was the leader and was stopped last', target, server.directory)
     assert f'adopted from {server.directory}, server 2, at zxid' in assert_adopts(server, target, server.directory, '--stopped-last').text
 
 
@@ -516,7 +517,7 @@ def test_the_size_that_was_assumed_is_printed(tmp_path):
 def test_the_data_log_dir_is_not_taken_for_a_server_that_was_alone(tmp_path, target):
     server = Server(tmp_path / 'data', tmp_path / 'logs', voters=3)
     server.create('/a')
-    assert_refuses(DAMAGED, 'has no whole snapshot.*name the dataDir', target, tmp_path / 'logs')
+    assert_refuses(DAMAGED, 'has no complete snapshot.*name the dataDir', target, tmp_path / 'logs')
 
 
 def test_a_server_that_only_got_a_snapshot_in_the_new_epoch_is_not_chosen(tmp_path, target):

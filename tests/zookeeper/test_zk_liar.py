@@ -83,7 +83,7 @@ def test_no_name_leads_out_of_a_directory_or_moves_a_cursor(run, lie, top, name)
     url = lie('a', name)
     for words in (('diff', url, top), ('import', '--dry-run', url, top)):
         ended = run(*words)
-        assert ended.returncode == 69 and 'broken reply' in ended.stderr and not ended.stdout, ended
+        assert ended.returncode == 69 and 'malformed reply' in ended.stderr and not ended.stdout, ended
 
 
 def test_nobody_gets_what_is_deleted_before_its_list_is_told(run, lie, zk, top):

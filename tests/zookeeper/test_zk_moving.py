@@ -91,7 +91,7 @@ def test_who_is_blank_deletes_nothing(run, source, zk, top):
     zk.create(f'{top}/blank')
     for words in (('import', '--delete', f'@{top}blank', f'{top}/y'), ('export', '--delete', f'{top}/blank', f'@{top}x')):
         ended = run(*words)
-        assert ended.returncode == 1 and 'is empty: nothing was deleted' in ended.stderr
+        assert ended.returncode == 1 and 'is empty, so nothing was deleted' in ended.stderr
     assert source.exists(f'{top}x/a') and zk.exists(f'{top}/y/a')
 
 
@@ -153,9 +153,9 @@ def test_access_lists_go_along(run, as_root, source, zk, top, daemon):
     zk.add_auth('digest', f'root:{root_token(daemon)}')
     for credentials, hidden in (('', 'x'), ('ann:secret', 'x/eve')):
         ended = run('import', f'@{top}x', f'{top}/y', CURLEW_ZOOKEEPER_AUTH=credentials)
-        assert ended.returncode == 77 and f'{top}{hidden} may not be read' in ended.stderr and 'CURLEW_ZOOKEEPER_AUTH' in ended.stderr
+        assert ended.returncode == 77 and f'no permission to read {top}{hidden}' in ended.stderr and 'CURLEW_ZOOKEEPER_AUTH' in ended.stderr
     ended = run('import', f'@{top}x', f'{top}/y', CURLEW_ZOOKEEPER_AUTH=BOTH)
-    assert ended.returncode == 77 and 'would shut you out' in ended.stderr and not zk.exists(f'{top}/y')
+    assert ended.returncode == 77 and 'would lock you out' in ended.stderr and not zk.exists(f'{top}/y')
     assert succeed(as_root('import', f'@{top}x', f'{top}/y')) == '6 znodes are the same on both sides\n'
     assert lists(zk, f'{top}/y') == lists(source, top + 'x')
     assert succeed(as_root('diff', f'@{top}x', f'{top}/y')) == succeed(as_root('import', '--dry-run', f'@{top}x', f'{top}/y')) == ''
@@ -214,7 +214,7 @@ def test_lists_that_cannot_be_copied_change_nothing(run, as_root, source, zk, to
     assert ended.returncode == 77 and 'CURLEW_ZOOKEEPER_AUTH' in ended.stderr and not source.exists(top + 'x/new')
     zk.create(f'{top}/z', b'', acl=[READERS, EVE])
     ended = run('export', f'{top}/z', f'@{top}x/new')
-    assert ended.returncode == 77 and 'no digest is told' in ended.stderr and not source.exists(top + 'x/new')
+    assert ended.returncode == 77 and 'has hidden digests' in ended.stderr and not source.exists(top + 'x/new')
     succeed(run('export', '--drop-acl', f'{top}/z', f'@{top}x/new'))
     if isinstance(old, ensemble.ZooKeeper):  # nobody has told it of certificates
         zk.create(f'{top}/w', b'', acl=[make_acl('x509', 'CN=web', read=True), READERS])
@@ -225,7 +225,7 @@ def test_lists_that_cannot_be_copied_change_nothing(run, as_root, source, zk, to
 @pytest.mark.parametrize('words, status, sentence', [
     (['import', 'zookeeper://127.0.0.1:1/', '/x'], 69, 'Connection refused'),
     (['import', 'zookeeper:///a', '/x'], 64, 'names no server'),
-    (['import', 'zookeeper://a:b/', '/x'], 64, 'is no HOST:PORT'),
+    (['import', 'zookeeper://a:b/', '/x'], 64, 'is not a valid HOST:PORT'),
     (['export', '-a', '/', '@/x'], 64, 'ephemeral'),
     (['export', '/nowhere', '@/x'], 1, 'does not exist'),
     (['import', '@/nowhere', '/x'], 1, 'has no znodes')])

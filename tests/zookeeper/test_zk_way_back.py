@@ -73,11 +73,11 @@ def test_names_stay_by_the_active_format(run, daemon, theirs, zk, top, number):
         theirs.create(f'{top}/{path}', makepath=True)
     kept = {'gone', f'gone/{too_long}', f'gone/{too_long}/child', *([long, f'{long}/child'] if number == 18 else [])}
     planned = run('export', '--delete', '--dry-run', top, f'@{top}')
-    assert planned.stdout.count('- zookeeper://') == 7 - len(kept) and planned.stderr.count('Curlew cannot take its name') == 20 - number
+    assert planned.stdout.count('- zookeeper://') == 7 - len(kept) and planned.stderr.count('Curlew cannot store its name') == 20 - number
     run('diff', top, f'@{top}', status=1)
     ended = run('export', '--delete', top, f'@{top}')
     assert below(theirs, top) == kept | {'new'} and ended.stdout == '2 znodes are the same on both sides\n'
-    assert ended.stderr.startswith(planned.stderr) and ended.stderr.count('cannot take') == 20 - number
+    assert ended.stderr.startswith(planned.stderr) and ended.stderr.count('cannot store') == 20 - number
     assert f'deleted {top}/gone/plain\n' in ended.stderr
     assert ended.stderr.endswith(f'znodes deleted: {7 - len(kept)}; kept although the source lacks them: {len(kept)}\n')
 
@@ -93,7 +93,7 @@ def test_large_values_stay(run, theirs, zk, top):
     ended = run('export', '--delete', top, f'@{top}')
     assert below(theirs, top) == {'large', 'large/child', 'both', 'again', 'again/child', 'again/new'}
     assert theirs.get(f'{top}/both')[0] == b'new' and theirs.exists(f'{top}/again').dataLength == sizes['again']
-    assert all(f'kept {top}/{name}: Curlew cannot take its value' in ended.stderr for name in ('large', 'again'))
+    assert all(f'kept {top}/{name}: Curlew cannot store its value' in ended.stderr for name in ('large', 'again'))
     assert ended.stdout == '3 znodes are the same on both sides\n'
 
 
@@ -109,7 +109,7 @@ def test_lists_stay(run, theirs, zk, top):
     assert below(theirs, top) == {*lists, 'missing/child'}
     assert {name: theirs.get_acls(f'{top}/{name}')[0] for name in lists} == lists
     assert [theirs.get(f'{top}/{name}')[0] for name in lists] == [b'new', b'new', b'new', b'old']
-    assert f'kept the list of {top}/odd: ' in ended.stderr and f'kept {top}/missing: Curlew cannot take its access list' in ended.stderr
+    assert f'kept the access list of {top}/odd: ' in ended.stderr and f'kept {top}/missing: Curlew cannot store its access list' in ended.stderr
     run('export', '--delete', '--drop-acl', top, f'@{top}')  # an import with that option takes the znode
     assert not theirs.exists(f'{top}/missing')
 

@@ -97,10 +97,10 @@ static void query_suggests_the_near_miss(void **state)
 static void query_lists_what_there_is_when_nothing_is_near(void **state)
 {
     (void)state;
-    assert_refused("zzzzzzzzzzzz", QUERIES_POST, "there are: ");
+    assert_refused("zzzzzzzzzzzz", QUERIES_POST, "the valid ones are: ");
     assert_refused("x", QUERIES_NONE, "this request takes none");
     assert_refused("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", QUERIES_PUT,
-                   "there are: parents, version");
+                   "the valid ones are: parents, version");
 }
 
 static void query_of_a_create_names_post_elsewhere(void **state)

@@ -77,7 +77,7 @@ static void refusals_say_whose_fault_it_is(void **state)
     assert_refused("{}", "5", ERROR_BAD_JSON, "object");
     assert_refused("{}", "null", ERROR_BAD_JSON, "object");
     assert_refused("{}", "{\"a\":1,\"a\":2}", ERROR_BAD_JSON, "same name");
-    assert_refused("blue", "{}", ERROR_WRONG_VALUE, "no JSON");
+    assert_refused("blue", "{}", ERROR_WRONG_VALUE, "cannot be parsed as JSON");
     assert_refused("\xff", "{}", ERROR_WRONG_VALUE, "UTF-8");
     assert_refused("{\"a\":123456789012345678901234567890}", "{}", ERROR_WRONG_VALUE, "64 bits");
     assert_refused("{}", "{\"a\":18446744073709551616}", ERROR_BAD_JSON, "64 bits");

@@ -100,7 +100,7 @@ static void multi_refuses_and_says_why(void **state)
         {"{\"ops\":[{\"op\":\"set\",\"path\":\"/a\",\"data\":\"\",\"ephemeral\":true}]}",
          "unknown member \"ephemeral\""},
         {"{\"ops\":[{\"op\":\"create\",\"path\":\"/a\",\"sequential\":1}]}", "true or false"},
-        {"{\"ops\":[{\"op\":\"create\",\"path\":\"/a\",\"ttl_ms\":0}]}", "not from 1 to"},
+        {"{\"ops\":[{\"op\":\"create\",\"path\":\"/a\",\"ttl_ms\":0}]}", "outside the range 1 to"},
         {"{\"ops\":[{\"op\":\"create\",\"path\":\"/a\",\"ttl_ms\":1,\"ephemeral\":true}]}",
          "more than one of"},
         {"{\"ops\":[{\"op\":\"set\",\"path\":\"/a\"}]}", "ops[0] has no \"data\""},

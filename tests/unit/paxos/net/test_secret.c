@@ -66,7 +66,7 @@ static void a_useless_file_is_refused_with_the_reason(void **state)
 
     (void)state;
     assert_useless("/nonexistent/secret", "No such file");
-    assert_useless(directory, "no ordinary file");
+    assert_useless(directory, "not a regular file");
     assert_useless(write_text(0, ""), "is empty");
     assert_useless(write_text(0, " \n\r\n\n"), "is empty");
     assert_useless(write_text(0, "hush, fifteen..\n"), "shorter than 16");

@@ -280,7 +280,7 @@ static void who_was_sought_by_a_cluster_joins_the_one_that_is_restored_from_it(v
     list_both(founder);
     begin(founder);
     start_member(founder, OTHER);
-    WAIT_FOR(founder->party, says(founder, "is blank: waiting to be let into the cluster"));
+    WAIT_FOR(founder->party, says(founder, "has an empty data directory: waiting to be admitted"));
     restore_member(founder, OTHER);
     let_in(founder, OTHER);
 }
@@ -294,7 +294,7 @@ static void who_is_still_sought_by_a_cluster_joins_no_other(void **state)
     start_member(founder, SURVIVOR);
     WAIT_FOR(founder->party, says(founder, "node 3, at 127."));
     start_member(founder, OTHER);
-    WAIT_FOR(founder->party, says(founder, "is blank: waiting to be let into the cluster"));
+    WAIT_FOR(founder->party, says(founder, "has an empty data directory: waiting to be admitted"));
     restore_member(founder, OTHER);
     offer_to_let_in(founder, OTHER);
     party_run_for(founder->party, 300);

@@ -232,10 +232,10 @@ static void verdicts(void **state)
     assert_int_equal(judge(&one, &blank_two, &list, &failure), GENESIS_GIVE);
     assert_int_equal(judge(&blank_two, &one, &list, &failure), GENESIS_ACCEPT);
     assert_int_equal(judge(&one, &other_two, &list, &failure), GENESIS_REFUSE);
-    assert_non_null(strstr(failure.text, "node 2 is blank"));
+    assert_non_null(strstr(failure.text, "node 2 is empty"));
     one.members[1].boot = 1; // it was met as a member, so it was not blank any more
     assert_int_equal(judge(&one, &blank_two, &list, &failure), GENESIS_REFUSE);
-    assert_non_null(strstr(failure.text, "node 2 is blank"));
+    assert_non_null(strstr(failure.text, "node 2 is empty"));
     assert_int_equal(judge(&one, &stranger, &list, &failure), GENESIS_REFUSE);
     assert_non_null(strstr(failure.text, "another cluster"));
 }
@@ -263,7 +263,7 @@ static void edited_list_does_not_change_the_members(void **state)
     assert_int_equal(genesis_check_list(&one, &longer, &failure), ERROR_FOREIGN);
     assert_non_null(strstr(failure.text, "1,2,3,4,5"));
     assert_int_equal(genesis_check_list(&one, &none, &failure), ERROR_FOREIGN);
-    assert_non_null(strstr(failure.text, "--peers names nobody"));
+    assert_non_null(strstr(failure.text, "--peers names no nodes"));
 }
 
 static void who_founded_alone_may_name_anybody(void **state)

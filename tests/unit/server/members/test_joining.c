@@ -92,7 +92,7 @@ static void a_place_must_be_free(void **state)
     struct hello hello = blank("a");
 
     (void)state;
-    expect(&members, &hello, true, NOW_MS, "node 1 is at a:2190, and answers");
+    expect(&members, &hello, true, NOW_MS, "node 1 is running at a:2190");
     hello = blank("h");
     expect(&members, &hello, true, NOW_MS, NULL);
     for (uint16_t node = 10; !members_full(&members, "e:2190"); node++)
@@ -135,7 +135,7 @@ static void nobody_takes_the_place_of_who_is_there(void **state)
     struct hello hello = blank("h");
 
     (void)state;
-    expect_of(&view, &hello, "node 8 is at h:2190, and answers");
+    expect_of(&view, &hello, "node 8 is running at h:2190");
     memcpy(hello.incarnation, members.row[1].incarnation, sizeof hello.incarnation);
     expect_of(&view, &hello, NULL); // it is there itself
     hello.address.port++;
@@ -153,7 +153,7 @@ static void who_was_let_in_has_a_minute_to_come(void **state)
     struct hello hello = blank("h");
 
     (void)state;
-    expect_of(&view, &hello, "node 8, which is new as well, is awaited at h:2190");
+    expect_of(&view, &hello, "node 8, which is also new, is expected at h:2190");
     view.silent_ms[1]++;
     expect_of(&view, &hello, NULL);
     view.silent_ms[1] = 1;

@@ -171,9 +171,8 @@ static void who_is_a_little_behind_for_long_is_not_ready(void **state)
     fixture.facts.age_us = 5000000;
     assert_string_equal(reason(&fixture), "");
     fixture.facts.age_us = 12300000;
-    assert_string_equal(
-        reason(&fixture),
-        "the node is behind: what it holds is 12 s old, 2041 slots behind the leader");
+    assert_string_equal(reason(&fixture),
+                        "the node is behind: its data is 12 s old, 2041 slots behind the leader");
 }
 
 static void who_has_not_caught_up_since_its_start_is_not_ready(void **state)
@@ -188,7 +187,7 @@ static void who_has_not_caught_up_since_its_start_is_not_ready(void **state)
     fixture.loop.peers[0].report.applied = 5000;
     assert_string_equal(
         reason(&fixture),
-        "the node has just begun to follow and waits for the leader's next heartbeat");
+        "the node has just started to follow and is waiting for the leader's next heartbeat");
 }
 
 static void a_leader_is_behind_nobody(void **state)
@@ -214,7 +213,8 @@ static void a_leader_that_hears_no_majority_is_not_ready(void **state)
     fixture.loop.paxos.serving = true;
     fixture.loop.peers[0].heard_ns = NOW_NS - 900000000;
     assert_string_equal(reason(&fixture), "");
-    assert_string_equal(fixture.status.members[0].reason, "node 2 has heard nothing of it for 1 s");
+    assert_string_equal(fixture.status.members[0].reason,
+                        "node 2 has not heard from this member for 1 s");
     fixture.loop.peers[1].heard_ns = NOW_NS - 900000000;
     assert_non_null(strstr(reason(&fixture), "no quorum: this node reaches 1 of 3 voters"));
 }
@@ -249,14 +249,14 @@ static void each_member_says_why_it_is_not_ready(void **state)
     assert_int_equal(fixture.status.tolerates, 0);
     third->heard_ns = NOW_NS - 12500000000;
     reason(&fixture);
-    assert_string_equal(told, "node 2 has heard nothing of it for 12 s");
+    assert_string_equal(told, "node 2 has not heard from this member for 12 s");
     strcpy(third->connection.refused, "node 3 belongs to another cluster");
     reason(&fixture);
     assert_string_equal(told, "node 3 belongs to another cluster");
     third->connection.refused[0] = '\0';
     third->heard_ns = 0;
     reason(&fixture);
-    assert_string_equal(told, "node 2 has not heard of it since its own start");
+    assert_string_equal(told, "node 2 has not heard from this member since it started");
 }
 
 // Node 8 is one that does not vote.
@@ -363,8 +363,7 @@ static void who_takes_a_place_is_ready_when_it_votes(void **state)
     fixture.identity.node = 8;
     fixture.facts.members.row[fixture.facts.members.count++] =
         (struct member){.node = 8, .replaces = 2};
-    assert_string_equal(reason(&fixture),
-                        "the node takes the place of node 2, and does not vote yet");
+    assert_string_equal(reason(&fixture), "the node replaces node 2, and does not vote yet");
     assert_string_equal(fixture.status.members[3].reason, ""); // it does what others do
     fixture.facts.members.row[3].wish = MEMBER_NEVER_VOTES;
     assert_string_equal(reason(&fixture), "");

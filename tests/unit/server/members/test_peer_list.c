@@ -65,17 +65,17 @@ static void nonsense_is_refused_with_a_sentence(void **state)
     assert_refused("a,2=b", "every node an id");
     assert_refused("a,a", "same address");
     assert_refused("a,", "ends with a comma");
-    assert_refused("a,,b", "no address");
+    assert_refused("a,,b", "not an address");
     assert_refused("0=a", "no id from 1");
     assert_refused("70000=a", "no id from 1");
     assert_refused("x=a", "no id from 1");
-    assert_refused("a:0", "no address");
-    assert_refused("a:70000", "no address");
-    assert_refused("a:12x", "no address");
-    assert_refused("::1", "no address");
-    assert_refused("[::1", "no address");
-    assert_refused("http://a", "no address");
-    assert_refused("1=,2=b", "no address");
+    assert_refused("a:0", "not an address");
+    assert_refused("a:70000", "not an address");
+    assert_refused("a:12x", "not an address");
+    assert_refused("::1", "not an address");
+    assert_refused("[::1", "not an address");
+    assert_refused("http://a", "not an address");
+    assert_refused("1=,2=b", "not an address");
     assert_refused("a,b,c,d,e,f,g,h", "at most 7");
 }
 

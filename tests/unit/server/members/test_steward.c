@@ -64,7 +64,7 @@ static const struct {
     // Spares make the number odd, two in one step, and only who is level.
     {"1v+ 2v+ 3v+ 4s+", "rests", ""},
     {"1v+ 2v+ 3v+ 4s+ 8s+", "votes 1 2 3 4 8", ""},
-    {"1v+ 2v+ 3v+ 4s+ 8s-", "waits for 8", "to vote as soon as it is level"},
+    {"1v+ 2v+ 3v+ 4s+ 8s-", "waits for 8", "will vote as soon as it is caught up"},
     {"1v+ 2v+ 3v+ 4s- 8s+ 9s+", "votes 1 2 3 8 9", ""},
     {"1v+ 2s+", "rests", ""},
     {"1v+ 2s+ 3s+", "votes 1 2 3", ""},
@@ -83,8 +83,7 @@ static const struct {
     {"1v+ 2v+ 3v+g", "votes 1 2", ""},
     {"1v+ 2v+ 3v+g 4s+", "votes 1 2 4", ""},
     {"1v+ 2v+ 3v+g 4s-", "votes 1 2", ""},
-    {"1v+ 2v+ 3v+g 4s- 5s~", "waits for 5",
-     "node 5 takes the place of node 3 as soon as it is level"},
+    {"1v+ 2v+ 3v+g 4s- 5s~", "waits for 5", "node 5 replaces node 3 as soon as it is caught up"},
     {"1v+ 2v+ 3v+g 4s+ 5s~", "votes 1 2 4", ""},
     {"1v+ 2v+ 3v+g 4s~o", "votes 1 2", ""},
     {"1v+ 2v+ 3v+g 4v+ 5s~", "votes 1 2 4", ""},
@@ -94,7 +93,7 @@ static const struct {
     // It does not go while the others are too few; but who is not level can.
     {"1v+g", "waits for 1", "only voter"},
     {"1v+ 2v- 3v+g", "waits for 2",
-     "of the 2 voters that there would be only 1 are, and 2 are needed"},
+     "of the 2 voters after the change only 1 would be caught up, and 2 are needed"},
     {"1v+ 2v-g 3v+g", "votes 1 3", ""},
     {"1v+ 2v- 3v+g 4s+", "votes 1 2 4", ""},
     {"1v+ 2v- 3v+g 4s+o 5s+!", "votes 1 2 5", ""},
@@ -105,19 +104,19 @@ static const struct {
     {"1v+ 2v+ 3v- 4s+", "rests", ""},
     {"1v+ 2v+ 3vx 4s+", "votes 1 2 4", ""},
     {"1v+ 2v+ 3vx 4s+ 8s+", "votes 1 2 4", ""},
-    {"1v+ 2v+ 3vx 4s+o", "waits for 3", "was not level for 600 s"},
+    {"1v+ 2v+ 3vx 4s+o", "waits for 3", "has not been caught up for 600 s"},
     {"1v+ 2v+ 3vx 4s-", "waits for 3", ""},
     {"1v+ 2v+ 3v+ 4vx 5vx 8s+ 9s+", "votes 1 2 3 5 8", ""},
     // A blank disk in the place of one that is lost does not wait for that, and then the lost one leaves.
     {"1v+ 2v+ 3v- 8s+=3", "votes 1 2 8", ""},
     {"1v+ 2v+ 3v- 8s+=3 9s+", "votes 1 2 8", ""},
-    {"1v+ 2v+ 3v- 8s-=3", "waits for 8", "node 8 takes the place of node 3 as soon as it is level"},
+    {"1v+ 2v+ 3v- 8s-=3", "waits for 8", "node 8 replaces node 3 as soon as it is caught up"},
     {"1v+ 2v+ 3s- 8v+=3", "dismisses 3", ""},
     {"1v+ 2v+ 3v+ 4s- 8s+=4", "dismisses 4", ""},
     {"1v+ 2v+ 3v+ 4s- 8s-=4", "waits for 4", ""},
     {"1v+ 2v+ 3v- 8s+o=3", "rests", ""},
     {"1v+ 2v- 3v- 8s-=3", "waits for 8", ""},
-    {"1v+ 2v- 3v- 4v- 5v- 8s+=3", "waits for 2", "only 2 are, and 3 are needed"},
+    {"1v+ 2v- 3v- 4v- 5v- 8s+=3", "waits for 2", "only 2 would be caught up, and 3 are needed"},
     // Who was there before is back, or was only looked at for too short.
     {"1v+ 2v+ 3v+ 8s-=3", "rests", ""},
     {"1v+ 2v+ 3v+ 8s+=3", "rests", ""},
@@ -127,7 +126,7 @@ static const struct {
     {"1v+ 2v+ 3v~ 8s+=3", "rests", ""},
     {"1v+ 2v+ 3s~ 8v+=3", "rests", ""},
     // Too many are not level: nothing helps.
-    {"1v+ 2v- 3v- 4v- 5vx 8s+", "waits for 2", "node 2 is not level"},
+    {"1v+ 2v- 3v- 4v- 5vx 8s+", "waits for 2", "node 2 is not caught up"},
     {"1v- 2v- 3v- 4s+ 5s+", "waits for 1", ""},
 };
 

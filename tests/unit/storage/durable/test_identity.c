@@ -263,7 +263,7 @@ static void blank_directory_is_missing_and_a_second_format_refused(void **state)
                      ERROR_FOREIGN);
     disk_fake_free(context->disk);
     context->disk = disk_fake_new();
-    assert_boot_fails(context, 7, ERROR_MISSING, "blank");
+    assert_boot_fails(context, 7, ERROR_MISSING, "is empty");
 }
 
 static void journal_without_identity_is_not_blank(void **state)

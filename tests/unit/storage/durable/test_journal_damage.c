@@ -134,9 +134,9 @@ static void hole_before_a_later_group_is_corrupt(void **state)
     write_for_damage(fixture);
     zero_sectors(fixture->disk, first_name, 8192 + 3 * JOURNAL_SECTOR, 1);
     assert_refuses(fixture, ERROR_CORRUPT, first_name,
-                   "flush 3 stands here, but flush 2 before it is missing or not whole");
+                   "flush 3 is here, but flush 2 before it is missing or incomplete");
     zero_sectors(fixture->disk, first_name, 8192, 32);
-    assert_refuses(fixture, ERROR_CORRUPT, first_name, "byte 24576: flush 3 stands here");
+    assert_refuses(fixture, ERROR_CORRUPT, first_name, "byte 24576: flush 3 is here");
 }
 
 // A sector is written whole or not at all, so a bad one among the torn ones is damage.
@@ -162,16 +162,16 @@ static void damage_names_the_slots_that_are_hit(void **state)
     write_for_damage(fixture);
     disk_fake_flip(fixture->disk, first_name, 8192 + 20 * JOURNAL_SECTOR + 100, 0);
     assert_refuses(fixture, ERROR_CORRUPT, first_name,
-                   "it holds slots 1 to 2, of which 2 to 2 are hit");
+                   "it holds slots 1 to 2, of which 2 to 2 are damaged");
     disk_fake_flip(fixture->disk, first_name, 8192 + 20 * JOURNAL_SECTOR + 100, 0);
     // The first sector holds HEAD and the beginning of slot 1's value; TAIL knows.
     disk_fake_flip(fixture->disk, first_name, 8192 + 100, 0);
     assert_refuses(fixture, ERROR_CORRUPT, first_name,
-                   "it holds slots 1 to 2, of which 1 to 1 are hit");
+                   "it holds slots 1 to 2, of which 1 to 1 are damaged");
     disk_fake_flip(fixture->disk, first_name, 8192 + 31 * JOURNAL_SECTOR + 100, 0);
-    assert_refuses(fixture, ERROR_CORRUPT, first_name, "lost with both of its heads");
+    assert_refuses(fixture, ERROR_CORRUPT, first_name, "because both of its heads are damaged");
     disk_fake_flip(fixture->disk, first_name, 8192 + 100, 0);
-    assert_refuses(fixture, ERROR_CORRUPT, first_name, "none of whose values is hit");
+    assert_refuses(fixture, ERROR_CORRUPT, first_name, "whose values are all intact");
 }
 
 // Rewrites a sealed sector of a group, as if a program with a fault had written it.
@@ -296,7 +296,7 @@ static void promise_that_goes_back_is_corrupt(void **state)
     assert_int_equal(fixture_flush(fixture), ERROR_OK);
     fixture_close(fixture);
     poke_heads(fixture, 3 * 4096, 8, 1, 80 + 16, 0);
-    assert_refuses(fixture, ERROR_CORRUPT, first_name, "a promise goes back");
+    assert_refuses(fixture, ERROR_CORRUPT, first_name, "a promise has a lower ballot");
 }
 
 // ---- Well sealed sectors at places where no crash can leave them -------------------------------
@@ -340,10 +340,10 @@ static void misplaced_sector_is_corrupt(void **state)
         struct journal_sector sector; // at byte 8192 + 1024, behind the only group
         const char *sentence;
     } cases[] = {
-        {{.flush = 2, .boot_count = 2, .index = 3, .sectors = 8}, "at the wrong place"},
-        {{.flush = 2, .boot_count = 2, .index = 2, .sectors = 2}, "at the wrong place"},
-        {{.flush = 3, .boot_count = 2, .index = 2, .sectors = 8}, "flush 3 stands here"},
-        {{.flush = 1, .boot_count = 2, .index = 2, .sectors = 8}, "flush 1 stands here"},
+        {{.flush = 2, .boot_count = 2, .index = 3, .sectors = 8}, "at the wrong offset"},
+        {{.flush = 2, .boot_count = 2, .index = 2, .sectors = 2}, "at the wrong offset"},
+        {{.flush = 3, .boot_count = 2, .index = 2, .sectors = 8}, "flush 3 is here"},
+        {{.flush = 1, .boot_count = 2, .index = 2, .sectors = 8}, "flush 1 is here"},
         {{.flush = 2, .boot_count = 1, .index = 2, .sectors = 8}, "an earlier start"},
         {{.flush = 2, .boot_count = 9, .index = 2, .sectors = 8}, "does not know of the start"},
         {{.flush = 2, .boot_count = 2, .index = 2, .sectors = 12}, "size is impossible"},
@@ -393,7 +393,7 @@ static void torn_sectors_in_two_segments_are_corrupt(void **state)
     poke_sector(fixture, first_name, 8192 + 1024, &sector);
     sector.sectors = 120;
     poke_sector(fixture, second_name, 4096 + 1024, &sector);
-    assert_refuses(fixture, ERROR_CORRUPT, second_name, "missing or not whole");
+    assert_refuses(fixture, ERROR_CORRUPT, second_name, "missing or incomplete");
 }
 
 // ---- Files that do not belong ------------------------------------------------------------------
@@ -450,7 +450,7 @@ static void segment_under_another_name_is_corrupt(void **state)
     fixture_fill(fixture, 4, 24000);
     fixture_close(fixture);
     copy_segment(fixture->disk, first_name, third_name);
-    assert_refuses(fixture, ERROR_CORRUPT, third_name, "is segment 1 by its header");
+    assert_refuses(fixture, ERROR_CORRUPT, third_name, "says that it is segment 1");
 }
 
 // The groups end at 12288. Whether there were more is known only if the file goes on with zeros.
@@ -515,7 +515,7 @@ static void older_copy_of_the_newest_segment_is_refused(void **state)
     fixture_close(fixture);
     disk_fake_poke(fixture->disk, first_name, 0, old.data, old.length);
     buffer_deinit(&old);
-    assert_refuses(fixture, ERROR_CORRUPT, second_name, "stands here, but flush");
+    assert_refuses(fixture, ERROR_CORRUPT, second_name, "is here, but flush");
 }
 
 static void foreign_files_are_refused(void **state)

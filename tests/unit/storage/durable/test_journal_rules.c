@@ -102,8 +102,8 @@ static void promise_never_goes_back(void **state)
     struct paxos_record lower_node = promise_of(1, 4, 0);
     struct paxos_record same = promise_of(1, 4, 1);
 
-    assert_wrong(journal_rules_record(*state, &lower), "goes back");
-    assert_wrong(journal_rules_record(*state, &lower_node), "goes back");
+    assert_wrong(journal_rules_record(*state, &lower), "has a lower ballot");
+    assert_wrong(journal_rules_record(*state, &lower_node), "has a lower ballot");
     assert_null(journal_rules_record(*state, &same));
 }
 
@@ -132,7 +132,7 @@ static void epoch_begins_only_behind_the_last_entry_of_the_one_before(void **sta
     assert_int_equal(rules->scalars.epoch, 2);
     assert_int_equal(rules->scalars.log_ballot.round, 0); // no ballot of this epoch has the log yet
     assert_int_equal(rules->scalars.promised.round, 5);
-    assert_wrong(journal_rules_record(rules, &lower), "goes back"); // ballots run on
+    assert_wrong(journal_rules_record(rules, &lower), "has a lower ballot"); // ballots run on
     assert_wrong(journal_rules_record(rules, &back), "before the one before it has ended");
 }
 
@@ -141,7 +141,7 @@ static void nothing_stands_behind_the_last_entry_of_an_epoch(void **state)
     struct paxos_record more = append_of(7);
 
     seal(*state);
-    assert_wrong(journal_rules_record(*state, &more), "behind the last one of its epoch");
+    assert_wrong(journal_rules_record(*state, &more), "follows the last one of its epoch");
     more = append_of(6);
     more.entry.epoch = 2;
     struct paxos_record other_leader = sync_of(6, 5, 1);
@@ -229,7 +229,7 @@ static void sync_must_keep_what_is_there(void **state)
     struct paxos_record other = sync_of(6, 4, 0);
     struct paxos_record low_ballot = sync_of(3, 4, 0);
 
-    assert_wrong(journal_rules_record(*state, &beyond), "more than there is");
+    assert_wrong(journal_rules_record(*state, &beyond), "more slots than the log has");
     other_last.hash = hash_of(4);
     assert_wrong(journal_rules_record(*state, &other_last), "another hash");
     other.hash = hash_of(5);

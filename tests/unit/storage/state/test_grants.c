@@ -258,7 +258,7 @@ static void lists_that_say_nothing_clear_are_refused(void **context)
     (void)context;
     assert_int_equal(write_paths(twice, 2, &reason), ERROR_OK);
     assert_int_equal(write_paths(twice, 3, &reason), ERROR_BAD_ARGUMENTS);
-    assert_string_equal(reason, "a path stands there twice");
+    assert_string_equal(reason, "a path is listed twice");
     assert_int_equal(write_paths(final_slash, 1, &reason), ERROR_BAD_ARGUMENTS);
     for (unsigned i = 0; i <= GRANTS_MAX; i++) {
         snprintf(names[i], sizeof names[i], "/%u", i);
