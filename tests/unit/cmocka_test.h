@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What every unit test includes: cmocka needs these headers before its own.
+// Every unit test includes this file, because cmocka needs these headers before its own.
 #pragma once
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What every test program of the api includes, in the order that cmocka demands.
+// The common includes of the api unit tests, in the order that cmocka requires.
 #pragma once
 
 #include <setjmp.h>
@@ -12,7 +12,7 @@
 
 #define COUNT_OF(array) (sizeof(array) / sizeof(array)[0])
 
-// Fails unless text contains part.
+// Fails unless `text` contains `part`.
 #define assert_contains(text, part)                                                                \
     do {                                                                                           \
         if (strstr((text), (part)) == NULL)                                                        \

@@ -1,5 +1,5 @@
-# Unit tests of this part of the tree: each program is added to check_PROGRAMS.
-# These look at modules that need no storage, so they link what lies left of it and the api itself.
+# Unit tests of api/.
+# The first group tests modules that need no storage. Most of these programs link only API_PARTS.
 API_PARTS = api/libapi.a edge/libedge.a $(BASE_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 API_CHECK = tests/unit/api/check.h
 
@@ -65,7 +65,7 @@ check_PROGRAMS += tests/unit/api/watching/test_watch_parts
 tests_unit_api_watching_test_watch_parts_SOURCES = tests/unit/api/watching/test_watch_parts.c $(API_CHECK)
 tests_unit_api_watching_test_watch_parts_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 
-# These have a state behind them.
+# These tests need a replicated state.
 check_PROGRAMS += tests/unit/api/test_read
 tests_unit_api_test_read_SOURCES = tests/unit/api/test_read.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON writer, and what the strict reader lets pass and what not.
+// Tests of the JSON writer, and of what the strict reader accepts and refuses.
 #include "tests/unit/api/check.h"
 
 #include <stdio.h>
@@ -34,7 +34,7 @@ static void writer_escapes_what_json_demands(void **state)
     assert_written("\xc3\xa9\xf0\x9f\x98\x80", 6, "\"\xc3\xa9\xf0\x9f\x98\x80\"");
 }
 
-// The writer looks at eight bytes at a time where it can.
+// Every offset matters, because the writer scans eight bytes at a time where it can.
 static void writer_sees_every_byte_at_every_place(void **state)
 {
     char text[17], escaped[8], expected[64];
@@ -79,7 +79,8 @@ static uint64_t processor_ns(uint8_t byte)
     return least;
 }
 
-// Integers and UTF-16 are full of them. They are six times as long, and written byte by byte.
+// Binary integers and UTF-16 contain many control characters. Each one takes six bytes of output
+// and is written separately.
 static void control_characters_are_not_much_dearer_than_text(void **state)
 {
     (void)state;

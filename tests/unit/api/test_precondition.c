@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Entity tags and the headers that make a request conditional.
+// Tests of entity tags, conditional headers, Idempotency-Key, Prefer and Accept.
 #include "tests/unit/api/check.h"
 
 #include "api/http/accept.h"

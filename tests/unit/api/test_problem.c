@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Problems as JSON.
+// Tests of the JSON form of a problem.
 #include "tests/unit/api/check.h"
 
 #include "api/problem.h"

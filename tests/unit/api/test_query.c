@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Query parameters: every syntax, and everything that must not pass silently.
+// Tests of query parameters: every accepted syntax, and the mistakes that must be refused.
 #include "tests/unit/api/check.h"
 
 #include "api/query.h"

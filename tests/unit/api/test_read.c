@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a read: each runs once, after its wait, and not at all if the request is refused.
+// Tests of the steps of a read. Each step runs once, after its wait, and not at all if the request
+// is refused.
 #include "tests/unit/api/check.h"
 
 #include <stdlib.h>
@@ -14,7 +15,7 @@ struct fixture {
     struct client_address client;
     struct request request;
     bool parked;
-    int steps;  // that have run
+    int steps;  // steps that have run
     int checks; // calls of `may`
     struct live_view taken;
 };
@@ -44,7 +45,7 @@ static bool has_peers(void *context)
     return false;
 }
 
-// The test ends each wait itself.
+// Leaves the wait pending: the test completes it with end_wait.
 static void hold(void *context, struct read_wait *wait)
 {
     (void)context;
@@ -150,7 +151,7 @@ static bool may_if_found(struct request *request)
     return request->asker.found;
 }
 
-// The client was the user `anonymous`, which the view does not have.
+// The client was authenticated as the user `anonymous`, which does not exist in the view.
 static void the_rights_of_the_view_decide(void **state)
 {
     struct fixture *fixture = *state;

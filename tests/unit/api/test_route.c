@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The route table: matching, methods, and that it and openapi.yaml name the same operations.
+// Tests of the route table: matching, methods, and that it has the same operations as openapi.yaml.
 #include "tests/unit/api/check.h"
 
 #include <stdio.h>
@@ -114,7 +114,8 @@ static void operations_are_unique(void **state)
     }
 }
 
-// What the scan of openapi.yaml has seen last, by indentation: a path, a method, an operation.
+// The operation that the scan of openapi.yaml is currently in. Indentation identifies the path and
+// the method.
 struct place {
     char path[64];
     char method[16];
@@ -127,7 +128,7 @@ static const char *const needs_names[] = {
     [NEEDS_READ] = "read",       [NEEDS_WRITE] = "write",      [NEEDS_WRITER] = "writer",
     [NEEDS_ADMIN] = "admin",     [NEEDS_OPERATOR] = "operator"};
 
-// Takes one line; true when it completes an operation.
+// Scans one line. Returns true if the line completes an operation.
 static bool scan_line(const char *line, struct place *place)
 {
     if (strncmp(line, "  /", 3) == 0)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Readers fail once and for good; buffers grow; integers are little-endian.
+// Tests of buffers and readers: a reader's failure is sticky, buffers grow, and integers are
+// little-endian.
 #include "base/bytes.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queues are joined in order, also empty ones.
+// Appending one queue to another keeps the order, even if either is empty.
 #include "base/fifo.h"
 
 #include "tests/unit/cmocka_test.h"
@@ -10,15 +10,15 @@ static void test_append_keeps_the_order_and_empties_the_other(void **state)
     struct fifo all = {0}, more = {0};
 
     (void)state;
-    fifo_append(&all, &more); // nothing to nothing
+    fifo_append(&all, &more); // both are empty
     assert_true(fifo_empty(&all));
     fifo_push(&more, &links[0]);
-    fifo_append(&all, &more); // to nothing
+    fifo_append(&all, &more); // `all` is empty
     assert_true(fifo_empty(&more));
     fifo_push(&more, &links[1]);
     fifo_push(&more, &links[2]);
     fifo_append(&all, &more);
-    fifo_append(&all, &more); // nothing
+    fifo_append(&all, &more); // `more` is empty
     fifo_push(&all, &links[3]);
     for (int i = 0; i < 4; i++)
         assert_ptr_equal(fifo_pop(&all), &links[i]);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is an address, and which names are the same host.
+// Tests of parsing addresses and of comparing host names.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Pairs of log lines as members of a JSON object.
+// Tests of converting the key=value pairs of a log line into JSON members.
 #include <stdio.h>
 #include <string.h>
 

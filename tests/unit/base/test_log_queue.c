@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A log that nobody reads: whoever logs goes on, and the reader is told what it missed when it is back.
+// Tests of the log queue. If the log is not being read, logging threads continue. When reading
+// resumes, the log reports how many lines were lost.
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -18,10 +19,10 @@
 enum { LINES = 5000, PADDING = 150, LAST_LINES = 200 };
 
 struct seen {
-    unsigned long lost;    // as the log says, in one place or several
-    unsigned long counted; // as the process says
+    unsigned long lost;    // sum of the counts in the "lines were lost" messages
+    unsigned long counted; // the result of log_queue_lost
     unsigned long read;
-    bool later; // what was logged later came, too
+    bool later; // a line that was logged afterwards arrived too
 };
 
 static void read_log(FILE *log, struct seen *seen)
@@ -40,7 +41,8 @@ static void read_log(FILE *log, struct seen *seen)
     seen->later = fgets(line, sizeof line, log) != NULL && strstr(line, "somebody reads") != NULL;
 }
 
-// Failures are printed to standard error, so there are none while that is a pipe that nobody reads.
+// The assertions come last, because cmocka prints failures to standard error, which is a blocked
+// pipe until then.
 static void who_logs_never_waits(void **state)
 {
     int own = dup(STDERR_FILENO);
@@ -54,7 +56,7 @@ static void who_logs_never_waits(void **state)
     log_start();
     for (unsigned i = 0; i < LINES; i++)
         log_write(LOG_INFO, "nobody reads", "number=%u padding=%0*d", i, PADDING, 0);
-    log_queue_drain(); // gives up
+    log_queue_drain(); // times out
     read_log(log, &seen);
     log_queue_drain();
     dup2(own, STDERR_FILENO);
@@ -106,7 +108,7 @@ static void what_repeats_is_counted(void **state)
     uint64_t left_out = 0, told = 0;
 
     (void)state;
-    // A second may end in the middle; the first line of the next one tells.
+    // Loop until a new second begins: its first line reports how many lines were left out.
     for (; told == 0; asked++) {
         written += log_pace_allows(&pace, 2, &left_out);
         told += left_out;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The map against an array of flags, over many random operations.
+// Tests of the map, including many random operations that are compared with an array of flags.
 #include "base/map.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -64,7 +64,8 @@ static void visits_every_entry_once(void **state)
     map_deinit(&map);
 }
 
-// Links 0 to 3 have the hash 0, and leave from the middle, the front, the end and alone.
+// Links 0 to 3 have the hash 0. They are removed from the middle, the front and the end of the
+// chain, and finally as its only link.
 static void chain_keeps_the_others_when_a_link_leaves(void **state)
 {
     struct map_link links[5];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Counters and histograms, and the text that Prometheus reads of them.
+// Tests of counters, histograms and summaries, and of their Prometheus text format.
 #include "base/exposition.h"
 #include <string.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One entry per submission: slow, and as simple as a replica can be.
+// The simplest possible replica: it executes one entry per submission, which is slow.
 #include "tests/unit/edge/backend.h"
 
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A backend for tests of the floors above: a real state in a temporary directory, and a thread that executes
-// each submission at once, as a cluster of one does, without a journal.
+// A backend for tests of the protocol layers: a real state in a temporary directory, and a thread
+// that executes each submission immediately. It behaves like a single-node cluster without a
+// journal.
 #pragma once
 
 #include <pthread.h>
@@ -10,12 +11,12 @@
 #include "tests/lib/scratch.h"
 
 struct fake_backend {
-    struct backend port; // for whoever speaks a protocol
+    struct backend port; // the interface for the protocol under test
     struct node_status status;
-    enum error read_error;  // of reads that need a barrier; OK: they are allowed at once
-    enum error write_error; // completes submissions without executing them; OK: executes
-    bool holding;           // submissions wait until backend_release
-    bool forgetful;         // no session is known to touch
+    enum error read_error;  // result of read barriers; ERROR_OK: reads need not wait
+    enum error write_error; // unless ERROR_OK, submissions fail with it and are not executed
+    bool holding;           // submissions wait; see backend_hold
+    bool forgetful;         // `touch` reports every session as unknown
     char directory[SCRATCH_PATH_MAX];
     struct live *live;
     pthread_t thread;
@@ -25,13 +26,13 @@ struct fake_backend {
     size_t held;
     bool stopping;
     uint64_t sequence;
-    uint64_t streams;  // of sessions, so far
+    uint64_t streams;  // session streams named so far
     uint64_t departed; // the last stream whose client left
 };
 
 void backend_start(struct fake_backend *backend);
 void backend_stop(struct fake_backend *backend);
-// Keeps submissions waiting, or lets them go.
+// Holds back submissions, or releases them.
 void backend_hold(struct fake_backend *backend, bool holding);
 // Waits until a submission is being held.
 void backend_await_held(struct fake_backend *backend);

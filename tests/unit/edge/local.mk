@@ -1,4 +1,4 @@
-# Unit tests of this part of the tree: each program is added to check_PROGRAMS.
+# Unit tests of edge/.
 check_PROGRAMS += tests/unit/edge/test_door
 tests_unit_edge_test_door_SOURCES = tests/unit/edge/test_door.c tests/unit/api/check.h
 tests_unit_edge_test_door_LDADD = $(EDGE_LIBS) $(GNUTLS_LIBS) $(CMOCKA_LIBS)

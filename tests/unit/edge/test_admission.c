@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The limits on connections, in total and per address.
+// Tests of the limits on connections, in total and per address.
 #include "tests/unit/api/check.h"
 
 #include <netinet/in.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Addresses of clients as text.
+// Tests of client addresses: their text form, and which ones are local or near.
 #include "tests/unit/api/check.h"
 
 #include <arpa/inet.h>

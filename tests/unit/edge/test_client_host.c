@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the kernel does with a client that does not read, and with one whose host is gone: a filter drops all that comes to
-// such a one.
+// Tests of how the kernel treats a client that does not read, and a client whose host is gone. A
+// socket filter that drops all incoming packets simulates the lost host.
 #include "tests/unit/api/check.h"
 
 #include <errno.h>
@@ -24,7 +24,8 @@ struct pair {
     struct pausing_reader reader;
 };
 
-// The server has said as much as the kernel takes, and the client has read nothing.
+// Opens a connection and fills the kernel's buffers from the server's side. The client reads
+// nothing.
 static void open_pair(struct pair *pair)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -52,8 +53,8 @@ static void close_pair(const struct pair *pair)
     close(pair->client);
 }
 
-// Looks at the reader as often as it takes. Returns after how many milliseconds the connection has ended; most_ms: it
-// has not.
+// Calls pausing_reader_look every LOOK_MS. Returns the milliseconds until the connection ended, or
+// `most_ms` if it is still open.
 static uint64_t wait_for_end(struct pair *pair, uint64_t most_ms, bool spared)
 {
     uint64_t began_ns = clock_monotonic_ns(), now_ns;
@@ -83,7 +84,7 @@ static void who_pauses_gets_everything_later(void **state)
 {
     enum {
         ATTEMPTS = 20
-    }; // since this test may be held up for longer than the kernel is told to wait
+    }; // a busy machine may stall this test for longer than the kernel's timeout
     struct pair pair;
     bool lasts = false;
 
@@ -108,7 +109,7 @@ static void where_room_is_scarce_a_pause_counts(void **state)
     close_pair(&pair);
 }
 
-// However long its program has paused before.
+// This holds even if the client had stopped reading long before its host disappeared.
 static void host_that_is_gone_is_noticed_in_time(void **state)
 {
     struct sock_filter nothing = {.code = BPF_RET | BPF_K, .k = 0};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Credentials: one spelling each, and a proof that other programs can compute.
+// Tests of session credentials: each has exactly one spelling, and other programs can compute its
+// proof.
 #include "edge/credential.h"
 
 #include <stdio.h>
@@ -26,7 +27,7 @@ static void what_was_made_is_taken(void **state)
     }
 }
 
-// The hash as another program computes it.
+// The expected bytes were computed by another program.
 static void proof_is_the_sha256_of_the_text(void **state)
 {
     static const uint8_t expected[] = {0x59, 0x47, 0xd7, 0xc3};

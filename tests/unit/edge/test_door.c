@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The front door with a protocol that is no HTTP: it greets with a letter, and its words for "no room" are its own.
+// Tests of the door with two toy protocols instead of HTTP. Each replies with one letter, and has
+// its own refusal message.
 #include "tests/unit/api/check.h"
 
 #include <ctype.h>
@@ -18,7 +19,7 @@ enum {
     PATIENCE_S = 60,
     ANSWER_MAX = 64,
     LONG_MS = 3600000,
-    THOUGHT_MS = 400, // of a client; longer than the door waits for the rest of a line
+    THOUGHT_MS = 400, // a client's pause; longer than the door waits for the rest of a line
 };
 
 struct house {
@@ -28,7 +29,7 @@ struct house {
     uint64_t silence_ms; // 0: LONG_MS
 };
 
-// The first protocol: a star and one more letter.
+// The first protocol matches a star followed by one more letter.
 static int judge_star(const char *bytes, size_t length)
 {
     if (bytes[0] != '*')
@@ -36,7 +37,7 @@ static int judge_star(const char *bytes, size_t length)
     return length < 2 ? FIRST_UNKNOWN : bytes[1];
 }
 
-// The last protocol. Two letters tell all, and a dash that there is more to say.
+// The last protocol needs two letters to decide. A leading dash means an incomplete first line.
 static int judge(const char *bytes, size_t length)
 {
     if (bytes[0] == '-')
@@ -44,21 +45,23 @@ static int judge(const char *bytes, size_t length)
     return length < 2 ? FIRST_UNKNOWN : bytes[0];
 }
 
-// Answers with what it was told. A client that begins with 'k' keeps its room after its connection ends.
+// Replies with `first`, the result of judging. A client that begins with 'k' still counts against
+// the limit after its connection ends.
 static void adopt(void *context, int fd, const struct client_address *address, int first)
 {
     struct house *house = context;
     const char answer = first == FIRST_UNKNOWN ? '?' : first == FIRST_PARTIAL ? '-' : (char)first;
     char said[ANSWER_MAX];
 
-    (void)recv(fd, said, sizeof said, MSG_DONTWAIT); // what is unread would make the close a reset
+    // Unread bytes would turn the close into a reset.
+    (void)recv(fd, said, sizeof said, MSG_DONTWAIT);
     ASSERT(write(fd, &answer, 1) == 1);
     close(fd);
     if (answer != 'k')
         admission_leave(house->lobby->admission, &address->any);
 }
 
-// Answers with a capital letter.
+// Replies with a capital letter.
 static void adopt_star(void *context, int fd, const struct client_address *address, int first)
 {
     adopt(context, fd, address, toupper(first));
@@ -176,7 +179,8 @@ static void newcomers_come_with_what_their_first_bytes_tell(void **state)
     close_door(&house);
 }
 
-// Whatever the time, the bytes are looked at first: they may have come while the node stood still.
+// Even after the timeout, the door checks for bytes first: they may have arrived while the node was
+// stalled.
 static void only_the_silent_are_closed_for_it(void **state)
 {
     struct house house = {.silence_ms = 1};
@@ -189,12 +193,12 @@ static void only_the_silent_are_closed_for_it(void **state)
         assert_hears(knock(&house, "s"), "");
     }
     door_close(house.door);
-    for (int i = 0; i < 10; i++) // all were counted out
+    for (int i = 0; i < 10; i++) // no closed connection still counts
         assert_int_equal(admission_enter(house.lobby->admission, &anybody), ERROR_OK);
     stop_door(&house);
 }
 
-// Bytes that are too few for the first protocol go to the last one.
+// If the bytes are too few for the first protocol to decide, the last protocol gets the connection.
 static void the_first_protocol_that_knows_the_bytes_gets_the_connection(void **state)
 {
     struct house house = {0};
@@ -291,7 +295,7 @@ static void who_is_silent_does_not_hold_the_door_open(void **state)
     (void)state;
     open_door(&house, 10);
     int silent = knock(&house, "");
-    close_door(&house); // long before LONG_MS
+    close_door(&house); // returns long before LONG_MS
     assert_hears(silent, "");
 }
 

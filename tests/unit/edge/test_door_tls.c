@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// TLS before a protocol that is no HTTP: it answers what it was told, letter by letter, once it was told the last one or
-// nothing more comes.
+// Tests of TLS in front of a toy echo protocol. The protocol sends its input back when it receives
+// LAST_LETTER or the input ends.
 #include "tests/unit/api/check.h"
 
 #include <errno.h>
@@ -25,7 +25,7 @@ struct house {
     struct lobby *lobby;
     struct door *door;
     gnutls_certificate_credentials_t trust;
-    char subject[64]; // of whom the protocol has got last
+    char subject[64]; // certificate subject of the last adopted connection
 };
 
 static void be_patient(int fd)
@@ -44,7 +44,7 @@ struct guest {
     struct client_address address;
 };
 
-// Returns whether more may come.
+// Reads until LAST_LETTER or the end of the input. Returns whether more input may follow.
 static bool hear(const struct guest *guest, uint8_t *said, size_t *length)
 {
     ssize_t got;
@@ -66,7 +66,8 @@ static void repeat(const struct guest *guest, const uint8_t *said, size_t length
         done = send(guest->fd, said + sent, length - sent, MSG_NOSIGNAL);
 }
 
-// Who has nothing more to say has left for those who watch his socket (hangup.h), whether he says so in TLS or not.
+// The thread that serves one connection. When a client stops sending, with or without a TLS
+// close_notify, its own socket must show a hangup (hangup.h).
 static void *answer(void *argument)
 {
     struct guest *guest = argument;
@@ -118,7 +119,7 @@ static void refuse(void *context, int fd, int first, enum error error)
     (void)error;
 }
 
-// ---- The house ---------------------------------------------------------------------------------
+// ---- Setup -------------------------------------------------------------------------------------
 
 static int open_house(void **state, uint64_t handshake_ms)
 {
@@ -162,7 +163,8 @@ static int setup_of_the_hasty(void **state)
     return open_house(state, HASTE_MS);
 }
 
-// Whoever was counted in and has left must have been counted out.
+// Waits until the given number of connections is free. Closed connections must stop counting
+// against the limit.
 static void await_places(const struct house *house, int places)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -235,7 +237,8 @@ static void send_large(gnutls_session_t session)
     ASSERT(gnutls_bye(session, GNUTLS_SHUT_WR) == 0);
 }
 
-// The answer begins when all was heard, so both directions stand still in turn, and the end passes through.
+// The reply starts only after all input has arrived, so first one direction stalls and then the
+// other. The end of the input must pass through the tunnel.
 static void who_has_said_all_still_gets_the_answer(void **state)
 {
     const struct house *house = *state;
@@ -250,7 +253,7 @@ static void who_has_said_all_still_gets_the_answer(void **state)
         for (size_t i = 0; i < (size_t)got; i++, length++)
             assert_int_equal(piece[i], length % 251);
     }
-    assert_int_equal(got, 0); // said, and not cut off
+    assert_int_equal(got, 0); // a clean TLS close, not a truncation
     assert_int_equal(length, LARGE);
     gnutls_deinit(session);
     close(fd);
@@ -272,7 +275,8 @@ static void who_leaves_in_the_middle_is_counted_out(void **state)
     }
 }
 
-// Who says nothing is given neither to TLS nor to the protocol, however long that takes; nor behind the handshake.
+// A silent client is passed neither to TLS nor to the protocol, however long it waits. The same
+// holds for silence after the handshake.
 static void who_begins_late_is_heard(void **state)
 {
     const struct house *house = *state;
@@ -317,7 +321,8 @@ static void who_does_not_finish_the_handshake_is_dropped(void **state)
     close(fd);
 }
 
-// Who has an answer has passed the protocol, so what it was told of him can be read.
+// A reply proves that the protocol has adopted the connection, so the test can then read
+// `house->subject`.
 static void the_protocol_learns_whose_certificate_was_shown(void **state)
 {
     const struct house *house = *state;
@@ -340,7 +345,7 @@ static void the_protocol_learns_whose_certificate_was_shown(void **state)
     }
 }
 
-// ---- Many, and much ----------------------------------------------------------------------------
+// ---- Many clients and large transfers ----------------------------------------------------------
 
 enum { CROWD = 300 };
 
@@ -368,7 +373,7 @@ static ssize_t hear_nothing(gnutls_transport_ptr_t transport, void *into, size_t
     return -1;
 }
 
-// How a handshake begins: it costs nothing to say it again and again.
+// Returns the bytes of a ClientHello, which many connections can replay at no cost.
 static struct greeting make_hello(const struct house *house)
 {
     struct greeting hello = {0};
@@ -409,9 +414,9 @@ static void converse(gnutls_session_t session)
         ASSERT(gnutls_record_recv(session, &heard, 1) == 1);
 }
 
-// Returns how many of a crowd that begins at once are answered while one client gets its answer.
-// The client speaks in `session`, or connects without TLS if that is NULL. CROWD: they were too
-// quick to tell.
+// Starts CROWD handshakes together, and returns how many are answered while one other client gets
+// its reply. That client uses `session`, or connects without TLS if it is NULL. Returns CROWD if
+// the handshakes were answered too quickly to measure.
 static int measure_wait(const struct house *house, const struct greeting *hello,
                         gnutls_session_t session)
 {
@@ -436,7 +441,7 @@ static int measure_wait(const struct house *house, const struct greeting *hello,
 
 static void assert_short_wait(const struct house *house, gnutls_session_t session)
 {
-    enum { ATTEMPTS = 50 }; // since this test may have to wait for a processor itself
+    enum { ATTEMPTS = 50 }; // this test may itself have to wait for a processor
     struct greeting hello = make_hello(house);
     int waited = CROWD;
 
@@ -457,7 +462,7 @@ static void records_and_accepts_overtake_a_crowd_of_handshakes(void **state)
     close(fd);
 }
 
-// GnuTLS would keep 16 MB of one message.
+// Without a limit, GnuTLS would buffer 16 MB of one handshake message.
 static void handshake_without_end_is_not_listened_to(void **state)
 {
     enum { RECORD = 16 << 10, ENDLESS = 16 << 20 };
@@ -474,7 +479,7 @@ static void handshake_without_end_is_not_listened_to(void **state)
     close(fd);
 }
 
-// Until the other side can send no more.
+// Waits until the receive buffer stops growing, because the other side cannot send more.
 static void wait_until_full(int fd)
 {
     int before = -1, now = 0;
@@ -486,7 +491,7 @@ static void wait_until_full(int fd)
     }
 }
 
-// After a key update, GnuTLS 3.7 takes a repeated write for a new one and sends its data twice.
+// After a key update, GnuTLS 3.7 mistakes a retried write for a new one and sends its data twice.
 static void new_keys_change_no_letter_of_an_answer(void **state)
 {
     enum { RECORD = 16 << 10, ALL = 40 * RECORD };
@@ -507,7 +512,7 @@ static void new_keys_change_no_letter_of_an_answer(void **state)
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof room);
     for (size_t length = 0; length < ALL; length += (size_t)got) {
         while ((got = gnutls_record_recv(session, heard, RECORD)) == GNUTLS_E_AGAIN)
-            continue; // that was the server's new key
+            continue; // the record was the server's key update
         assert_in_range(got, 1, ALL - length);
         assert_memory_equal(heard, said + length, (size_t)got);
     }

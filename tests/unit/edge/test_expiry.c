@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// When the warning about a certificate begins, what it says, and how often it is logged.
+// Tests of the certificate expiry warning: when it begins, what it says, and how often it is
+// logged.
 #include "edge/expiry.h"
 
 #include "tests/unit/cmocka_test.h"

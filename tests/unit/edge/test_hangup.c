@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who leaves is missed, also when whoever writes to him notices it first.
+// A client's disconnect is reported even if a write to the client notices it first.
 #include "tests/unit/api/check.h"
 
 #include <netinet/in.h>
@@ -25,7 +25,7 @@ static void tell(void *context, bool left)
     atomic_fetch_add(&told->times, 1);
 }
 
-// A connection over the loopback interface: the server's end, and the client's.
+// Connects over the loopback interface. ends[0] is the server's end, and ends[1] the client's.
 static void join(int listening, int ends[2])
 {
     struct sockaddr_in address;
@@ -38,7 +38,7 @@ static void join(int listening, int ends[2])
     ASSERT(ends[0] >= 0);
 }
 
-// A busy kernel carries later what one end has sent or said.
+// Waits for an event, because a busy kernel can delay data and closes even on loopback.
 static void await(int fd, short event)
 {
     struct pollfd end = {.fd = fd, .events = event};
@@ -46,7 +46,8 @@ static void await(int fd, short event)
     ASSERT(poll(&end, 1, PATIENCE_MS) == 1);
 }
 
-// What the client has not read makes his close a reset, of which a write takes the error away.
+// Unread data turns the client's close into a reset, and a write by the server then consumes the
+// socket's error.
 static void who_leaves_is_missed_before_it_is_settled(void **state)
 {
     struct sockaddr_in any = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};

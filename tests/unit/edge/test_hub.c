@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is woken by which change, and that nothing is lost between looking and waiting.
+// Tests of which change wakes which wait, and that no change is lost between reading the state and
+// waiting.
 #include "tests/unit/api/check.h"
 
 #include <stdatomic.h>
@@ -59,7 +60,7 @@ static uint64_t position(struct fixture *fixture)
     return zxid;
 }
 
-// Executes one op for each path, in one transaction, and tells the hub. Returns the zxid.
+// Executes one op for each path, in one transaction, and notifies the hub. Returns the zxid.
 static uint64_t change_all(struct fixture *fixture, enum op_type type, const char *const *paths,
                            uint32_t count)
 {
@@ -131,7 +132,8 @@ static unsigned await_wake(struct waiter *waiter)
     return atomic_exchange(&waiter->reasons, 0);
 }
 
-// The hub has read everything: it has woken one who waits for a change of its own, and is done with that change.
+// Waits until the hub has processed all changes so far. It makes one more change, and waits until
+// the hub has woken a wait for it and has finished with it.
 static void settle(struct fixture *fixture)
 {
     struct waiter last;
@@ -177,7 +179,8 @@ static int teardown(void **state)
 static const struct {
     enum hub_kind kind;
     const char *path;
-    const char *woken; // by: create, set and delete of /a/b, then create of /a/b2
+    // One letter per step, '-' if not woken: create, set, delete /a/b; create /a/b2.
+    const char *woken;
 } cases[] = {
     {HUB_NODE, "/a/b", "csd-"},     {HUB_PRESENCE, "/a/b", "c-d-"}, {HUB_CHILDREN, "/a", "c-dc"},
     {HUB_CHILDREN, "/a/b", "----"}, {HUB_CHILDREN, "/", "----"},    {HUB_TREE, "/", "csdc"},
@@ -194,7 +197,7 @@ static void expect_step(struct fixture *fixture, size_t step, enum op_type type,
     change(fixture, type, path);
     settle(fixture);
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
-        // "/settled" is created below the root, too.
+        // `settle` creates a znode below the root, which also wakes these waits.
         bool root = strcmp(cases[i].path, "/") == 0 && cases[i].kind != HUB_NODE;
         bool woken = cases[i].woken[step] != '-' || root;
         assert_int_equal(atomic_load(&waiters[i].wakes), woken);
@@ -227,7 +230,8 @@ static void hub_refuses_who_has_not_looked_far_enough(void **state)
     assert_int_equal(await_wake(&waiter), HUB_CHANGED);
 }
 
-// Nothing is read while nobody waits; the first who does must not be told of that.
+// The hub reads no changes while it has no waits. The first wait must not be woken for those
+// changes.
 static void hub_skips_what_came_while_nobody_waited(void **state)
 {
     struct fixture *fixture = *state;
@@ -260,7 +264,7 @@ static void hub_keeps_deadlines(void **state)
 
 enum { SLOW = 20, ROWS = 10000 };
 
-// Somebody whom it takes 5 ms to wake.
+// A waiter that takes 5 ms to wake.
 struct slow {
     struct waiter waiter;
     uint64_t woken_ns;
@@ -276,7 +280,7 @@ static void wake_slowly(struct hub_wait *wait, unsigned reasons)
     wake(wait, reasons);
 }
 
-// One transaction, with which the hub is busy for a while.
+// Commits one transaction that keeps the hub busy waking SLOW slow waiters.
 static void keep_busy(struct fixture *fixture, struct slow *slow)
 {
     static const char *const paths[SLOW] = {"/a", "/b", "/c", "/d", "/e", "/f", "/g",
@@ -306,7 +310,8 @@ static void hub_keeps_deadlines_while_it_reads(void **state)
     assert_true(soon.woken_ns < slow[SLOW - 1].woken_ns);
 }
 
-// The hub is slow at the first change and quick at many others, between which somebody comes.
+// The hub is slow at the first change of a large transaction, and fast at the rest. The new wait
+// arrives in the middle of it.
 static void hub_refuses_who_comes_while_it_reads_what_he_has_not_seen(void **state)
 {
     static char names[ROWS][8];
@@ -332,7 +337,7 @@ static void hub_refuses_who_comes_while_it_reads_what_he_has_not_seen(void **sta
     assert_true(hub_remove(fixture->hub, &other.wait));
 }
 
-// Who waited need not look again at what did not concern him.
+// A woken waiter does not have to reread the changes that did not match.
 static void hub_tells_who_is_woken_how_far_nothing_matched(void **state)
 {
     struct fixture *fixture = *state;
@@ -382,7 +387,7 @@ static void hub_lets_nobody_wait_while_draining(void **state)
     assert_false(hub_add_lasting(fixture->hub, &after.wait));
 }
 
-// Takes a range, which must be this one.
+// Takes the next range, and checks that it is [first, last].
 static void assert_range(struct fixture *fixture, struct waiter *waiter, uint64_t first,
                          uint64_t last)
 {
@@ -395,7 +400,7 @@ static void assert_range(struct fixture *fixture, struct waiter *waiter, uint64_
     assert_int_equal(looked, first - 1);
 }
 
-// There is none, which is known without reading.
+// Checks that no range is left, and that the hub reports no match up to zxid `clear`.
 static void assert_no_range(struct fixture *fixture, struct waiter *waiter, uint64_t clear)
 {
     struct hub_range range;
@@ -405,14 +410,14 @@ static void assert_no_range(struct fixture *fixture, struct waiter *waiter, uint
     assert_int_equal(looked, clear);
 }
 
-// A wait that has looked at everything.
+// Adds a lasting wait for /a, and takes its first range.
 static void add_lasting(struct fixture *fixture, struct waiter *waiter)
 {
     create(fixture, "/a");
     prepare(waiter, HUB_NODE, "/a");
     waiter->wait.lasting = true;
     assert_true(hub_add_lasting(fixture->hub, &waiter->wait));
-    assert_range(fixture, waiter, 1, UINT64_MAX); // it has still to look at everything
+    assert_range(fixture, waiter, 1, UINT64_MAX); // a new wait must read everything
     settle(fixture);
 }
 
@@ -475,7 +480,7 @@ static void hub_finds_its_way_among_many(void **state)
     free(waiters);
 }
 
-// ---- Sessions ------------------------------------------------------------------------------------
+// ---- Sessions -----------------------------------------------------------------------------------
 
 static void add_session(struct fixture *fixture, struct waiter *waiter, const uint64_t *id)
 {
@@ -501,7 +506,7 @@ static void hub_wakes_those_whose_session_changed(void **state)
     struct fixture *fixture = *state;
     struct waiter waiters[3];
 
-    hub_session_changed(fixture->hub, 7); // nobody waits
+    hub_session_changed(fixture->hub, 7); // there are no waits yet
     for (size_t i = 0; i < 3; i++) {
         add_session(fixture, &waiters[i], &ids[i]);
         take(fixture, &waiters[i]);
@@ -517,7 +522,7 @@ static void hub_wakes_those_whose_session_changed(void **state)
     while (atomic_load(&waiters[1].wakes) < 2)
         pause_briefly();
     take(fixture, &waiters[0]);
-    // The first round has ended when the second one begins.
+    // Two rounds, because only the start of the second proves that the hub has finished the first.
     for (unsigned wakes = 3; wakes <= 4; wakes++) {
         take(fixture, &waiters[1]);
         hub_session_changed(fixture->hub, 8);
@@ -543,7 +548,8 @@ static void hub_wakes_for_more_sessions_than_it_notes(void **state)
     hub_remove(fixture->hub, &waiter.wait);
 }
 
-// Three deadlines of a period that is shorter than a group of others.
+// The hub rounds most deadlines into groups, but must keep a shorter period exactly. Checks three
+// deadlines.
 static void hub_keeps_short_periods(void **state)
 {
     static const uint64_t id = 1, period_ns = 20000000;
@@ -567,7 +573,7 @@ static void hub_keeps_short_periods(void **state)
 struct listener {
     struct waiter waiter;
     const struct turn *turn;
-    uint64_t began_ns; // of the turn in which it was woken
+    uint64_t began_ns; // start of the iteration that woke it
 };
 
 static void note_turn(struct hub_wait *wait, unsigned reasons)
@@ -579,7 +585,7 @@ static void note_turn(struct hub_wait *wait, unsigned reasons)
     wake(wait, reasons);
 }
 
-// Else the time of all sessions would stand still while it reads a long transaction.
+// Otherwise the clocks of all sessions would stop while the hub reads a long transaction.
 static void hub_begins_a_turn_with_each_change(void **state)
 {
     static const char *const paths[] = {"/a", "/b"};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The prefixes of a path are its ancestors and itself, each with the hash that it has alone.
+// The prefixes of a path are its ancestors and the path itself. The hash of each prefix equals its
+// path_hash.
 #include <string.h>
 
 #include "edge/path_hash.h"

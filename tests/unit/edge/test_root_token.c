@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Root tokens: the file of a start, that of the operator, and what counts as one.
+// Tests of root tokens: the token that each start generates, the operator's token file, and which
+// texts are valid.
 #include "edge/root_token.h"
 
 #include <stdio.h>
@@ -114,7 +115,7 @@ static void only_the_whole_text_counts(void **state)
     assert_int_equal(root_token_read(place->live, text, &failure), ERROR_OK);
     size_t length = strlen(text);
     assert_false(root_token_is(token, text, length - 1));
-    assert_false(root_token_is(token, text, length + 1)); // with a NUL
+    assert_false(root_token_is(token, text, length + 1)); // including the NUL
     assert_false(root_token_is(token, text, 0));
     assert_false(root_token_is(token, text, sizeof text));
     assert_false(root_token_is(NULL, text, length));

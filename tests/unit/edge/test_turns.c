@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Threads join at any time, and the one that has been at its turn for longest counts.
+// Tests of busy timers: threads can register at any time, and the longest current busy time is
+// reported.
 #include "tests/unit/api/check.h"
 
 #include <pthread.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a cluster may switch its format, and how a node explains that it does not.
+// Tests of when a cluster may switch its format, and of how a node explains why it does not.
 #include "edge/upgrade.h"
 
 #include <string.h>
@@ -12,7 +12,7 @@ static const struct format_wish wish = {.format = FORMAT_19};
 static const struct format_wish without_three = {
     .format = FORMAT_19, .without_count = 1, .without = {3}};
 
-// Node 1 of three that could switch now. The third is a spare.
+// Returns the status of node 1 in a cluster of three that is ready to switch. Node 3 is a spare.
 static struct node_status ready(void)
 {
     struct node_status status = {.node = 1, .format = FORMAT_18, .zxid = 5, .member_count = 3};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// One core, taken step by step. What it asks to be written is kept, as a journal would.
+// A fixture that drives one core step by step. Like a journal, it keeps the records that the core
+// asks to write.
 #pragma once
 
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 #include "tests/unit/cmocka_test.h"
 
 struct fixture {
-    struct paxos *paxos; // the test makes it
+    struct paxos *paxos; // created by the test
     struct paxos_output *output;
     uint64_t now_us;
     struct paxos_record *written;

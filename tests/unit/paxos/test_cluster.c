@@ -141,7 +141,7 @@ static void undecided_tail_of_a_lost_leader_is_replaced(void **state)
     cluster_free(cluster);
 }
 
-// OmniPaxos' quorum-loss case: only node 3 is still connected to everybody.
+// OmniPaxos' quorum-loss case: only one node, `hub`, is still connected to all others.
 static void node_with_a_quorum_takes_over_when_the_leader_has_lost_it(void **state)
 {
     struct cluster *cluster = cluster_new(5);
@@ -161,7 +161,7 @@ static void node_with_a_quorum_takes_over_when_the_leader_has_lost_it(void **sta
     cluster_free(cluster);
 }
 
-// The chained case: two nodes cannot see each other, the third sees both.
+// The chained case: two nodes cannot reach each other, and the third reaches both.
 static void broken_link_to_the_leader_deposes_nobody_while_others_are_content(void **state)
 {
     struct cluster *cluster = cluster_new(3);
@@ -200,7 +200,8 @@ static void follower_that_was_away_catches_up(void **state)
     cluster_free(cluster);
 }
 
-// A follower that misses more than the others keep in memory, and what they have executed.
+// Makes a follower miss more entries than the others keep in memory, and returns it. Sets `last` to
+// the last slot proposed.
 static uint16_t leave_one_behind(struct cluster *cluster, uint16_t leader, paxos_slot *last)
 {
     uint16_t away = leader == 1 ? 2 : 1;
@@ -240,7 +241,8 @@ static void follower_far_behind_goes_on_from_a_checkpoint(void **state)
     cluster_free(cluster);
 }
 
-// What it lacks does not come from this leader; the third node, which the leader does not reach, could give it.
+// The leader never sends the entries that the follower lacks. The third node, which the leader
+// cannot reach, could send them.
 static void leader_whose_only_follower_comes_no_nearer_gives_way(void **state)
 {
     struct cluster *cluster = cluster_new(3);
@@ -385,7 +387,7 @@ static void leadership_is_handed_to_the_one_that_is_named(void **state)
         uint16_t heir = (uint16_t)((leader + i % 4) % 5 + 1);
         cluster_run_ms(cluster, 200);
         assert_int_not_equal(cluster_propose(cluster, leader, "a"), 0);
-        name_heir(cluster, leader, heir); // which has still to answer
+        name_heir(cluster, leader, heir); // before it has accepted "a"
         cluster_run_ms(cluster, 5);
         assert_int_equal(cluster_leader(cluster), heir);
         leader = heir;
@@ -393,7 +395,7 @@ static void leadership_is_handed_to_the_one_that_is_named(void **state)
     cluster_free(cluster);
 }
 
-// Whoever is named does not answer, and the others cannot wait for it.
+// The named successor does not answer, and proposals cannot wait for it for ever.
 static void heir_that_does_not_answer_is_given_up(void **state)
 {
     struct cluster *cluster = cluster_new_of(4, 3);
@@ -402,7 +404,7 @@ static void heir_that_does_not_answer_is_given_up(void **state)
 
     (void)state;
     cluster_run_ms(cluster, 200);
-    name_heir(cluster, leader, 4); // does not vote
+    name_heir(cluster, leader, 4); // node 4 is not a voter
     assert_int_not_equal(cluster_propose(cluster, leader, "a"), 0);
     cluster_settle(cluster);
     cluster_cut(cluster, leader, heir, true);
@@ -415,7 +417,8 @@ static void heir_that_does_not_answer_is_given_up(void **state)
     cluster_free(cluster);
 }
 
-// It says that it leads a ballot, in a reply to whatever round the node is in, and is never heard of again.
+// Sends `node` heartbeat replies in which `claim.node` claims to lead ballot `claim`. There is one
+// reply for each round, so that one matches the round that `node` is in.
 static void claim_to_lead(struct cluster *cluster, uint16_t node, struct ballot claim)
 {
     for (uint64_t round = 1; round < 100; round++) {
@@ -449,7 +452,8 @@ static void claim_that_came_to_nothing_is_forgotten(void **state)
     cluster_free(cluster);
 }
 
-// The leader goes on offering what is here already: only a heartbeat tells that more is decided.
+// The leader keeps offering a checkpoint that the follower already has. The follower learns only
+// from a heartbeat that more slots are decided.
 static void follower_that_installed_is_found_again_though_its_answer_was_lost(void **state)
 {
     struct cluster *cluster = cluster_new(3);
@@ -483,7 +487,8 @@ static void follower_that_installed_is_found_again_though_its_answer_was_lost(vo
     cluster_free(cluster);
 }
 
-// A flush takes longer than a round trip, so each question for the promise comes before the end of one.
+// A flush takes longer than a round trip, so each request for a promise arrives while a flush is in
+// progress.
 static void follower_of_an_older_ballot_learns_as_fast_as_its_disk(void **state)
 {
     enum { ENTRIES = 3500, AT_ONCE = 100, FLUSH_MS = 3 };
@@ -517,7 +522,7 @@ static void follower_of_an_older_ballot_learns_as_fast_as_its_disk(void **state)
     cluster_free(cluster);
 }
 
-// Proposes a value of so many bytes.
+// Proposes a value of `length` bytes.
 static paxos_slot propose_large(struct cluster *cluster, uint16_t leader, size_t length)
 {
     char *value = memory_alloc(length + 1);
@@ -537,7 +542,7 @@ static paxos_slot decided(const struct cluster *cluster, uint16_t node)
     return status.decided;
 }
 
-// It executed slowly, and is needed for a quorum.
+// The follower executes slowly, so its window fills up, and the quorum needs its vote.
 static void entries_that_had_no_room_are_asked_for_as_soon_as_there_is(void **state)
 {
     enum { BYTES = 3000000 };
@@ -565,7 +570,8 @@ static void entries_that_had_no_room_are_asked_for_as_soon_as_there_is(void **st
     cluster_free(cluster);
 }
 
-// Who campaigns first lacks what another node has, and the link takes longer for it than a candidate waits.
+// The first candidate lacks entries that another node has, and the link needs longer to transfer
+// them than a candidate waits.
 static void slow_link_does_not_keep_the_cluster_without_a_leader(void **state)
 {
     struct cluster *cluster = cluster_new(3);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The core with one voter, step by step, and its recovery from the records that it wrote.
+// Step-by-step tests of one core, mostly as the only voter, and of its recovery from the records
+// that it wrote.
 #include "tests/unit/paxos/one_core.h"
 
 #include "paxos/net/peers.h"
@@ -17,7 +18,7 @@ static int setup(void **state)
     return 0;
 }
 
-// Until the core leads and its first entry is executed.
+// Steps the core until it leads and its first entry is executed.
 static void lead(struct fixture *fixture)
 {
     step(fixture, (struct paxos_input){.type = PAXOS_START});
@@ -140,7 +141,8 @@ static void log_time_grows_with_the_clock_and_never_stands(void **state)
     assert_int_equal(paxos_entry(fixture->paxos, 4)->log_time_us, later->log_time_us + 1);
 }
 
-// A little ahead: it stands still. Much: the clock was wrong, and must not date what follows.
+// If the last entry's wall time is at most a minute ahead of the clock, the next entry repeats it.
+// If it is further ahead, the clock was wrong, and later entries must not inherit that time.
 static void wall_clock_that_was_ahead_shows_for_a_minute_at_most(void **state)
 {
     const uint64_t clock[] = {1700000000000, 1699999940000, 2000000000000, 1700000000001};
@@ -157,8 +159,7 @@ static void wall_clock_that_was_ahead_shows_for_a_minute_at_most(void **state)
     blob_unref(input.value);
 }
 
-// ---- Recovery: replays what the fixture wrote, as one group per record
-// ---------------------------
+// ---- Recovery --------------------------------------------------------
 
 static struct paxos *recover(struct fixture *fixture, size_t count, paxos_slot decided,
                              enum error *error)
@@ -320,7 +321,7 @@ static void later_sync_replaces_an_undecided_tail(void **state)
     paxos_free(paxos);
 }
 
-// Otherwise it waits for ever for another voter to take over, and proposes nothing.
+// Otherwise the leader waits for ever for another voter to take over, and proposes nothing.
 static void only_voter_beside_learners_keeps_the_leadership(void **state)
 {
     struct fixture *fixture = *state;
@@ -344,7 +345,7 @@ static void only_voter_beside_learners_keeps_the_leadership(void **state)
     assert_int_equal(propose(fixture, "a"), 2);
 }
 
-// Slot 1 as the leader of a ballot sent it, in a message of another node.
+// Delivers `entry` as slot 1, in a message from the leader of `ballot`.
 static void receive(struct fixture *fixture, enum paxos_message_type type, struct ballot ballot,
                     const struct entry *entry)
 {
@@ -359,7 +360,7 @@ static void receive(struct fixture *fixture, enum paxos_message_type type, struc
     step(fixture, (struct paxos_input){.type = PAXOS_MESSAGE, .message = &message});
 }
 
-// The fixture's core is one of three voters.
+// Replaces the fixture's core with a new one that is one of three voters.
 static void join_three(struct fixture *fixture)
 {
     struct paxos_config config = {.node = 1,
@@ -394,7 +395,8 @@ static void what_is_learned_is_executed_after_its_ballot_was_promised(void **sta
     blob_unref(value);
 }
 
-// Slot 1 is decided here, as the leader of ballot 7.3 has told. Returns the round of heartbeats that began before.
+// Makes the core learn from the leader of ballot 7.3 that slot 1 is decided. Returns the heartbeat
+// round that began before that.
 static uint64_t learn_one(struct fixture *fixture)
 {
     struct blob *value = blob_new(0);
@@ -417,7 +419,8 @@ static enum paxos_fault fault_after(struct fixture *fixture, struct paxos_messag
     return fixture->output->fault;
 }
 
-// A log of ballot 7.3 may still be on its way to node 2. One of 8.2 has everything from the beginning.
+// The log of ballot 7.3 may still be on its way to node 2. But a log of the later ballot 8.2 must
+// contain slot 1 from the start.
 static void claim_that_lacks_what_is_decided_stops_the_node(void **state)
 {
     struct fixture *fixture = *state;
@@ -433,7 +436,7 @@ static void claim_that_lacks_what_is_decided_stops_the_node(void **state)
     assert_int_equal(fault_after(fixture, claim), PAXOS_OTHERS_FORGOT);
 }
 
-// An answer to what was asked before slot 1 was known proves nothing.
+// A reply proves nothing if its heartbeat was sent before slot 1 was known to be decided.
 static void leader_that_lacks_what_is_decided_stops_its_follower(void **state)
 {
     struct fixture *fixture = *state;
@@ -472,7 +475,8 @@ static void who_is_taught_too_far_ahead_says_what_it_has(void **state)
     blob_unref(value);
 }
 
-// One of three voters, who asks for promises because the leader of ballot 5.2 has asked it to take over.
+// Makes the core one of three voters, and a candidate: the leader of ballot 5.2 asks it to take
+// over.
 static void campaign(struct fixture *fixture)
 {
     struct paxos_message message = {
@@ -483,7 +487,8 @@ static void campaign(struct fixture *fixture)
     persisted(fixture, 1);
 }
 
-// A disk that forgot: no promise of a quorum names a slot that one of them knows decided.
+// A disk has lost data: one promise says that slot 3 is decided, but no log in the quorum contains
+// it.
 static void candidate_stops_when_something_decided_is_missing(void **state)
 {
     struct fixture *fixture = *state;
@@ -497,7 +502,8 @@ static void candidate_stops_when_something_decided_is_missing(void **state)
     assert_int_equal(fixture->output->fault, PAXOS_DECIDED_MISSING);
 }
 
-// A leader that is about to end hands over, promises, and is gone before it gives what it promised.
+// A leader that is shutting down hands over and promises with the best log, but exits before it
+// sends its entries.
 static void candidate_goes_on_without_a_winner_that_is_gone(void **state)
 {
     struct fixture *fixture = *state;
@@ -525,7 +531,7 @@ static void candidate_goes_on_without_a_winner_that_is_gone(void **state)
     assert_true(sends(fixture, MESSAGE_PREPARE, 2));
 }
 
-// A winner whose log has the higher ballot, but no entry that is not known.
+// The best log has a higher ballot than the candidate's, but no entry that the candidate lacks.
 static void candidate_adopts_a_log_without_entries(void **state)
 {
     struct fixture *fixture = *state;
@@ -548,8 +554,9 @@ static void candidate_adopts_a_log_without_entries(void **state)
     assert_int_equal(fixture->output->records[0].count, 0);
 }
 
-// Its own log of the old ballot may have something else where it has learned what is decided now: a
-// follower of the old ballot must not take that for its own.
+// Where the deposed leader has learned a newer decision, its log of the old ballot may have had
+// another entry. A follower of the old ballot must not conclude that its own copy of that entry is
+// decided.
 static void deposed_leader_that_learned_more_does_not_say_that_it_leads(void **state)
 {
     struct fixture *fixture = *state;
@@ -586,11 +593,11 @@ static void deposed_leader_that_learned_more_does_not_say_that_it_leads(void **s
     blob_unref(value);
 }
 
-// ---- Large values ------------------------------------------------------------------------------------
+// ---- Large values -------------------------------------------------------------------------------
 
 enum { LARGE_ENTRIES = 100, LARGE_BYTES = 256 << 10 };
 
-// The log of ballot 5.2.
+// Fills `log` with the entries of ballot 5.2.
 static void make_large_log(struct entry log[LARGE_ENTRIES + 1])
 {
     struct blob *value = blob_new(LARGE_BYTES);
@@ -652,7 +659,8 @@ static void assert_frames_fit(const struct fixture *fixture)
     buffer_deinit(&frame);
 }
 
-// It executes slowly, so it has more than a frame holds when it has to give all of it to node 3.
+// The node executes slowly, so it holds more entries than fit into a frame when node 3 needs all of
+// them.
 static void what_has_to_come_whole_fits_into_a_frame(void **state)
 {
     struct fixture *fixture = *state;

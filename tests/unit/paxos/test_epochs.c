@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scenarios in which others vote from some slot on.
+// Scenarios in which the set of voters changes at some slot.
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +30,7 @@ static struct paxos_status status_of(const struct cluster *cluster, uint16_t nod
     return status;
 }
 
-// Runs until somebody serves in that epoch, who must be one of its voters, and gives him.
+// Runs until a leader serves in `epoch`, asserts that it is a voter of that epoch, and returns it.
 static uint16_t await_leader(struct cluster *cluster, uint64_t epoch)
 {
     for (int i = 0; i < PATIENCE_MS; i++) {
@@ -126,7 +126,8 @@ static void nothing_is_proposed_behind_the_last_entry_of_an_epoch(void **state)
     cluster_free(cluster);
 }
 
-// Its followers hold the entry, and it dies before it knows: the next leader can only finish it.
+// The followers hold the entry, but the leader dies before it hears their votes. The next leader
+// has no choice but to complete the change.
 static void next_leader_finishes_what_the_last_one_began(void **state)
 {
     struct cluster *cluster = cluster_new(5);
@@ -146,13 +147,14 @@ static void next_leader_finishes_what_the_last_one_began(void **state)
         cluster_flush(cluster, i);
     uint16_t next = await_leader(cluster, 2);
     assert_int_not_equal(next, leader);
-    cluster_restart(cluster, leader); // it wakes up in the first epoch, and is taught
+    cluster_restart(cluster, leader); // it starts in epoch 1, and is sent what it missed
     await_executed(cluster, cluster_propose(cluster, next, "after"));
     assert_int_equal(status_of(cluster, leader).members.epoch, 2);
     cluster_free(cluster);
 }
 
-// It alone knows that the epoch is over, and cannot tell: of its messages only heartbeats arrive.
+// Only the leader knows that the epoch is over. It cannot send the missing entries, because only
+// its heartbeats arrive.
 static void others_find_out_what_nobody_teaches(void **state)
 {
     struct cluster *cluster = cluster_new(3);
@@ -177,7 +179,8 @@ static void others_find_out_what_nobody_teaches(void **state)
     cluster_free(cluster);
 }
 
-// The only one of the old voters that lives has heard nothing. Whoever knows more teaches it, leader or not.
+// A voter that is needed for the new quorum has missed the change. Any node that knows more sends
+// it the missing entries, even if that node does not lead.
 static void voter_that_was_away_is_taught_and_votes(void **state)
 {
     struct cluster *cluster = cluster_new_of(4, 3);
@@ -223,12 +226,13 @@ static void node_that_was_left_out_disturbs_nobody(void **state)
     cluster_run_ms(cluster, 3000);
     assert_int_equal(cluster_leader(cluster), leader);
     assert_int_equal(ballot_compare(status_of(cluster, leader).ballot, ballot), 0);
-    assert_int_equal(status_of(cluster, out).members.epoch, 2); // it was told
+    assert_int_equal(status_of(cluster, out).members.epoch, 2); // it has learned of the change
     assert_int_equal(status_of(cluster, out).role, PAXOS_FOLLOWER);
     cluster_free(cluster);
 }
 
-// Three voters go on without the fourth node, beyond an epoch.
+// Returns a cluster whose three voters have decided `values` entries and begun a new epoch without
+// the fourth node.
 static struct cluster *leave_one_behind(unsigned values, size_t length)
 {
     struct cluster *cluster = cluster_new_of(4, 3);
@@ -257,7 +261,7 @@ static void slow_link_is_not_filled_with_the_same_again(void **state)
     struct cluster *cluster = leave_one_behind(VALUES, LENGTH);
 
     (void)state;
-    cluster->rate = 10; // half a second
+    cluster->rate = 10; // the transfer takes half a second
     for (int i = 0; i < 60 && status_of(cluster, 4).members.epoch != 2; i++)
         cluster_run_ms(cluster, 100);
     assert_int_equal(status_of(cluster, 4).members.epoch, 2);
@@ -297,14 +301,15 @@ static void spare_comes_while_the_cluster_runs(void **state)
     cluster_step(cluster, 1, (struct paxos_input){.type = PAXOS_SPARES, .spares = &none});
     cluster_step(cluster, 1, (struct paxos_input){.type = PAXOS_START});
     cluster_run_ms(cluster, 1);
-    assert_int_equal(cluster_leader(cluster), 1); // alone: nobody is waited for
+    assert_int_equal(cluster_leader(cluster), 1); // a single node waits for no other
     cluster_step(cluster, 2, (struct paxos_input){.type = PAXOS_START});
     cluster_run_ms(cluster, 500);
     assert_int_equal(cluster->nodes[1].applied, 0);
     cluster_step(cluster, 1, (struct paxos_input){.type = PAXOS_SPARES, .spares = &both});
     paxos_slot slot = cluster_propose(cluster, 1, "value");
     cluster_run_ms(cluster, 500);
-    // What was executed while it was alone is not kept in memory: the driver has to give it.
+    // The core does not keep entries that it executed while it was alone, so the driver has to send
+    // them.
     assert_int_equal(cluster->nodes[0].lagging, 2);
     cluster_install(cluster, 2, 1);
     await_executed(cluster, slot);
@@ -341,7 +346,8 @@ static void checkpoint_leads_straight_into_a_later_epoch(void **state)
     cluster_free(cluster);
 }
 
-// Whatever a crash leaves of the records, the node wakes up in the epoch that they tell of, with its voters.
+// After a crash at any point of the journal, the node recovers the epoch that the remaining records
+// describe, and the voters of that epoch.
 static void every_beginning_of_the_journal_can_be_recovered(void **state)
 {
     struct cluster *cluster = cluster_new_of(3, 1);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node comes back with an older copy of its disk, so it has forgotten what it confirmed since. The others may then
-// decide something else. Nobody may lose what was decided without a word.
+// A node restarts with an older copy of its disk, so it has forgotten what it confirmed since. The
+// others may then decide something else. Such a loss must never be silent: a node has to stop with
+// a fault.
 #include <stdlib.h>
 
 #include "tests/lib/paxos_cluster.h"
@@ -30,7 +31,7 @@ static void restart(struct cluster *cluster, uint16_t node)
     cluster_restart(cluster, node);
 }
 
-// Those of a set are killed.
+// Kills the nodes in the bit set `nodes`.
 static void kill_all_of(struct cluster *cluster, uint32_t nodes)
 {
     for (uint16_t i = 1; i <= cluster->count; i++) {
@@ -52,7 +53,7 @@ static uint32_t some(void)
     return (uint32_t)rand() % (1u << (CLUSTER_MAX + 1));
 }
 
-// Whether both nodes have the same up to the last slot that both know decided.
+// Returns whether both nodes have the same log up to the last slot that both know to be decided.
 static bool agree(const struct cluster *cluster, uint16_t one, uint16_t other)
 {
     struct paxos_status first, second;
@@ -64,7 +65,8 @@ static bool agree(const struct cluster *cluster, uint16_t one, uint16_t other)
                                       cluster_written(cluster, other, slot)->hash);
 }
 
-// All are there and hear each other. Returns whether a node has stopped; those that have not agree.
+// Starts all nodes and lets them communicate. Asserts that those without a fault agree, and returns
+// whether any node has stopped with one.
 static bool come_together(struct cluster *cluster)
 {
     bool stopped[CLUSTER_MAX + 1] = {0}, any = false;
@@ -87,14 +89,15 @@ static bool come_together(struct cluster *cluster)
     return any;
 }
 
-// A quorum without these decides something, then one of them and the forgetful node.
+// A quorum decides entries while the nodes in `away` are down. Then `node` gets its old disk back,
+// and runs together with them. Returns whether a node has stopped.
 static bool disaster(unsigned seed)
 {
     struct cluster *cluster = cluster_new(3 + seed % 2 * 2);
     uint16_t node = (uint16_t)(1 + seed / 2 % cluster->count);
 
     srand(seed);
-    cluster->retain = seed % 5 == 0 ? 0 : 1; // in memory, from the first restart on
+    cluster->retain = seed % 5 == 0 ? 0 : 1; // entries kept in memory, after a restart
     cluster_elect(cluster);
     work(cluster);
     size_t copy = cluster_durable(cluster, node);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who leads while disks, state or connections are slow or hang: somebody who is of use, and for as long as nobody
-// does clearly better.
+// Which node leads while disks, execution or connections are slow or hang. The leader must be able
+// to make progress, and stays as long as no other node is clearly better.
 #include "tests/lib/paxos_cluster.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -12,7 +12,8 @@ static struct ballot ballot_of(const struct cluster *cluster, uint16_t node)
     return status.ballot;
 }
 
-// Waits until somebody leads, or somebody else than `former`. Returns the milliseconds that it took.
+// Waits until there is a leader other than `former` (0: any leader). Returns the milliseconds that
+// it took.
 static unsigned wait_for_leader(struct cluster *cluster, uint16_t former, unsigned most_ms)
 {
     unsigned waited = 0;
@@ -55,7 +56,7 @@ static void leader_that_does_not_execute_gives_way_and_catches_up_later(void **s
     cluster_free(cluster);
 }
 
-// They have the same to execute, and none would be quicker.
+// All nodes have the same entries to execute, so none would be faster.
 static void leader_that_executes_as_slowly_as_all_others_stays(void **state)
 {
     struct cluster *cluster = cluster_new(3);
@@ -73,7 +74,7 @@ static void leader_that_executes_as_slowly_as_all_others_stays(void **state)
     cluster_free(cluster);
 }
 
-// From the start on, and when they become slow under a leader.
+// Covers disks that are slow from the start, and disks that become slow after the election.
 static void disks_that_are_slow_everywhere_keep_their_leader(void **state)
 {
     enum { FLUSH_MS = 3000 };
@@ -119,7 +120,7 @@ static void leader_with_a_slow_disk_gives_way_to_a_faster_one(void **state)
     cluster_free(cluster);
 }
 
-// Whoever returns has a disk that nobody uses, and lacks more than the leader holds.
+// The returning node has a fast, idle disk, but lacks more entries than the leader keeps in memory.
 static void slow_leader_does_not_give_way_to_who_lacks_much(void **state)
 {
     enum { FLUSH_MS = 3000 };
@@ -135,7 +136,7 @@ static void slow_leader_does_not_give_way_to_who_lacks_much(void **state)
     }
     for (uint16_t i = 1; i <= 3; i++)
         cluster->nodes[i - 1].flush_ms = i == away ? 1 : FLUSH_MS;
-    for (int i = 0; i < 10; i++) { // until all know how long it takes
+    for (int i = 0; i < 10; i++) { // until all nodes know the flush time
         cluster_propose(cluster, leader, "value");
         cluster_run_ms(cluster, FLUSH_MS);
         leader = cluster_leader(cluster);
@@ -150,7 +151,8 @@ static void slow_leader_does_not_give_way_to_who_lacks_much(void **state)
     cluster_free(cluster);
 }
 
-// Only 3, 4 and 5 can do anything together; 1 and 2 hear them, and are heard.
+// Node 1 cannot reach 4 and 5, and the disk of node 2 hangs. Neither can win, but both still
+// exchange heartbeats with other nodes.
 static void candidate_that_cannot_win_keeps_nobody_from_campaigning(void **state)
 {
     struct cluster *cluster = cluster_new(5);
@@ -169,7 +171,7 @@ static void candidate_that_cannot_win_keeps_nobody_from_campaigning(void **state
     cluster_free(cluster);
 }
 
-// Its connection for everything else is dead and nobody has noticed.
+// Only the candidate's heartbeats arrive: its other connections are dead, and no node has noticed.
 static void candidate_of_whom_only_heartbeats_pass_keeps_nobody_from_campaigning(void **state)
 {
     (void)state;
@@ -196,7 +198,8 @@ static void leader_that_cannot_confirm_reads_gives_way(void **state)
     cluster_free(cluster);
 }
 
-// One that follows the other leader and whose disk hangs tells of a promise, but never of that leader's log.
+// A node with a hanging disk that follows the rival leader reports a promise to it, but never
+// reports that leader's log.
 static void disk_that_hangs_makes_no_leaders_take_turns(void **state)
 {
     (void)state;
@@ -216,7 +219,8 @@ static void disk_that_hangs_makes_no_leaders_take_turns(void **state)
     }
 }
 
-// After a start of all nodes both may take over, each with the one in the middle: the later one stays.
+// After all nodes restart, nodes 1 and 3 can each form a quorum with node 2. The one that takes
+// over later stays leader.
 static void leaders_that_do_not_hear_each_other_do_not_take_turns(void **state)
 {
     (void)state;

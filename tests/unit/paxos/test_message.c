@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The encoding of messages: nothing is lost, nothing else is accepted.
+// The encoding of messages: every field survives it, and malformed input is rejected.
 #include "paxos/message.h"
 
 #include <stdlib.h>
@@ -23,7 +23,7 @@ static const struct entry *entry_of(const void *context, paxos_slot slot)
     return &fixture->entries[slot - SLOT - 1];
 }
 
-// A chain of entries behind SLOT: a leader's start and two batches, one of them empty.
+// Builds a chain of entries after SLOT: a leader's start and two batches, one of them empty.
 static void make_entries(struct fixture *fixture)
 {
     static const char *const values[ENTRIES] = {"", "batch", ""};
@@ -99,7 +99,7 @@ static enum error decode(const struct fixture *fixture)
     return error;
 }
 
-// Makes the checksum right again after the bytes were changed.
+// Recomputes the checksum after the bytes were changed.
 static void seal(struct fixture *fixture)
 {
     size_t length = fixture->bytes.length - 8;
@@ -270,7 +270,7 @@ static void empty_input_is_corrupt(void **state)
     assert_int_equal(paxos_message_decode("", 0, &message), ERROR_CORRUPT);
 }
 
-// With a checksum that is right: every byte of an entry is under its hash.
+// The message's checksum is valid here. The entry's own hash covers every byte of the entry.
 static void entry_that_does_not_match_its_hash_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;
@@ -289,7 +289,7 @@ static void entries_that_do_not_follow_the_hash_are_corrupt(void **state)
     assert_int_equal(decode(fixture), ERROR_CORRUPT);
 }
 
-// Seals entry 0 again after a change, the others left out.
+// Recomputes the hash of entry 0 after a change, and decodes a message with only that entry.
 static enum error decode_changed_first(struct fixture *fixture)
 {
     fixture->entries[0].hash = entry_hash(&fixture->entries[0]);
@@ -348,7 +348,7 @@ static void leader_start_with_a_value_is_corrupt(void **state)
     assert_int_equal(decode_changed_first(fixture), ERROR_CORRUPT);
 }
 
-// The count stands before the entries; the bytes that are there decide.
+// The count precedes the entries. The decoder must check it against the bytes that are left.
 static void count_beyond_the_bytes_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;
@@ -377,7 +377,7 @@ static void value_beyond_the_limit_is_corrupt(void **state)
     assert_int_equal(decode_changed_first(fixture), ERROR_CORRUPT);
 }
 
-// Nobody could campaign above it.
+// No node could campaign with a higher ballot.
 static void ballots_without_a_next_one_are_corrupt(void **state)
 {
     struct fixture *fixture = *state;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// How a leader brings its followers to its log, step by step: what it sends, and what not again.
+// Step-by-step tests of how a leader replicates its log: what it sends, and what it does not
+// resend.
 #include "tests/unit/paxos/one_core.h"
 
-// A leader of two voters, whose follower has accepted all up to a slot.
+// Delivers node 2's vote for all entries up to `slot`, and asserts that this decides them.
 static void follower_accepts(struct fixture *fixture, paxos_slot slot)
 {
     struct paxos_message message = {.type = MESSAGE_ACCEPTED,
@@ -17,7 +18,7 @@ static void follower_accepts(struct fixture *fixture, paxos_slot slot)
     assert_int_equal(fixture->output->apply_to, slot);
 }
 
-// The fixture's core leads itself and one or more others, of whom the second is known to hold slot 4, the newest.
+// Makes the core the leader of `voter_count` voters. It knows that node 2 holds slot 4, the newest.
 static void lead_others(struct fixture *fixture, size_t voter_count)
 {
     struct paxos_config config = {
@@ -48,7 +49,7 @@ static void lead_others(struct fixture *fixture, size_t voter_count)
     }
 }
 
-// Otherwise the leader takes the follower to be far behind, and keeps offering it a checkpoint that
+// Otherwise the leader considers the follower far behind, and keeps offering it a checkpoint that
 // it does not need.
 static void refusal_older_than_the_vote_does_not_take_the_follower_back(void **state)
 {
@@ -65,7 +66,8 @@ static void refusal_older_than_the_vote_does_not_take_the_follower_back(void **s
     assert_int_equal(fixture->output->messages[0].slot, 4);
 }
 
-// What the follower said before the log of the ballot had reached it comes late, behind its own large values.
+// The follower sent these messages before the log of the ballot reached it. They arrive late,
+// because they were queued after its own large values.
 static void what_is_on_its_way_is_not_sent_again(void **state)
 {
     struct fixture *fixture = *state;
@@ -102,7 +104,8 @@ static void what_has_not_left_yet_is_not_sent_again(void **state)
     assert_true(sends(fixture, MESSAGE_ACCEPT, 2));
 }
 
-// Node 3, whose flushes take that long, promises and is sent the log.
+// Lets node 3, whose flushes take `flush_us`, promise, and asserts that the leader sends it the
+// log.
 static void synchronise_node_3(struct fixture *fixture, uint64_t flush_us)
 {
     struct paxos_message message = {.type = MESSAGE_HEALTH,
@@ -127,7 +130,8 @@ static bool repeats_after(struct fixture *fixture, uint64_t passed_us)
     return sends(fixture, MESSAGE_ACCEPT_SYNC, 3);
 }
 
-// It has to write what it was sent before it answers, and may have begun to write something else.
+// The follower must flush the entries before it answers, and another flush may already be in
+// progress.
 static void who_has_a_slow_disk_is_given_time_to_answer(void **state)
 {
     synchronise_node_3(*state, 500000);
@@ -141,7 +145,7 @@ static void log_that_was_lost_on_its_way_is_sent_again_soon(void **state)
     assert_true(repeats_after(*state, 110000));
 }
 
-// However slow its disk is: what it was sent went with the connection.
+// This holds even for a follower with a slow disk: the messages were lost with the connection.
 static void new_connection_is_sent_at_once_what_the_old_one_lost(void **state)
 {
     struct fixture *fixture = *state;
@@ -161,7 +165,8 @@ static void propose_large(struct fixture *fixture)
     blob_unref(value);
 }
 
-// It would refuse, and then be sent what is on its way already.
+// The follower would answer with a NACK, and the leader would resend entries that are already in
+// flight.
 static void who_is_behind_is_not_told_that_more_is_decided(void **state)
 {
     struct fixture *fixture = *state;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// The leader of a cluster, mostly its only voter, while nodes without a vote come and go.
+// The leader of a cluster, mostly its only voter, while spares (members that do not vote) are added
+// and removed.
 #include "tests/unit/paxos/one_core.h"
 
-// It leads, and its first entry is executed.
+// Creates a core that leads and has executed its first entry.
 static int setup(void **state)
 {
     struct paxos_config config = {.node = 1, .founders = {.epoch = 1, .count = 1, .node = {1}}};
@@ -42,7 +43,7 @@ static void a_spare_comes_to_a_node_that_was_alone(void **state)
     assert_false(sends(fixture, MESSAGE_HEARTBEAT, 1));
     hear(fixture, &behind);
     assert_true(sends(fixture, MESSAGE_PREPARE, 8));
-    // What was executed while nobody else was there is the driver's to give.
+    // The driver has to send the entries that were executed while the node was alone.
     hear(fixture, &promise);
     assert_int_equal(fixture->output->lagging_count, 1);
     assert_int_equal(fixture->output->lagging[0].node, 8);
@@ -60,7 +61,7 @@ static void a_spare_that_is_named_again_is_the_same(void **state)
     hear(fixture, &promise);
     assert_int_equal(paxos_owed_bytes(fixture->paxos, 8), UINT64_MAX);
     spares(fixture, &(struct paxos_spares){.count = 2, .node = {4, 8}});
-    // It still has promised, so it is sent again what it lacks.
+    // The spare's promise still counts, so it is still reported as lagging.
     fixture->now_us += 1000000;
     step(fixture, (struct paxos_input){.type = PAXOS_TICK});
     assert_int_equal(fixture->output->lagging_count, 1);
@@ -85,7 +86,7 @@ static void a_spare_that_has_left_is_not_heard(void **state)
     assert_int_equal(propose(fixture, "a"), 2);
 }
 
-// The fixture's core leads three voters.
+// Replaces the fixture's core with one that leads three voters.
 static void lead_three(struct fixture *fixture)
 {
     struct paxos_config config = {.node = 1,
@@ -131,7 +132,7 @@ static void a_spare_may_leave_while_it_alone_waits_for_a_read(void **state)
     assert_true(sends(fixture, MESSAGE_READ_CHECK, 2));
 }
 
-// Only a faulty peer asks for that.
+// Only a faulty peer hands the leadership to a spare.
 static void a_spare_that_is_told_to_lead_does_not(void **state)
 {
     struct fixture *fixture = *state;

@@ -30,7 +30,7 @@ tests_unit_server_replication_test_flush_group_LDADD = $(SERVER_LIBS) $(CMOCKA_L
 check_PROGRAMS += tests/unit/server/replication/test_flying
 tests_unit_server_replication_test_flying_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-# Reads a journal from the disk in memory of storage's tests.
+# Reads a journal from the in-memory disk of the storage tests.
 check_PROGRAMS += tests/unit/server/catchup/test_recovery
 tests_unit_server_catchup_test_recovery_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which nodes only their own machine reaches, as far as their options tell.
+// Whether a node's options say that only its own machine can reach it.
 #include "server/entrance.h"
 
 #include "tests/unit/cmocka_test.h"

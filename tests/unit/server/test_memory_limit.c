@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Made-up files of the kernel, in the places where machines and containers have them.
+// Memory limits, read from fake /proc and /sys files that are laid out as on hosts and in
+// containers.
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +48,7 @@ static void remove_files(const char *root)
     assert_int_equal(system(command), 0);
 }
 
-// Returns the limit that the files tell. All else is unlimited.
+// Returns the memory limit that `files` and `address_space` impose.
 static uint64_t limit_in(const struct file *files, uint64_t address_space)
 {
     char root[PLACE_MAX];
@@ -112,7 +113,7 @@ static void cgroups_of_version_2(void **state)
     assert_int_equal(limit_in(files, UINT64_MAX), 64 * mib);
 }
 
-// The path is that of the host, the mount is the container's.
+// /proc/self/cgroup may show the host's path, while the mount shows only the container's cgroup.
 static void a_container_finds_its_own(void **state)
 {
     const struct file first[] = {MACHINE,
@@ -129,7 +130,7 @@ static void a_container_finds_its_own(void **state)
     assert_int_equal(limit_in(second, UINT64_MAX), 256 * mib);
 }
 
-// Of 256 MiB the process has 16 to itself, if pages have 4 KiB.
+// The process itself uses 16 of the 256 MiB, if pages have 4 KiB.
 static void tmpfs_takes_memory_and_swap(void **state)
 {
     const uint64_t own = 4096 * (uint64_t)sysconf(_SC_PAGESIZE);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Options: defaults, command line over environment, clear errors.
+// Options: their defaults, the precedence of the command line over the environment, and clear
+// errors.
 #include "server/options.h"
 
 #include <sched.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Pages that are prepared while the tree grows.
+// Prefaulting: pages of the database are prepared ahead of its growth.
 #include "server/prefault.h"
 
 #include <stdio.h>
@@ -22,7 +22,7 @@ static struct state_room room_of(struct fixture *fixture)
     return room;
 }
 
-// Bytes that the file takes beyond the used pages.
+// Returns the bytes that the file occupies beyond its used pages.
 static int64_t surplus(struct fixture *fixture)
 {
     char name[SCRATCH_PATH_MAX + 16];
@@ -43,7 +43,7 @@ static void grow_to(struct fixture *fixture, uint64_t bytes)
     free(value);
 }
 
-// A load compares the rows with the digest.
+// Asserts that the database is intact: loading a copy checks its rows against the digest.
 static void assert_whole(struct fixture *fixture)
 {
     void *loaded = fixture_load(fixture);
@@ -51,7 +51,8 @@ static void assert_whole(struct fixture *fixture)
     fixture_teardown(&loaded);
 }
 
-// Linux before 5.14 cannot prepare pages, and a small machine must not.
+// Skips the test on Linux before 5.14, which cannot prefault pages, and on machines with little
+// memory or disk space.
 static void require_support(struct fixture *fixture)
 {
     if (!state_prefault(fixture->state, 0, (size_t)getpagesize()) ||

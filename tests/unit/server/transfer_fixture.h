@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Some nodes for tests of server/catchup/transfer.c: disks, journals and the network between them are in memory.
+// A few nodes for tests of server/catchup/transfer.c. Their disks, journals and network are in
+// memory.
 #pragma once
 
 #include "tests/unit/storage/fixture.h"
@@ -18,7 +19,7 @@ enum {
 
 #define SILENCE_NS UINT64_C(100000000)
 
-// The ballot that givers lead.
+// The ballot in which the givers lead.
 extern const struct ballot leading;
 
 struct frame {
@@ -34,14 +35,14 @@ struct node {
     struct journal *journal;
     struct transfer *transfer;
     uint64_t reserve_bytes;
-    uint64_t tree_room; // bytes
+    uint64_t tree_room; // database space, in bytes
     paxos_slot executed;
-    paxos_slot newest;  // checkpoint
-    paxos_slot renewed; // as the port was told last; 0: never
-    paxos_slot last;    // of the journal
+    paxos_slot newest;  // slot of the newest checkpoint
+    paxos_slot renewed; // last slot passed to the `renew` port; 0: none
+    paxos_slot last;    // last slot of the journal
     struct hash128 last_hash;
     struct ballot promised;
-    paxos_slot installed; // by the port
+    paxos_slot installed; // last slot passed to the `install` port
     unsigned installs;
     struct ballot installed_ballot;
 };
@@ -53,26 +54,26 @@ struct net {
     uint64_t random;
     struct frame frames[4096];
     size_t count;
-    size_t sent_of_kind[8]; // frames
+    size_t sent_of_kind[8]; // frames sent, by kind
 };
 
 int net_setup(void **context);
 int net_teardown(void **context);
-// A number below bound, from net->random.
+// Returns a random number below `bound`, from `net->random`.
 uint64_t net_draw(struct net *net, uint64_t bound);
-// The process of a node ends and starts again.
+// Simulates a restart of the node's process.
 void net_restart(struct node *node);
 
-// Hands a frame over to the node that it is for.
+// Passes a frame to its recipient.
 void net_receive(struct net *net, const struct frame *frame);
-// Delivers the frame at that place.
+// Removes the frame at `index` from the network and delivers it.
 void net_deliver(struct net *net, size_t index);
-// Loses, repeats, damages or delivers one of those under way.
+// Loses, duplicates, damages or delivers a random frame in flight.
 void net_deliver_badly(struct net *net);
-// Everything arrives, in order, until nothing is under way.
+// Delivers all frames in order, until none is in flight.
 void net_run_to_end(struct net *net);
 void net_drop_frames(struct net *net);
-// A quarter of the silence passes.
+// Advances time by a quarter of SILENCE_NS, and ticks every node.
 void net_tick(struct net *net);
-// The core of that giver says that TAKER needs everything.
+// Reports to `giver`, as its core would, that TAKER needs everything from slot 1 on.
 void net_lagging(struct net *net, size_t giver);

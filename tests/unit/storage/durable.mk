@@ -1,4 +1,4 @@
-# Unit tests of this part of the tree: each program is added to check_PROGRAMS.
+# Unit tests of storage/durable/, except those of checkpoints, which are in replicated.mk.
 check_LIBRARIES += tests/lib/libdisk.a
 tests_lib_libdisk_a_SOURCES = \
 	tests/lib/disk_fake.c tests/lib/disk_fake.h \

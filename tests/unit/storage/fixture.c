@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One origin whose commands follow each other, one command per entry.
+// The fixture sends consecutive commands from a single origin, normally one per entry.
 #include "fixture.h"
 
 #include <stdlib.h>

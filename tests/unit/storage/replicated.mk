@@ -1,4 +1,4 @@
-# Unit tests of the replicated half: each program is added to check_PROGRAMS.
+# Unit tests of storage/state/ and of checkpoints.
 STATE_FIXTURE = tests/unit/storage/fixture.c tests/unit/storage/fixture.h
 
 check_PROGRAMS += tests/unit/storage/state/test_sum

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who is told of which change, and that it happens once.
+// Tests of which watcher is notified of which change, and that it is notified only once.
 #include "zookeeper/watches.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@ enum { WATCHERS = 3 };
 struct table {
     struct zk_watches watches;
     struct zk_watcher watchers[WATCHERS];
-    char told[500]; // "watcher:event:path " for each
+    char told[500]; // "watcher:event:path " for each event
 };
 
 static void note(void *context, struct zk_watcher *watcher, const struct zk_news *news)
@@ -78,7 +78,7 @@ static void watch_fires_once(void **state)
     assert_int_equal(table->watches.count, 0);
 }
 
-// [W5]: both are spent, and one event tells of it.
+// [W5]: the delete consumes both the data watch and the child watch, and sends one event.
 static void delete_is_told_once_for_all_that_watches_the_znode(void **state)
 {
     struct table *table = *state;
@@ -103,7 +103,7 @@ static void children_are_not_watched_by_who_watches_data(void **state)
     assert_string_equal(table->told, "2:1:/a 1:4:/ ");
 }
 
-// [W5], [W6], [W8]: one event for each change and path, however many of his watches it concerns.
+// [W5], [W6], [W8]: a client gets one event per change and path, however many of its watches match.
 static void persistent_watches_stay(void **state)
 {
     struct table *table = *state;
@@ -175,7 +175,7 @@ static void nobody_takes_all_the_room(void **state)
     assert_true(zk_watches_have_room(watches, &table->watchers[2]));
 }
 
-// Each has a half of what the one before has left, if nobody counts them together.
+// If they were not counted together, each connection would get half of what the previous one left.
 static void many_connections_of_a_user_are_one(void **state)
 {
     struct table *table = *state;
@@ -191,7 +191,7 @@ static void many_connections_of_a_user_are_one(void **state)
     assert_in_range(watches->bytes, watches->limit * 3 / 8, watches->limit / 2);
     assert_false(zk_watches_have_room(watches, &table->watchers[0]));
     assert_true(zk_watches_have_room(watches, &table->watchers[2]));
-    zk_watches_charge(watches, &table->watchers[1], 8); // says that he is somebody else
+    zk_watches_charge(watches, &table->watchers[1], 8); // it authenticates as another user
     assert_true(zk_watches_have_room(watches, &table->watchers[0]));
     zk_watches_leave(watches, &table->watchers[1]);
     zk_watches_leave(watches, &table->watchers[0]);
@@ -199,7 +199,7 @@ static void many_connections_of_a_user_are_one(void **state)
     assert_int_equal(watches->bytes, 0);
 }
 
-// Many programs may be one user, and all who say nothing of themselves are.
+// Many programs may share one user, and all anonymous clients do.
 static void one_connection_leaves_room_for_others_of_its_user(void **state)
 {
     struct table *table = *state;

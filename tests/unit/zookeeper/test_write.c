@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests as bytes, the commands that they become, and replies.
+// Tests of ZooKeeper write requests: their bytes, the commands that they become, and their replies.
 #include "zookeeper/write.h"
 
 #include <string.h>
@@ -53,7 +53,7 @@ static void put_multi_header(struct buffer *frame, int32_t type)
     jute_put_int(frame, -1);
 }
 
-// What becomes of a frame; the command and its first op, if it has one.
+// The result of translating a frame: the error, and the command and its first op if there is one.
 struct written {
     enum zk_error error;
     struct buffer bytes;
@@ -195,7 +195,7 @@ static void lists_are_kept_as_they_are(void **state)
     forget(&written, &frame);
 }
 
-// Each ends too early, or announces more than there is.
+// Each frame ends too early, or has an invalid length field.
 static void what_is_cut_off_is_not_understood(void **state)
 {
     struct buffer whole = {0};
@@ -247,7 +247,7 @@ static struct result result_of(struct buffer *bytes, enum error error, uint32_t 
     return decoded;
 }
 
-// One that cannot succeed takes its turn: an earlier one may fail first.
+// An invalid op fails only when execution reaches it, because an earlier op may fail first.
 static void wrong_operation_of_a_multi_fails_in_its_turn(void **state)
 {
     static const int32_t expected[] = {0, ZK_BAD_ARGUMENTS, ZK_RUNTIME_INCONSISTENCY};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is known of a connection before the HTTP library has seen it.
+// Tests of how a connection is classified by its first line, before the HTTP library sees it.
 #include "tests/unit/api/check.h"
 
 #include "api/http/first_line.h"

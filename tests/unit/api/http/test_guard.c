@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests that a proxy could read differently, and those that a web page could make a browser
-// send.
+// Tests of the guard against requests that a proxy could parse differently, and requests that a web
+// page could make a browser send.
 #include "tests/unit/api/check.h"
 
 #include "api/http/guard.h"

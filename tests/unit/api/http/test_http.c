@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The HTTP engine from outside, over real sockets: parking, limits, slow senders, drain and stop.
+// Tests of the HTTP server over real sockets: parking, limits, slow senders, drain and stop.
 #include "tests/unit/api/check.h"
 
 #include <netinet/in.h>
@@ -132,7 +132,7 @@ static void send_text(int fd, const char *text)
     assert_int_equal(send(fd, text, strlen(text), MSG_NOSIGNAL), strlen(text));
 }
 
-// Reads until `wanted` has come or, with NULL, until the server closes.
+// Reads until the reply contains `wanted` or, if `wanted` is NULL, until the server closes.
 static void receive(struct fixture *fixture, int fd, const char *wanted)
 {
     size_t length = 0;
@@ -149,7 +149,7 @@ static void receive(struct fixture *fixture, int fd, const char *wanted)
     }
 }
 
-// One request on a connection of its own; the reply is in fixture->reply.
+// Sends one request on a new connection, and stores the reply in fixture->reply.
 static void ask(struct fixture *fixture, const char *method, const char *target, const char *body)
 {
     char request[4096];
@@ -227,7 +227,7 @@ static void http_holds_what_comes_before_it_is_opened(void **state)
     send_text(watcher, "GET /v1/watch/a HTTP/1.1\r\nHost: localhost\r\n\r\n");
     receive(fixture, watcher, "retry: ");
     assert_contains(fixture->reply, "HTTP/1.1 200 OK\r\n");
-    ask(fixture, "GET", "/readyz", ""); // though its backend serves
+    ask(fixture, "GET", "/readyz", ""); // the backend is already serving
     assert_contains(fixture->reply, "/problems/starting");
     open_api(fixture);
     receive(fixture, watcher, "event: bookmark");
@@ -245,7 +245,7 @@ static void await_turn(const struct fixture *fixture, bool lasts)
         usleep(1000);
 }
 
-// The status is what a worker waits for here.
+// The test stalls a worker by holding the lock that it needs to read the backend's status.
 static void http_tells_how_long_a_thread_has_been_at_its_turn(void **state)
 {
     struct fixture *fixture = *state;
@@ -453,7 +453,7 @@ static void http_stop_answers_parked_requests(void **state)
     close(fd);
 }
 
-// The library calls the handler no more for such a request, only the end of it.
+// The HTTP library does not call the handler again for such a request. It only reports its end.
 static void http_stops_although_clients_left_while_parked(void **state)
 {
     const struct linger reset = {.l_onoff = 1};
@@ -527,7 +527,7 @@ static void get(struct fixture *fixture, int fd, const char *target, const char 
     receive(fixture, fd, end);
 }
 
-// Replies of one shape share what the worker keeps for the library.
+// A worker reuses the HTTP library's response object for replies of the same shape.
 static void http_reply_carries_nothing_of_the_one_before(void **state)
 {
     struct fixture *fixture = *state;
@@ -562,7 +562,7 @@ static void put_marked(struct fixture *fixture, const char *target, char mark)
     ask(fixture, "PUT", target, body);
 }
 
-// Reads `count` replies and checks that all of them end with the mark, and none with the other.
+// Reads until `count` replies, each ending in `mark`, have arrived. Fails if `other` appears.
 static void assert_replies(int fd, size_t count, char mark, char other)
 {
     char chunk[65536];
@@ -577,8 +577,8 @@ static void assert_replies(int fd, size_t count, char mark, char other)
     }
 }
 
-// One client does not read, so that a reply of its connection stays half sent in the worker while
-// another client asks the same worker for one of the same shape.
+// One client does not read, so one of its replies stays half sent in the worker. Another client
+// then asks the same worker for a reply of the same shape.
 static void http_replies_of_one_shape_can_be_under_way_together(void **state)
 {
     enum { UNREAD = 4000 };
@@ -601,9 +601,9 @@ static void http_replies_of_one_shape_can_be_under_way_together(void **state)
     close(beside);
 }
 
-// ---- Streams of sessions -------------------------------------------------------------------------
+// ---- Session streams ----------------------------------------------------------------------------
 
-// Opens a session; its credential goes to `into`.
+// Opens a session and stores its credential in `into`.
 static void open_session(struct fixture *fixture, char into[128])
 {
     static const char before[] = "\"credential\":\"";
@@ -669,7 +669,8 @@ static uint16_t port_of(int fd, int (*name)(int, struct sockaddr *, socklen_t *)
     return name(fd, (struct sockaddr *)(void *)&address, &length) == 0 ? address.sin_port : 0;
 }
 
-// How long the server, which is in this process, waits for an acknowledgement of this client.
+// Returns the TCP_USER_TIMEOUT of the server's end of this connection. The server runs in this
+// process.
 static int patience_with(int client)
 {
     uint16_t port = port_of(client, getsockname);
@@ -694,10 +695,10 @@ static void http_tells_streams_what_becomes_of_their_session(void **state)
     hub_session_changed(fixture->lobby->hub, 1);
     receive(fixture, first, "\r\n0\r\n\r\n");
     assert_contains(fixture->reply, "event: replaced");
-    assert_int_equal(patience_with(second), 60000); // the timeout of the session
+    assert_int_equal(patience_with(second), 60000); // the session's timeout
     for (int i = 0; i < PATIENCE_S * 1000 && patience_with(first) == 60000; i++)
         usleep(1000);
-    assert_int_equal(patience_with(first), 30000); // for whatever is asked on the connection next
+    assert_int_equal(patience_with(first), 30000); // for the connection's next request
     close(first);
     int fd = connect_to(fixture);
     char request[256];
@@ -713,7 +714,8 @@ static void http_tells_streams_what_becomes_of_their_session(void **state)
     close(second);
 }
 
-// Who may be an EventSource is never told of what will pass; who has a credential is told the truth of it.
+// An expired credential gets an error reply. A temporary error only closes the connection, because
+// the client may be an EventSource, which does not reconnect after an error reply.
 static void http_checks_the_credential_of_a_watch(void **state)
 {
     static const char wrong[] =

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Raw request targets: splitting, and decoding into znode paths.
+// Tests of raw request targets: splitting them, and decoding them into znode paths.
 #include "tests/unit/api/check.h"
 
 #include "api/http/percent.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Cursors of pages: what comes back, and what a client cannot make up.
+// Tests of page cursors: they round-trip, and malformed ones are refused.
 #include "tests/unit/api/check.h"
 
 #include "api/resources/cursor.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Patterns for names: by hand, and random ones against the definition.
+// Tests of name patterns: selected cases, and all short patterns against a naive matcher.
 #include "tests/unit/api/check.h"
 
 #include "api/resources/glob.h"
@@ -45,7 +45,7 @@ static void patterns_match_whole_names(void **state)
         assert_int_equal(matches(cases[i].pattern, cases[i].name), cases[i].expected);
 }
 
-// The definition, which can take for ever.
+// The reference matcher. It can take exponential time.
 static bool naive(const char *pattern, const char *name)
 {
     if (*pattern == '*')
@@ -72,9 +72,9 @@ static void every_short_pattern_means_what_it_says(void **state)
     char pattern[8], name[8];
 
     (void)state;
-    for (unsigned i = 0; i < 3125; i++) { // up to 5 of 4 letters
+    for (unsigned i = 0; i < 3125; i++) { // up to 5 characters from 4 letters
         word(i, "ab*?", 4, pattern);
-        for (unsigned j = 0; j < 243; j++) { // up to 5 of 2
+        for (unsigned j = 0; j < 243; j++) { // up to 5 characters from 2 letters
             word(j, "ab", 2, name);
             assert_int_equal(matches(pattern, name), naive(pattern, name));
         }

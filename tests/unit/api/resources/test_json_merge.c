@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON Merge Patch, with the examples of RFC 7396, and what happens to the text of a value.
+// Tests of JSON Merge Patch: the examples of RFC 7396, and how a value's formatting is preserved.
 #include "tests/unit/api/check.h"
 
 #include "api/resources/json_merge.h"

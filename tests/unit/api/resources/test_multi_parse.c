@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The body of a multi: every op, and every way to get one wrong.
+// Tests of parsing the body of a multi: valid ops, and the ways in which an op can be invalid.
 #include "tests/unit/api/check.h"
 
 #include <stdio.h>

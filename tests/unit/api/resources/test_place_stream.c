@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The stream of a lock, with renewals that complete at moments that the simulator cannot choose.
+// Tests of a lock's stream, with renewals that complete at moments that the simulator cannot
+// choose.
 #include "tests/unit/api/check.h"
 
 #include <semaphore.h>
@@ -19,9 +20,9 @@ static struct fixture {
     sem_t executed;
 } fixture;
 
-// ---- The node and the connection -----------------------------------------------------------------
+// ---- The node and the connection ----------------------------------------------------------------
 
-// The linker puts this in the place of live_release.
+// The linker redirects calls of live_release to the wrapper.
 void __real_live_release(struct live *live, struct live_view *view);
 void __wrap_live_release(struct live *live, struct live_view *view);
 void __wrap_live_release(struct live *live, struct live_view *view)
@@ -55,7 +56,7 @@ static void set_patience(struct request *request, uint32_t milliseconds)
     (void)milliseconds;
 }
 
-// With these two answers, heartbeats do nothing.
+// This stub and the next return false, so that heartbeats do nothing.
 static bool is_answered(struct request *request, uint32_t milliseconds)
 {
     (void)request;
@@ -139,7 +140,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-// The number of bytes that the client gets, or STREAM_AT_END.
+// Returns the number of bytes that the client gets, or STREAM_AT_END.
 static ssize_t read_stream(void)
 {
     char piece[64];
@@ -147,7 +148,7 @@ static ssize_t read_stream(void)
     return stream_read(fixture.request.reply.stream, piece, sizeof piece);
 }
 
-// ---- Tests ---------------------------------------------------------------------------------------
+// ---- Tests --------------------------------------------------------------------------------------
 
 static void the_token_follows_a_confirmed_renewal(void **state)
 {
@@ -159,7 +160,8 @@ static void the_token_follows_a_confirmed_renewal(void **state)
     assert_true(read_stream() > 0);
 }
 
-// The node catches up with the end of the session, which lets the renewal's barrier pass.
+// Executes the end of the session, as a node that catches up does. The renewal's barrier then
+// passes.
 static void catch_up(void)
 {
     execute(&(struct op){.type = OP_SESSION_CLOSE, .session.id = fixture.token});

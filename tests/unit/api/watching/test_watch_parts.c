@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The pure parts of watching: tree order and filters, ids, events as text, deadlines.
+// Tests of the pure parts of watching: tree order and filters, event ids, event text, and
+// deadlines.
 #include "tests/unit/api/check.h"
 
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Certificates made while a test runs: see the header.
+// Certificates that are generated while a test runs: see the header.
 #include "tests/unit/paxos/net/certificates.h"
 
 #include <gnutls/x509.h>
@@ -29,7 +29,7 @@ static gnutls_x509_privkey_t make_key(void)
     return key;
 }
 
-// A certificate that is not signed yet.
+// Returns a certificate that is not signed yet.
 static gnutls_x509_crt_t make_certificate(gnutls_x509_privkey_t key, const char *name)
 {
     static unsigned serial;
@@ -51,7 +51,7 @@ static void write_file(const char *path, const gnutls_datum_t *text)
 {
     char temporary[FILE_PATH_MAX + 8];
 
-    // In another file, so that the one that is replaced is seen to be another.
+    // Write a new file and rename it, so that a node notices that the file was replaced.
     snprintf(temporary, sizeof temporary, "%s.new", path);
     FILE *file = fopen(temporary, "w");
     assert_non_null(file);
@@ -156,7 +156,7 @@ void certificates_make_stray(struct certificates *certificates, uint16_t node, c
     snprintf(trusted, sizeof trusted, "%s.kept", certificates->paths[node][2]);
     assert_int_equal(rename(certificates->paths[node][2], trusted), 0);
     make_node(certificates->paths[node], &authority, host);
-    // The stray trusts the others, so that it is they who refuse.
+    // This node keeps trusting the others, so that the refusal comes from them.
     assert_int_equal(rename(trusted, certificates->paths[node][2]), 0);
     free_authority(&authority);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Certificates made while a test runs.
+// Certificates that are generated while a test runs.
 #pragma once
 
 #include "paxos/net/peers.h"
@@ -12,12 +12,12 @@ struct certificates {
     char paths[4][3][FILE_PATH_MAX]; // by node: certificate, key, authority
 };
 
-// Makes a temporary directory for the files.
+// Creates a temporary directory for the files.
 void certificates_init(struct certificates *certificates);
-// Removes it and what is in it.
+// Removes the directory and its files.
 void certificates_deinit(struct certificates *certificates);
-// Writes the files of nodes 1..3: certificates for `host` that descend from a new authority.
+// Writes the files of nodes 1..3: certificates for `host`, signed by a new authority.
 void certificates_make(struct certificates *certificates, const char *host);
-// The same for one node, whose authority nobody else trusts.
+// Replaces the certificate of `node` with one from an authority that the other nodes do not trust.
 void certificates_make_stray(struct certificates *certificates, uint16_t node, const char *host);
 struct peer_tls certificates_of(const struct certificates *certificates, uint16_t node);

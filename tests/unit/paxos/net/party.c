@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A few nodes' connections on one loop: see the header. All listen on ports that the kernel picks, and
-// learn each other's while they try, as a name may lead elsewhere from one attempt to the next.
+// The peer connections of a few nodes on one loop: see the header. All nodes listen on ports that
+// the kernel picks. They learn each other's ports while they are already dialling, just as a name
+// may resolve differently from one attempt to the next.
 #include "tests/unit/paxos/net/party.h"
 
 #include <stdlib.h>

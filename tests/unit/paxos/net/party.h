@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A few nodes' connections on one loop, and what their owners were told. Every wait has a deadline.
+// Runs the peer connections of a few nodes on one loop, and records the callbacks that their owners
+// receive. Every wait has a deadline.
 #pragma once
 
 #include <uv.h>
@@ -20,19 +21,19 @@ struct member {
     struct peer_address others[PARTY_MAX];
     size_t other_count;
     struct peer_tls tls;
-    const char *secret; // file
+    const char *secret; // path of the secret's file
     enum verdict verdict;
-    uint64_t tokens[TOKENS_MAX]; // questions that were not answered yet
+    uint64_t tokens[TOKENS_MAX]; // hellos that are not answered yet
     struct hello asked[TOKENS_MAX];
     size_t token_count;
-    unsigned questions; // asked so far, answered or not
-    // By node and channel.
+    unsigned questions; // hellos so far, answered or not
+    // Counters, indexed by node and channel.
     unsigned ups[PARTY_MAX + 1][PEER_CHANNELS];
     unsigned received[PARTY_MAX + 1][PEER_CHANNELS];
     size_t received_bytes[PARTY_MAX + 1][PEER_CHANNELS];
     unsigned downs[PARTY_MAX + 1];
     struct buffer last; // the last frame received
-    bool out_of_order;  // frames are numbered by their first four bytes
+    bool out_of_order;  // the first four bytes number each frame
     // Called with each frame, if set.
     void (*on_receive)(struct member *member, uint16_t from, enum peer_channel channel,
                        const void *data, size_t length);
@@ -40,22 +41,22 @@ struct member {
 
 struct party {
     uv_loop_t loop;
-    uv_timer_t tick;    // so that a wait looks at its condition and its deadline
-    uv_prepare_t flush; // each turn ends with a flush
-    const char *host;   // by which nodes know each other
+    uv_timer_t tick;    // wakes a wait to check its condition and deadline
+    uv_prepare_t flush; // flushes in each iteration of the loop
+    const char *host;   // the host that the nodes dial
     size_t count;
     struct member members[PARTY_MAX + 1]; // by node, 1..count
 };
 
-// For cmocka: `*state` is the party. Nobody is started.
+// Setup and teardown for cmocka: `*state` is the party. No node is started.
 int party_setup(void **state);
 int party_teardown(void **state);
 
-// Node `node` listens and dials; it knows all that are set up, whether they run or not.
+// Starts `node`, which listens and dials all other nodes in 1..count, whether they run or not.
 void party_start(struct party *party, uint16_t node);
-// The node's `others` have changed.
+// Passes the node's changed `others` to `peers_set`.
 void party_tell(struct party *party, uint16_t node);
-// As if its process ended at once.
+// Closes the node's connections immediately, as if its process had died.
 void party_kill(struct party *party, uint16_t node);
 // Starts nodes 1..count, which all accept each other, and waits until all channels are up.
 void party_gather(struct party *party, size_t count);
@@ -71,7 +72,7 @@ void party_turn(struct party *party);
         assert_true(condition);                                                                    \
     } while (0)
 
-// Runs the loop for so long, for what must not happen.
+// Runs the loop for `time_ms`. Use it to check that something does not happen.
 void party_run_for(struct party *party, uint64_t time_ms);
 
 bool party_connected(const struct party *party, uint16_t a, uint16_t b);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The other end of a connection, played by hand: see the header.
+// A fake peer that the test drives by hand: see the header.
 #include "tests/unit/paxos/net/stranger.h"
 
 #include <arpa/inet.h>
@@ -124,7 +124,7 @@ static void send_some(struct stranger *stranger)
     memmove(stranger->out.data, stranger->out.data + done, stranger->out.length);
 }
 
-// Its node tells its settings first of all, and listens to who has answered them.
+// The node sends its SETTINGS first, and listens only to a peer that has acknowledged them.
 static void answer_settings(struct stranger *stranger)
 {
     if (stranger->answered || stranger->in.length < 4 || stranger->in.data[3] != SETTINGS)

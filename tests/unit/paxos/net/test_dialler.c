@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What is said of a node that cannot be dialled.
+// The reason that the dialler reports for a node that cannot be dialled.
 #include <string.h>
 
 #include "paxos/net/dialler.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The codecs: frames out of bytes that come in any pieces, introductions.
+// The codecs of frames, whose bytes may arrive in pieces of any size, and of introductions.
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +25,8 @@ static void fill_stream(struct buffer *stream)
     put(stream, FRAME_REFUSAL, "no", 2);
 }
 
-// Reads a stream in pieces and puts the frames together again; gives what the last call returned.
+// Reads `stream` in pieces and encodes its frames again into `copy`. Returns the last result of
+// `frame_next`.
 static enum frame_result copy_in_pieces(const struct buffer *stream, size_t piece, size_t data_max,
                                         struct buffer *copy)
 {
@@ -133,7 +134,7 @@ static void introductions_survive_the_wire(void **state)
         assert_false(hello_decode(wire.data, length, &back));
     buffer_u8(&wire, 0);
     assert_false(hello_decode(wire.data, wire.length, &back));
-    // Of another protocol nothing else is believed.
+    // If the protocol differs, no other field is decoded.
     bytes_put_u32(wire.data, PEER_PROTOCOL + 1);
     assert_true(hello_decode(wire.data, wire.length, &back));
     assert_int_equal(back.hello.protocol, PEER_PROTOCOL + 1);
@@ -184,7 +185,7 @@ static void who_speaks_otherwise_or_proves_nothing_does_not_count(void **state)
     own.format = 8;
     assert_false(hello_counts(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "node 2 runs a release that does not know format 8"));
-    theirs.hello.newest_format = 9; // and has not executed the switch yet
+    theirs.hello.newest_format = 9; // it has not executed the switch yet
     assert_true(hello_counts(&own, true, &theirs, sentence));
     theirs.hello.format = 9;
     assert_false(hello_counts(&own, true, &theirs, sentence));

@@ -55,7 +55,7 @@ static void the_largest_frames_arrive_whole(void **state)
         data[i] = (uint8_t)(i * 31 + i / 4096);
     bytes_put_u32(data, 1);
     while (received[PEER_CONTROL] == 0 || received[PEER_BULK] == 0) {
-        // On a machine that stands still, connections end, and take with them what was on its way.
+        // If the machine stalls, connections time out and lose the frames in flight, so retry.
         unsigned downs = one->downs[2];
         WAIT_FOR(party, party_connected(party, 1, 2));
         peers_send(one->peers, 2, PEER_CONTROL, data, PEER_FRAME_MAX);
@@ -129,7 +129,7 @@ static void an_owner_may_answer_late(void **state)
     two->verdict = LATER;
     party_start(party, 1);
     party_start(party, 2);
-    // Node 1 is asked about node 2 by nobody before node 2 has answered it.
+    // Node 2 holds back one hello for each connection: three inbound and three outbound.
     WAIT_FOR(party, two->token_count == 2 * PEER_CHANNELS);
     party_run_for(party, 2500);
     assert_int_equal(two->token_count, 2 * PEER_CHANNELS);
@@ -142,7 +142,7 @@ static void an_owner_may_answer_late(void **state)
         peers_accept(two->peers, two->tokens[i]);
     }
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
-    // Answered already, or never given out.
+    // Tokens that are already answered, or were never issued, are ignored.
     peers_accept(two->peers, two->tokens[0]);
     peers_refuse(two->peers, two->tokens[1], "no");
     peers_refuse(two->peers, 0, "no");
@@ -169,7 +169,7 @@ static void no_frame_leaves_before_the_channel_is_up(void **state)
     WAIT_FOR(party, party->members[2].received[1][PEER_CONTROL] > 0);
     party_run_for(party, 20);
     assert_int_equal(party->members[2].received_bytes[1][PEER_CONTROL], 5);
-    // It was a connection of the first try.
+    // No connection was dialled a second time.
     assert_int_equal(party->members[2].questions, 2 * PEER_CHANNELS);
 }
 
@@ -203,7 +203,7 @@ static void a_node_that_dials_itself_is_told(void **state)
     WAIT_FOR(party, strstr(party_refusal(party, 1, 2), "both have the id 1") != NULL);
 }
 
-// ---- Others that come and go ------------------------------------------------------------------------
+// ---- Adding and removing peers ------------------------------------------------------------------
 
 static void a_node_that_comes_later_is_met(void **state)
 {
@@ -216,7 +216,7 @@ static void a_node_that_comes_later_is_met(void **state)
     one->others[one->other_count++] =
         (struct peer_address){.node = 3, .host = "127.0.0.1", .port = party->members[3].self.port};
     party_tell(party, 1);
-    party_tell(party, 1); // twice is once
+    party_tell(party, 1); // repeating the call changes nothing
     WAIT_FOR(party, party_connected(party, 1, 3) && party_connected(party, 3, 1));
     party_send(party, 1, 3, PEER_CONTROL, 1, 100);
     WAIT_FOR(party, party->members[3].received[1][PEER_CONTROL] == 1);
@@ -237,7 +237,7 @@ static void a_node_that_is_taken_out_gets_what_was_queued_and_no_more(void **sta
         party_send(party, 2, 1, PEER_CONTROL, number, BYTES);
     }
     assert_true(peers_queued(one->peers, 2, PEER_CONTROL) >= FRAMES * BYTES);
-    one->others[0] = one->others[--one->other_count]; // node 3 alone is left
+    one->others[0] = one->others[--one->other_count]; // only node 3 is left
     party_tell(party, 1);
     WAIT_FOR(party, two->received[1][PEER_CONTROL] == FRAMES);
     assert_false(two->out_of_order);
@@ -276,7 +276,7 @@ static void a_node_that_has_moved_is_found(void **state)
     party_gather(party, 2);
     one->others[0].host = "localhost";
     party_tell(party, 1);
-    assert_true(party_connected(party, 1, 2)); // it is there already
+    assert_true(party_connected(party, 1, 2)); // the existing connection stays
     party_kill(party, 2);
     WAIT_FOR(party, one->downs[2] == 1);
     two->self.port = 0;
@@ -284,7 +284,8 @@ static void a_node_that_has_moved_is_found(void **state)
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
 }
 
-// Its successor is there already, and need not be told who was there: nobody has to correct anything.
+// Node 3 has taken over the address of node 2, which it does not know. No refusal is reported,
+// because the operator has nothing to correct.
 static void who_seeks_one_that_has_left_is_not_refused(void **state)
 {
     struct party *party = *state;
@@ -292,7 +293,7 @@ static void who_seeks_one_that_has_left_is_not_refused(void **state)
 
     for (uint16_t node = 1; node <= 3; node += 2)
         party_start(party, node);
-    one->others[0].port = three->self.port; // node 2 was there
+    one->others[0].port = three->self.port; // node 2's former address
     three->other_count--;
     party_tell(party, 3);
     party_tell(party, 1);
@@ -301,7 +302,7 @@ static void who_seeks_one_that_has_left_is_not_refused(void **state)
     assert_string_equal(party_refusal(party, 1, 2), "");
     assert_string_equal(party_refusal(party, 3, 1), "");
 
-    one->others[0] = one->others[--one->other_count]; // it has heard of it
+    one->others[0] = one->others[--one->other_count]; // node 1 learns that node 2 has left
     party_tell(party, 1);
     party_run_for(party, 300);
     assert_true(party_connected(party, 3, 1));
@@ -342,7 +343,7 @@ static void a_node_that_knows_the_active_format_is_accepted(void **state)
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
 }
 
-// Both say it, whoever has dialled.
+// Both nodes report the refusal, whichever has dialled.
 static void another_state_is_refused(void **state)
 {
     struct party *party = *state;
@@ -452,7 +453,7 @@ static void an_orderly_end_delivers_what_was_queued(void **state)
     party_gather(party, 2);
     for (uint32_t number = 1; number <= 40; number++)
         party_send(party, 1, 2, PEER_CONTROL, number, 1 << 20);
-    peers_close(one->peers, 60000); // 40 MB take a busy machine under a sanitizer that long
+    peers_close(one->peers, 60000); // 40 MB can take that long under a sanitizer
     WAIT_FOR(party, two->received[1][PEER_CONTROL] == 40);
     assert_false(two->out_of_order);
     WAIT_FOR(party, two->downs[1] == 1);
@@ -474,7 +475,8 @@ static void play(struct member *member, uint16_t from, enum peer_channel channel
                    bytes_get_u32(data) + (member->node == 1), length);
 }
 
-// 64 MiB of bulk and many round trips of control at the same time: control is done first.
+// Sends 64 MiB of bulk data during many round trips on the control channel. The round trips must
+// finish first.
 static void bulk_does_not_delay_control(void **state)
 {
     struct party *party = *state;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The secret of a cluster: what file holds one, what proves it, and who gets in with it.
+// The cluster's secret: which files are valid, how a node proves that it knows the secret, and
+// which nodes are admitted.
 #include "paxos/net/secret.h"
 
 #include <stdio.h>
@@ -46,7 +47,7 @@ static struct secret *parse(const char *text)
     return secret;
 }
 
-// ---- The file ----------------------------------------------------------------------------------
+// ---- The secret's file -------------------------------------------------------------------------
 
 static void assert_useless(const char *path, const char *reason)
 {
@@ -140,7 +141,7 @@ static void a_proof_is_good_for_nothing_else(void **state)
     secret_free(secret);
 }
 
-// ---- Nodes -------------------------------------------------------------------------------------
+// ---- Connections between nodes -----------------------------------------------------------------
 
 static void who_knows_it_gets_in(void **state)
 {
@@ -154,7 +155,8 @@ static void who_knows_it_gets_in(void **state)
     WAIT_FOR(party, two->received[1][PEER_CONTROL] == 1);
 }
 
-// Node 1 accepts everybody that it is asked about.
+// Asserts that both nodes report `sentence` without asking their owners, which would accept any
+// peer.
 static void assert_refused(struct party *party, const char *one, const char *two,
                            const char *sentence)
 {
@@ -202,7 +204,7 @@ static void it_can_be_changed_one_node_after_the_other(void **state)
     }
 }
 
-// Whoever has heard a node introduce itself can say the same, and no more.
+// An eavesdropper can repeat a node's introduction, but cannot compute a valid proof.
 static void who_only_has_listened_does_not_get_in(void **state)
 {
     struct party *party = *state;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Two sessions that talk through memory: what the sockets of other tests are too slow for.
+// Both ends of an HTTP/2 connection, joined in memory, for tests that would be too slow over
+// sockets.
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +11,7 @@
 struct talk {
     struct session *dialler, *listener;
     unsigned hellos, frames;
-    uint64_t log_ends; // of both, added up
+    uint64_t log_ends; // the sum over both hellos
     size_t bytes;
     bool refuses;
     char refused[SENTENCE_MAX];
@@ -75,7 +76,8 @@ static int teardown(void **state)
     return 0;
 }
 
-// Carries over what one has to say; gives how much that was.
+// Passes the pending output of `from` to `to`, and returns its size. Clears `*useful` if the
+// connection is to end.
 static size_t carry(struct session *from, struct session *to, bool *useful)
 {
     struct buffer bytes = {0};
@@ -118,7 +120,8 @@ static void frames_cross_and_windows_open_again(void **state)
     free(data);
 }
 
-// However long a conversation lasts, what belongs to it never ends it.
+// Data frames earn an allowance for other HTTP/2 frames, so normal overhead never ends a
+// connection, however long it lasts.
 static void data_pay_for_what_is_no_data(void **state)
 {
     static const uint8_t window_update[] = {0, 0, 4, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
@@ -151,7 +154,8 @@ static void a_refusal_ends_the_conversation(void **state)
     assert_null(session_problem(talk->dialler));
 }
 
-// Its process can be dead by then, and its successor already known.
+// The dialler's process may be dead by the time its hello is read, and a newer process of that node
+// may already be known.
 static void who_does_not_answer_is_not_heard_of(void **state)
 {
     struct talk *talk = *state;

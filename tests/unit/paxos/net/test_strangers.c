@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who else may be at the other end of a connection: people with tools, other programs, attackers, and
-// nodes that break the rules. Whatever they do ends their connection and nothing else.
+// Unknown peers at the other end of a connection: people with tools, other programs, attackers, and
+// nodes that violate the protocol. The worst that they can do is to end their own connection.
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,10 +20,10 @@ enum {
     HTTP2_PING = 6,
     HTTP2_WINDOW_UPDATE = 8,
     HTTP2_CONTINUATION = 9,
-    BOUND = 64, // connections that were not introduced
+    BOUND = 64, // limit on connections without an introduction
 };
 
-// Node 1 runs, and knows a node 2 that does not.
+// Starts node 1, which knows a node 2 that is not running.
 static struct party *alone(void **state)
 {
     struct party *party = *state;
@@ -41,7 +41,7 @@ static struct introduction as_node_2(uint64_t serial)
     return introduction;
 }
 
-// A stranger that has said that it is node 2, on the channel of this path.
+// Returns a fake peer that has introduced itself as node 2, on the channel that `path` names.
 static struct stranger *introduced(struct party *party, const char *path, uint64_t serial)
 {
     struct stranger *stranger = stranger_new(party, 1);
@@ -63,7 +63,7 @@ static void put_number(struct stranger *stranger, uint32_t number)
     stranger_frame(stranger, FRAME_DATA, body, sizeof body, -1);
 }
 
-// The node still does what it is for.
+// Asserts that node 1 still works: the real node 2 can connect.
 static void assert_well(struct party *party)
 {
     party_start(party, 2);
@@ -128,7 +128,7 @@ static void a_port_scanner_goes_unnoticed(void **state)
     assert_well(party);
 }
 
-// ---- Slow and many -----------------------------------------------------------------------------
+// ---- Slow connections and many connections -----------------------------------------------------
 
 static void silence_ends_in_time(void **state)
 {
@@ -191,7 +191,7 @@ static void a_crowd_is_bounded_and_the_oldest_go(void **state)
 
 // ---- Abuse of HTTP/2 ---------------------------------------------------------------------------
 
-// On a connection that was accepted, which has no other end in sight.
+// Floods an accepted connection, which no timeout would end, and asserts that the node closes it.
 static void flood(void **state, uint8_t type, uint32_t stream, const void *payload, size_t length)
 {
     struct party *party = alone(state);
@@ -296,7 +296,7 @@ static void a_reader_that_grants_no_window_holds_nothing_up(void **state)
     stranger_free(stranger);
 }
 
-// ---- Nodes that break the rules ----------------------------------------------------------------
+// ---- Nodes that violate the protocol -----------------------------------------------------------
 
 static void a_damaged_introduction_ends_the_connection(void **state)
 {
@@ -338,7 +338,7 @@ static void data_before_the_answer_ends_the_connection(void **state)
     put_number(stranger, 1);
     stranger_send(stranger);
     stranger_await_end(stranger);
-    // The answer comes too late, whatever it is.
+    // The owner's answer comes too late, and is ignored whether it accepts or refuses.
     peers_accept(party->members[1].peers, party->members[1].tokens[0]);
     peers_refuse(party->members[1].peers, party->members[1].tokens[0], "no");
     assert_int_equal(party->members[1].received[2][PEER_CONTROL], 0);
@@ -407,7 +407,7 @@ static void the_newer_connection_replaces_the_older(void **state)
     put_number(newer, 2);
     stranger_send(newer);
     WAIT_FOR(party, one->received[2][PEER_CONTROL] == 2);
-    // One that was dialled before and arrives late.
+    // A connection that was dialled earlier but arrives late is closed.
     struct stranger *late = introduced(party, "/paxos/control", 6);
     stranger_await_end(late);
     put_number(newer, 3);
@@ -420,9 +420,9 @@ static void the_newer_connection_replaces_the_older(void **state)
     stranger_free(late);
 }
 
-// ---- Listeners that are none -------------------------------------------------------------------
+// ---- Listeners that are not the expected node --------------------------------------------------
 
-// A socket at node 2's address, in place of node 2.
+// Returns a listening socket that node 1 dials instead of node 2.
 static int impostor(struct party *party)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -515,7 +515,8 @@ static void a_listener_may_send_no_data(void **state)
     close(listening);
 }
 
-// Accepts the call of some channel and introduces itself; gives which of them is up thereby.
+// Accepts one of node 1's connections and answers as node 2. Sets `channel` to the channel that
+// comes up.
 static struct stranger *befriend(struct party *party, int listening, enum peer_channel *channel)
 {
     const unsigned *ups = party->members[1].ups[2];
@@ -576,7 +577,7 @@ static void a_listener_that_is_another_node_is_refused(void **state)
     stranger_send(listener);
     WAIT_FOR(party,
              strstr(party_refusal(party, 1, 2), "node 1 has node 3's address for node 2") != NULL);
-    // It is told.
+    // The listener receives the reason too.
     stranger_await_text(listener, "node 1 has node 3's address for node 2");
     stranger_await_end(listener);
     stranger_free(listener);

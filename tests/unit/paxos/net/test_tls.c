@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connections between nodes under TLS: who gets in, who does not, and how certificates are replaced.
+// TLS connections between nodes: which peers are admitted, and how certificates are replaced.
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 
 static struct certificates certificates;
 
-// All nodes are known by the name that their certificates bear.
+// All nodes are dialled by the host name in their certificates.
 static int setup(void **state)
 {
     party_setup(state);
@@ -63,7 +63,7 @@ static void a_lost_node_is_noticed_under_tls(void **state)
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
 }
 
-// Runs for a while in which the nodes would have connected many times.
+// Asserts that nodes 1 and 2 do not connect, during a time that would suffice for many attempts.
 static void assert_apart(struct party *party)
 {
     party_run_for(party, 500);
@@ -140,10 +140,11 @@ static ssize_t push(gnutls_transport_ptr_t transport, const void *data, size_t l
     return send(stranger->fd, data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-// Lets the loop run until a call of GnuTLS need not be repeated.
+// Runs the loop until the GnuTLS call returns something other than GNUTLS_E_AGAIN.
 #define REPEAT(party, result, call) WAIT_FOR(party, ((result) = (int)(call)) != GNUTLS_E_AGAIN)
 
-// Its side of the handshake may succeed, as TLS 1.3 has it; it hears nothing of HTTP/2 nevertheless.
+// In TLS 1.3 the client's side of the handshake may succeed. The client must still receive no
+// HTTP/2 data.
 static void who_shows_no_certificate_does_not_get_in(void **state)
 {
     struct party *party = *state;

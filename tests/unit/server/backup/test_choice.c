@@ -11,7 +11,7 @@
 
 enum { EPOCH = 1, HEARTBEAT_US = 100000, ENTRIES_MAX = 16 };
 
-// An acceptor on the way through its journal.
+// An acceptor that is replaying its journal.
 struct log {
     struct paxos *paxos;
     struct hash128 hashes[ENTRIES_MAX]; // by slot
@@ -42,7 +42,8 @@ static void take(struct log *log, const struct paxos_record *record)
     assert_int_equal(paxos_recover_record(log->paxos, record, &failure), ERROR_OK);
 }
 
-// SYNC or LEARN: what stands behind `keep` is replaced by `count` entries that were first proposed in `origin`.
+// Replays a SYNC or LEARN: replaces the entries after `keep` with `count` entries that were first
+// proposed in round `origin`.
 static void replace(struct log *log, uint8_t type, uint64_t round, paxos_slot keep, uint32_t count,
                     uint64_t origin)
 {
@@ -71,7 +72,7 @@ static void replace(struct log *log, uint8_t type, uint64_t round, paxos_slot ke
     }
 }
 
-// The log ends with the last entry of its epoch; what follows is of the next one.
+// Appends the last entry of the current epoch. Later records belong to the next one.
 static void end_epoch(struct log *log)
 {
     const struct paxos_members members = {.count = 1, .node = {1}};
@@ -89,7 +90,7 @@ static void end_epoch(struct log *log)
     blob_unref(record.entry.value);
 }
 
-// The journal is over; up to `decided` it was known decided.
+// Ends the replay. Slots up to `decided` are known to be decided.
 static void end(struct log *log, paxos_slot decided)
 {
     struct failure failure;
@@ -101,7 +102,7 @@ static void end(struct log *log, paxos_slot decided)
     assert_int_equal(paxos_recover_end(log->paxos, &failure), ERROR_OK);
 }
 
-// Whichever comes first.
+// Asserts that `chosen` wins in either order, and frees both cores.
 static void assert_chosen(struct log *chosen, struct log *other)
 {
     const struct paxos *one[] = {chosen->paxos, other->paxos},
@@ -142,7 +143,8 @@ static void a_higher_ballot_before_a_longer_log(void **state)
     assert_chosen(&higher, &longer);
 }
 
-// A node that was down during ballot 2 is taught what was decided in it; its own ballot says nothing of that.
+// A node that was down during ballot 2 later learns decided entries. The ballot of its own log does
+// not reflect them.
 static void what_was_taught_counts_though_no_ballot_vouches_for_it(void **state)
 {
     struct log taught, replaced;
@@ -159,7 +161,7 @@ static void what_was_taught_counts_though_no_ballot_vouches_for_it(void **state)
     assert_chosen(&taught, &replaced);
 }
 
-// Somebody who had not heard that the epoch is over led on in it.
+// A node that did not know that the epoch was over continued to lead in it.
 static void a_later_epoch_before_a_higher_ballot(void **state)
 {
     struct log later, higher;

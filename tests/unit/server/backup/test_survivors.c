@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whose directories or loss a restore asks for, where others vote than those who founded the cluster.
+// Which nodes a restore requires to be supplied or declared lost, when the voters are not the
+// initial members.
 #include "server/backup/survivors.h"
 
 #include <stdlib.h>
@@ -13,15 +14,15 @@
 #include "storage/state/restart.h"
 #include "tests/unit/storage/fixture.h"
 
-// The directory of node 1, whose cluster was founded by 1, 2 and 3.
+// The directory of node 1, in a cluster whose initial members are 1, 2 and 3.
 struct directory {
     char path[SCRATCH_PATH_MAX];
     struct disk *disk;
     struct identity identity;
     struct journal *journal;
     struct paxos_scalars scalars;
-    uint64_t sequence; // of the next command
-    bool undecided;    // what is logged from now on
+    uint64_t sequence; // sequence number of the next command
+    bool undecided;    // new entries are not marked as decided
 };
 
 struct stage {
@@ -62,7 +63,7 @@ static void directory_make(struct directory *directory)
     directory->scalars.epoch = 1;
 }
 
-// Each entry has a ballot of its own. The value is given away.
+// Appends an entry in a ballot of its own. Takes ownership of `value`.
 static void add_entry(struct directory *directory, uint8_t type, struct blob *value)
 {
     struct paxos_scalars *log = &directory->scalars;
@@ -134,7 +135,7 @@ static void add_member(struct directory *directory, enum op_type type, uint16_t 
     add_command(directory, &op, 1);
 }
 
-// 4 and 5 have joined, and vote with 1 in place of 2 and 3, who are spares now.
+// Nodes 4 and 5 join, and vote together with node 1. Nodes 2 and 3 become spares.
 static void replace_voters(struct directory *directory)
 {
     const struct op founders[] = {on_member(OP_MEMBER_FOUND, 1), on_member(OP_MEMBER_FOUND, 2),
@@ -224,7 +225,8 @@ static void a_spare_may_know_more_too(void **context)
     assert_int_equal(load(stage, "2,3,4,5"), ERROR_OK);
 }
 
-// What was written before may have been acknowledged; who was to vote next does not matter any more.
+// Earlier undecided writes may have been acknowledged, so they are kept. The next voters do not
+// matter to the restored cluster.
 static void an_undecided_end_of_an_epoch_is_of_no_account(void **context)
 {
     struct stage *stage = *context;

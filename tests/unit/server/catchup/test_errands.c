@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the courier takes on, and what he is asked for again.
+// The task queue of the catch-up thread: which tasks it accepts, and which it drops.
 #include "server/catchup/errands.h"
 
 #include <stdlib.h>
@@ -41,7 +41,7 @@ static void peer_that_is_behind_waits_once(void **state)
     assert_int_equal(errand->node, 2);
     assert_int_equal(errand->from, 10);
     free(errand);
-    assert_true(lagging(errands, 2, 12)); // he does what was asked: that is another question
+    assert_true(lagging(errands, 2, 12)); // its earlier task has left the queue
     assert_false(lagging(errands, 3, 21));
 }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a checkpoint hurries, and when it is given up.
+// When the database's growth makes a checkpoint hurry, and when it cancels the checkpoint.
 #include "server/catchup/growth.h"
 
 #include "tests/unit/cmocka_test.h"
 
 enum { MIB = 1 << 20, RESERVE = 64 * MIB };
 
-// A tree of 200 MiB that may grow by 300, on a disk that has 400 MiB above its reserve.
+// A database of 200 MiB that may grow by 300 MiB, on a disk that has 400 MiB above its reserve.
 static const struct growth_start usual = {
     .room = {.used_bytes = 200 * MIB, .free_bytes = 300 * MIB, .total_bytes = 500 * MIB},
     .reserve_bytes = RESERVE,
@@ -51,11 +51,12 @@ static void tree_keeps_the_room_that_writes_need(void **context)
     (void)context;
     elsewhere.disk_bytes = UINT64_MAX;
     assert_int_equal(look(&elsewhere, 437, 63, 230), GROWTH_GIVE_UP);
-    // The tree is full of data: without the checkpoint there would not be more room.
+    // The database is full of data: cancelling the checkpoint would free no space.
     assert_int_equal(look(&elsewhere, 437, 63, 1), GROWTH_HURRY);
 }
 
-// Writes are refused meanwhile. Those of other nodes still come, and must not fill the tree.
+// This node refuses writes by then. Writes through other nodes still arrive, and must not fill the
+// database.
 static void last_resort_is_given_up_before_the_tree_is_full(void **context)
 {
     struct growth_start last = usual;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Trees that take each other's place while the older ones are still read.
+// Databases that replace each other while older ones are still being read.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -14,7 +14,7 @@ enum { NAME_BYTES = 128 };
 
 static const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
 
-// A checkpoint of the fixture's state on a disk; returns its slot.
+// Writes a checkpoint of the fixture's state to `disk`, and returns its slot.
 static paxos_slot write_checkpoint(struct fixture *fixture, struct disk *disk)
 {
     struct checkpoint_info info;
@@ -38,7 +38,7 @@ static struct state *load(struct installer *installer, paxos_slot slot)
     return state;
 }
 
-// A checkpoint that is written from the first tree takes as long as it takes.
+// Writing a checkpoint from the first database can keep it open for any length of time.
 static void two_are_installed_while_the_first_tree_is_read(void **context)
 {
     struct fixture *fixture = *context;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bulk thread on a disk whose free space the test decides.
+// The storage maintenance thread (named bulk), on a disk whose free space the test controls.
 #include "server/catchup/keeper.h"
 
 #include <inttypes.h>
@@ -20,22 +20,24 @@
 
 enum { VALUES = 60, VALUE_BYTES = 100 << 10, WRITE_NS = 5000000, PATIENCE_S = 60 };
 
-// A disk that is full as soon as a checkpoint is begun, and slow from then on until that was
-// noticed.
+// A disk whose free space drops to `left` as soon as a checkpoint is begun. It then writes slowly
+// until the thread has noticed that it is full.
 struct shrinking_disk {
     struct disk_operations operations;
     const struct disk_operations *original;
     atomic_bool begun;
     atomic_bool noticed;
-    atomic_bool ended; // the checkpoint has its name
-    uint64_t left;     // free bytes from then on
+    atomic_bool ended; // the checkpoint has its final name
+    uint64_t left;     // free bytes once `begun` is set
 };
 static struct shrinking_disk shrinking;
 
-// While this is set no checkpoint gets its name: it is still being written, however long a test is held up.
+// While this is set, no checkpoint gets its final name. So it is still being written, however long
+// the test is delayed.
 static atomic_bool is_writing;
 
-// The removal of a checkpoint waits until the core was answered, but not for ever.
+// If `waits` is set, removing a checkpoint blocks until the core has been answered, for at most
+// PATIENCE_S.
 static struct {
     atomic_bool waits;
     atomic_bool begun;
@@ -43,12 +45,13 @@ static struct {
     atomic_bool in_vain;
 } removal;
 
-// While this is set each chunk of a checkpoint waits until so many more values were written beside it.
+// While `waits` is set, each chunk of a checkpoint waits until the test has written
+// VALUES_PER_CHUNK more values to the database.
 static struct {
     atomic_bool waits;
     atomic_uint chunks;
     atomic_uint values;
-    atomic_bool refused; // writes, for want of room
+    atomic_bool refused; // writes are refused for lack of space
 } beside;
 enum { VALUES_PER_CHUNK = 3 };
 
@@ -92,7 +95,7 @@ static enum error remove_file(struct disk *disk, const char *name)
 
     if (strncmp(name, "checkpoint/", 11) == 0 && strchr(name, '.') != NULL &&
         atomic_load(&beside.chunks) > 0)
-        atomic_store(&beside.waits, false); // given up
+        atomic_store(&beside.waits, false); // the checkpoint was cancelled
     if (atomic_load(&removal.waits) && strncmp(name, "checkpoint/", 11) == 0 &&
         strchr(name, '.') == NULL) {
         atomic_store(&removal.begun, true);
@@ -112,7 +115,7 @@ static enum error tell_free_bytes(struct disk *disk, const char *directory, uint
     return ERROR_OK;
 }
 
-static atomic_uint looks; // of the keeper at the room
+static atomic_uint looks; // how often the thread has checked the space
 
 static void note_room(void *context, bool full, uint64_t disk_free_bytes)
 {
@@ -149,7 +152,7 @@ static enum error take_start(void *context, const struct paxos_scalars *scalars,
     return ERROR_OK;
 }
 
-// A journal that holds one entry.
+// Returns a journal that holds one entry.
 static struct journal *journal_make(struct disk *disk, const struct identity *identity)
 {
     const struct journal_handler handler = {.start = take_start};
@@ -199,7 +202,8 @@ static bool has_checkpoint(struct disk *disk, paxos_slot slot)
 
 enum { FIRST = 1000, SECOND = 2000, THIRD = 3000 };
 
-// A keeper that writes a checkpoint of its own, beside three of another node.
+// A maintenance thread and what it works on. `keeping_begin` starts one that writes a checkpoint of
+// its own, next to three from another node.
 struct keeping {
     struct disk *disk;
     struct journal *journal;
@@ -268,7 +272,7 @@ static void await_looks(unsigned count)
         sched_yield();
 }
 
-// All checkpoints can be damaged when a node starts whose log is not known decided yet.
+// A node can start with all checkpoints damaged and no slot of its log known to be decided yet.
 static void checkpoint_waits_until_something_is_executed(void **context)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
@@ -288,14 +292,15 @@ static void checkpoint_waits_until_something_is_executed(void **context)
     keeping_end(&keeping);
 }
 
-// Within three looks at the room, the keeper has asked twice whether a checkpoint is due.
+// Returns whether a checkpoint begins. During three space checks, the thread tests twice whether
+// one is due.
 static bool begins_checkpoint(void)
 {
     await_looks(3);
     return atomic_load(&shrinking.begun);
 }
 
-// The last checkpoint is larger than the journal, and allows eight changes.
+// The last checkpoint is larger than the journal, and its size allows eight changes.
 static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **context)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
@@ -330,7 +335,7 @@ static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **
 
 enum { SMALL_MAP_BYTES = 32 << 20, SMALL_RESERVE_BYTES = 8 << 20 };
 
-// A keeper beside a small tree.
+// Starts a maintenance thread for a database with little space.
 static struct keeping cramped_begin(struct fixture *fixture, uint64_t checkpoint_journal_bytes)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
@@ -354,8 +359,8 @@ static struct keeping cramped_begin(struct fixture *fixture, uint64_t checkpoint
     return keeping;
 }
 
-// Until the checkpoint is given up, or writes are refused. Each value takes pages, and the tree cannot use those
-// that it frees before the view is closed.
+// Writes values until the checkpoint is cancelled or writes are refused. Each value takes new
+// pages, because the database cannot reuse freed ones while the checkpoint's view is open.
 static void write_beside(struct fixture *fixture)
 {
     char *value = memory_zalloc(VALUE_BYTES + 1);
@@ -381,9 +386,7 @@ static void cramped_end(struct fixture *fixture, struct keeping *keeping)
 
 static void checkpoint_that_takes_the_room_of_writes_is_given_up(void **context)
 {
-    enum {
-        DUE_BYTES = 2048
-    }; // less than the journal has, but not so much that the checkpoint is overdue
+    enum { DUE_BYTES = 2048 }; // the checkpoint is due, but not overdue
     struct keeping keeping = cramped_begin(*context, DUE_BYTES);
 
     write_beside(*context);
@@ -394,7 +397,7 @@ static void checkpoint_that_takes_the_room_of_writes_is_given_up(void **context)
     cramped_end(*context, &keeping);
 }
 
-// Else the journal would grow for as long as there are so many writes.
+// Otherwise the journal would grow for as long as the write load lasts.
 static void checkpoint_that_is_overdue_is_written_to_its_end(void **context)
 {
     struct keeping keeping = cramped_begin(*context, 1);
@@ -420,7 +423,7 @@ static void note_answer(struct loan_wait *wait, enum error error, struct loan *l
     atomic_store(&borrower->error, (int)error);
 }
 
-// The client of the backup can ask again, or another node. The writes cannot wait.
+// The backup's client can retry or ask another node, but the writes cannot wait.
 static void backup_that_takes_the_room_of_writes_is_refused(void **context)
 {
     struct borrower borrower = {.wait = {.applied = 1, .complete = note_answer}, .error = -1};
@@ -447,8 +450,9 @@ static bool go_on(void *context, uint64_t bytes)
     return true;
 }
 
-// The disk has room for a spare segment, but is full: that room is for what frees more. The older
-// checkpoint is such, however little journal lies before the newer one.
+// The disk counts as full, although a spare segment would fit: that space is kept for work that
+// frees more. Removing the older checkpoint frees space, however little journal precedes the newer
+// one.
 static void a_full_disk_gives_up_the_older_checkpoint(void **context)
 {
     enum { OLDER = 1, OLDER_BYTES = 2 << 20, LEFT = 20 << 20 };
@@ -489,7 +493,7 @@ static void a_full_disk_gives_up_the_older_checkpoint(void **context)
     free(older);
 }
 
-// ---- Checkpoints of other nodes ------------------------------------------------------------------
+// ---- Checkpoints of other nodes -----------------------------------------------------------------
 
 static void go_on_from(struct keeper *keeper, paxos_slot slot)
 {
@@ -498,7 +502,8 @@ static void go_on_from(struct keeper *keeper, paxos_slot slot)
     keeper_answer(keeper, true);
 }
 
-// Another one is received while the core waits for its disk, and an own one is written.
+// While the core waits for its disk, another checkpoint is received, and the node writes one of its
+// own.
 static void checkpoint_that_the_core_goes_on_from_is_kept(void **context)
 {
     atomic_store(&is_writing, true);
@@ -519,8 +524,8 @@ static void checkpoint_that_the_core_goes_on_from_is_kept(void **context)
     keeping_end(&keeping);
 }
 
-// While an own one is written, the first is installed, the second accepted and the third received. The
-// journal goes on from the second, whose loading has not ended; until then the first is needed, too.
+// While the node writes its own checkpoint, FIRST is installed, SECOND accepted and THIRD received.
+// The journal continues from SECOND, and FIRST is needed too until SECOND is loaded.
 static void accepted_checkpoint_outlives_the_one_installed_before(void **context)
 {
     const struct checkpoint_info first = {.position = {.applied = FIRST}, .received = true};
@@ -562,7 +567,7 @@ static void received_checkpoint_that_was_overtaken_goes(void **context)
     keeping_end(&keeping);
 }
 
-// What it takes to remove gigabytes is no time for which a node may be silent.
+// Removing gigabytes takes longer than a node may be silent.
 static void core_waits_for_no_removal(void **context)
 {
     atomic_store(&removal.waits, true);
@@ -608,6 +613,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(core_waits_for_no_removal, fixture_setup, fixture_teardown),
     };
 
-    alarm(240); // the waits above have no end of their own
+    alarm(240); // the waits above have no timeout
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

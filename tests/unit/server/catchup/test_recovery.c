@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// From a data directory to a running state: what a healthy node wrote is always accepted, and what
-// is damaged is passed over or refused, never forgotten.
+// Recovery from a data directory. Whatever a healthy node wrote is accepted. Damage is either
+// skipped without loss or refused: data is never lost silently.
 #include "server/catchup/recovery.h"
 
 #include <stdio.h>
@@ -81,7 +81,7 @@ static void step(struct fixture *fixture, struct paxos_input input)
     paxos_step(fixture->recovered.paxos, &input, &fixture->output);
 }
 
-// What the output asks to be made durable becomes so.
+// Writes the output's records to the journal, and returns their persist sequence.
 static uint64_t persist(struct fixture *fixture)
 {
     const struct paxos_output *output = &fixture->output;
@@ -108,8 +108,8 @@ static void lead(struct fixture *fixture)
     persisted(fixture, persist(fixture));
 }
 
-// Proposes one group's worth of empty batches; the flush before it is still under way, and its
-// slots count as durable once the proposals are made.
+// Proposes one group of empty batches while the previous flush is still in progress. The caller
+// reports that flush as durable afterwards.
 static uint64_t propose_group(struct fixture *fixture, struct paxos_scalars *scalars)
 {
     struct buffer bytes = {0};
@@ -138,8 +138,8 @@ static void flush_group(struct fixture *fixture, const struct paxos_scalars *sca
         blob_unref(fixture->group[i].entry.value);
 }
 
-// Two groups are under way at any time, so the decided marks lag behind by two groups, and more
-// slots than the window holds lie between one mark and the end of the group after it.
+// Two groups are in flight at any time, so the decided marks lag by two groups. More slots than the
+// window holds then lie between one mark and the end of the next group.
 static void accepts_groups_whose_marks_lag_by_more_than_a_window(void **context)
 {
     struct fixture *fixture = *context;
@@ -178,7 +178,7 @@ static struct paxos_members members_of_state(struct fixture *fixture)
     return members;
 }
 
-// The first record of an epoch says that the one before is over.
+// The first record of an epoch shows that the previous epoch is over.
 static void who_votes_now_is_known_after_a_restart(void **context)
 {
     struct fixture *fixture = *context;
@@ -228,7 +228,7 @@ static void the_version_of_the_log_is_named_where_it_is_another(void **context)
     assert_non_null(strstr(fixture->failure.text, "has format version"));
 }
 
-// Executes the first slot, and leaves a checkpoint of that as if another node had sent it.
+// Executes the first slot, and writes a checkpoint of the result as if another node had sent it.
 static struct paxos_install receive_checkpoint(struct fixture *fixture)
 {
     struct entry entry = {.slot = 1, .epoch = 1, .origin = {1, 2}, .type = ENTRY_LEADER_START};
@@ -271,11 +271,11 @@ static void damage_behind_a_received_checkpoint_is_named(void **context)
         fail_msg("%s", fixture->failure.text);
 }
 
-// ---- One bad place -----------------------------------------------------------------------------
+// ---- One unreadable block ----------------------------------------------------------------------
 
 enum { SMALL_GROUPS = 5 };
 
-// Groups of one entry, of a few blocks each.
+// Writes SMALL_GROUPS groups of one entry each.
 static void write_entries(struct fixture *fixture)
 {
     struct buffer bytes = {0};
@@ -301,7 +301,8 @@ static void keep_checkpoint(struct fixture *fixture)
     view_close(view);
 }
 
-// Two checkpoints, with groups before, between and behind them. Returns where the last of them begins to matter.
+// Writes two checkpoints, with groups before, between and after them. Returns the last slot of the
+// log.
 static paxos_slot live_for_long(struct fixture *fixture)
 {
     struct paxos_status status;
@@ -321,7 +322,8 @@ static paxos_slot live_for_long(struct fixture *fixture)
     return status.last;
 }
 
-// Starts on a copy of the disk with one unreadable place. Returns whether it starts, and then with everything.
+// Starts on a copy of the disk in which file `name` is unreadable at `offset`. Returns whether the
+// node starts. If so, asserts that it has all slots up to `last`.
 static bool starts_without(struct fixture *fixture, const char *name, uint64_t offset,
                            paxos_slot last)
 {
@@ -375,7 +377,8 @@ static void one_unreadable_place_costs_nothing_that_is_there_twice(void **contex
         assert_true(starts_without(fixture, checkpoints.name[i], 0, last));
 }
 
-// Only what the newest checkpoint does not hold is needed: the groups behind it, and the place of the next one.
+// Only blocks that the newest checkpoint does not cover are needed: the groups after it, and the
+// block where the next group would start.
 static void unreadable_journal_is_refused_only_behind_the_newest_checkpoint(void **context)
 {
     const char name[] = "journal/0000000000000001";
@@ -385,7 +388,7 @@ static void unreadable_journal_is_refused_only_behind_the_newest_checkpoint(void
 
     paxos_slot last = live_for_long(fixture);
     disk_fake_read(fixture->disk, name, &content);
-    uint64_t end = JOURNAL_ALIGNMENT; // behind the header
+    uint64_t end = JOURNAL_ALIGNMENT; // after the header
     while (content.data[end] != 0 || content.data[end + 1] != 0)
         end += JOURNAL_ALIGNMENT;
     buffer_deinit(&content);
@@ -393,7 +396,7 @@ static void unreadable_journal_is_refused_only_behind_the_newest_checkpoint(void
         bool starts = starts_without(fixture, name, offset, last);
         if (!starts && refused++ == 0)
             at = (unsigned)(offset / JOURNAL_ALIGNMENT);
-        // Between the first place that is needed and the end there is none that is not.
+        // Every block from the first needed one to the end is needed.
         assert_int_equal(starts, refused == 0 || offset > end);
     }
     assert_true(refused > 0 && refused <= SMALL_GROUPS + 4);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkpoint on its way between nodes: the network loses, repeats and reorders, nodes restart, disks
-// fill, files rot, and a peer sends rubbish.
+// Transfer of a checkpoint between nodes. The network loses, duplicates and reorders frames, nodes
+// restart, disks fill up, files get damaged, and a peer sends garbage.
 #include "tests/unit/server/transfer_fixture.h"
 
 #include <stdio.h>
@@ -10,11 +10,11 @@
 #include "base/log.h"
 
 enum {
-    ZNODES = 55,         // of a checkpoint
+    ZNODES = 55,         // znodes in a checkpoint
     ZNODE_BYTES = 66000, // more than the history keeps
 };
 
-// ---- Checkpoints ---------------------------------------------------------------------------------
+// ---- Checkpoints --------------------------------------------------------------------------------
 
 static void fill(struct net *net)
 {
@@ -28,7 +28,7 @@ static void fill(struct net *net)
     }
 }
 
-// Writes one more entry and a checkpoint of it on a node.
+// Executes one more entry, and writes a checkpoint of the result on node `index`.
 static void write_checkpoint(struct net *net, size_t index)
 {
     struct node *node = &net->nodes[index];
@@ -84,7 +84,7 @@ static uint64_t received(const struct net *net)
     return bytes;
 }
 
-// Starts a transfer and delivers until `ranges` of them have arrived.
+// Starts a transfer, and delivers frames until `ranges` ranges have arrived.
 static void receive_some(struct net *net, size_t giver, uint64_t ranges)
 {
     net_lagging(net, giver);
@@ -95,7 +95,7 @@ static void receive_some(struct net *net, size_t giver, uint64_t ranges)
     assert_true(receiving(net));
 }
 
-// Of the giver's newest checkpoint.
+// Returns the size of the giver's newest checkpoint.
 static uint64_t checkpoint_bytes(struct net *net)
 {
     struct checkpoint_file file;
@@ -107,7 +107,7 @@ static uint64_t checkpoint_bytes(struct net *net)
     return file.bytes;
 }
 
-// How many ranges that has.
+// Returns the number of ranges in the giver's newest checkpoint.
 static size_t count_ranges(struct net *net)
 {
     uint64_t bytes = checkpoint_bytes(net);
@@ -146,7 +146,7 @@ static void offer_of_what_is_here_installs_it_again(void **context)
     }
     assert_int_equal(net->sent_of_kind[FRAME_WANT], count_ranges(net));
     assert_true(taker->installs >= 2 && taker->installs <= 5);
-    // It was pruned before the core took it.
+    // The file is pruned before the core has installed it, so it must be fetched again.
     checkpoint_path(taker->installed, path);
     assert_int_equal(taker->disk->operations->remove(taker->disk, path), ERROR_OK);
     taker->installs = 0;
@@ -181,7 +181,7 @@ static void node_without_a_newer_checkpoint_offers_none(void **context)
     net->nodes[GIVER].executed = 5;
     net_lagging(net, GIVER);
     assert_int_equal(net->count, 0);
-    net->nodes[GIVER].newest = 5; // which was pruned
+    net->nodes[GIVER].newest = 5; // but its file is gone
     net_lagging(net, GIVER);
     assert_int_equal(net->count, 0);
     transfer_lagging(net->nodes[GIVER].transfer, TAKER + 1, 6, leading, 5);
@@ -200,7 +200,7 @@ static void bad_network_and_restarts_end_in_the_same_file(void **context)
         uint64_t most = 0;
         for (int steps = 0; taker->installs == 0; steps++) {
             assert_true(steps < STEPS_MAX);
-            // Nothing is ever received twice.
+            // Progress is never lost.
             assert_true(!receiving(net) || received(net) >= most);
             most = receiving(net) ? received(net) : most;
             if (net->count > 0)
@@ -277,10 +277,10 @@ static void damaged_file_is_refused_and_received_again(void **context)
     assert_false(receiving(net));
     assert_false(disk_fake_exists(net->nodes[TAKER].disk, path));
     disk_fake_flip(giver->disk, path, 2 * TRANSFER_RANGE_BYTES + 100, 5);
-    // Not at once, or a file that is damaged for good would be sent over and over.
+    // The retry is delayed, or a permanently damaged file would be sent over and over.
     assert_int_equal(giver->renewed, 0);
     net_lagging(net, GIVER);
-    assert_int_equal(giver->renewed, giver->newest); // somebody could not use it
+    assert_int_equal(giver->renewed, giver->newest); // the taker could not use it
     net_run_to_end(net);
     assert_int_equal(net->nodes[TAKER].installs, 0);
     waits_until_offers_are_taken_again(net);
@@ -289,7 +289,7 @@ static void damaged_file_is_refused_and_received_again(void **context)
     assert_installed(net, GIVER);
 }
 
-// What the giver does not need itself is no reason for it to end.
+// The giver does not need this file itself, so a read error is no reason to exit.
 static void unreadable_file_is_renewed(void **context)
 {
     struct net *net = *context;
@@ -358,7 +358,7 @@ static void checkpoint_is_not_begun_without_room_for_its_tree(void **context)
     assert_installed(net, GIVER);
 }
 
-// It is not sent again when there is room.
+// The checkpoint is not sent again once there is space.
 static void checkpoint_is_not_installed_without_room_for_its_tree(void **context)
 {
     struct net *net = *context;
@@ -451,7 +451,7 @@ static void newer_checkpoint_is_taken_only_when_the_older_one_is_gone(void **con
     assert_installed(net, GIVER);
 }
 
-// Frames that fit but for one thing.
+// Each frame is correct except for one detail.
 static void frames_that_were_not_asked_for_are_ignored(void **context)
 {
     static const uint8_t data[TRANSFER_RANGE_BYTES];
@@ -485,7 +485,7 @@ static void frames_that_were_not_asked_for_are_ignored(void **context)
         net_receive(net, &sent);
         assert_int_equal(received(net), TRANSFER_RANGE_BYTES);
     }
-    // And the giving end gives nothing but what it has.
+    // The giver does not answer requests for a file or range that it does not have.
     struct transfer_frame want = {.kind = FRAME_WANT, .file = file, .length = 1000};
     net_drop_frames(net);
     for (int wrong = 0; wrong < 3; wrong++) {
@@ -506,7 +506,7 @@ static void frames_that_were_not_asked_for_are_ignored(void **context)
     assert_installed(net, GIVER);
 }
 
-// ---- Peers that do not keep to the rules -----------------------------------------------------------
+// ---- Peers that violate the protocol ------------------------------------------------------------
 
 static void send_rubbish(struct net *net, const struct buffer *valid)
 {
@@ -523,7 +523,7 @@ static void send_rubbish(struct net *net, const struct buffer *valid)
         size_t at = (size_t)net_draw(net, frame.length < 64 ? frame.length : 64);
         frame.data[at] ^= (uint8_t)(1 << net_draw(net, 8));
     }
-    // With a right checksum the bounds have to hold.
+    // Mostly append a valid checksum, so that the frame reaches the bounds checks.
     if (net_draw(net, 4) != 0)
         buffer_u64(&frame, hash64(frame.data, frame.length, 0));
     for (size_t i = 0; i < NODES; i++)
@@ -559,7 +559,7 @@ static void rubbish_of_a_peer_changes_nothing(void **context)
     assert_true(transfer_malformed(net->nodes[GIVER].transfer) > 100);
 }
 
-// Frames in right form with every number at its edge.
+// Well-formed frames with a boundary value in every number.
 static void edges_of_numbers_are_harmless(void **context)
 {
     static const uint64_t edges[] = {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decided entries on their way to a peer that is behind: one LEARN per demand, from the journal.
+// Transfer of decided entries from the journal to a lagging peer: one LEARN for each request.
 #include "tests/unit/server/transfer_fixture.h"
 
 #include <string.h>
@@ -36,7 +36,7 @@ static void append_entries(struct node *node, size_t count, size_t length)
     node->executed = node->last;
 }
 
-// Asks for the entries from that slot on and returns how many came.
+// Requests the entries from slot `from` on, and returns how many were sent.
 static uint32_t learned(struct net *net, paxos_slot from)
 {
     struct node *giver = &net->nodes[GIVER];
@@ -72,7 +72,7 @@ static void entries_are_given_from_the_journal(void **context)
     append_entries(giver, 1000, 10);
     append_entries(giver, 500, 10);
     assert_int_equal(learned(net, 1), MESSAGE_ENTRIES_MAX);
-    // The peer had room for a part of them, or lost them, or is further than thought.
+    // The peer had room for only some of them, or lost them, or is further ahead than expected.
     assert_int_equal(learned(net, 301), MESSAGE_ENTRIES_MAX - 300);
     assert_int_equal(learned(net, 301), MESSAGE_ENTRIES_MAX - 300);
     assert_int_equal(learned(net, 1025), 1500 - 1024);
@@ -113,11 +113,11 @@ static void damaged_journal_calls_for_a_checkpoint(void **context)
     assert_int_equal(net->count, 0);
     giver->renewed = 0;
     transfer_lagging(giver->transfer, TAKER + 1, 1, leading, giver->executed);
-    assert_int_equal(giver->renewed, 1); // until there is one
+    assert_int_equal(giver->renewed, 1); // until a checkpoint exists
     assert_int_equal(net->count, 0);
 }
 
-// More peers than there is room for: each gets what it asked for all the same.
+// There are more peers than the transfer keeps state for, but each still gets an answer.
 static void many_peers_are_served(void **context)
 {
     struct net *net = *context;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which number a node starts with whose directory has none.
+// Which number a node starts with if its directory does not have one yet.
 #include "server/members/directory.h"
 
 #include <ftw.h>
@@ -32,7 +32,7 @@ static int teardown(void **state)
     return nftw(*state, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
-// Starts there, and returns the number of the node; it goes no further than the directory.
+// Opens the directory at `path` as a starting node does, and returns the node's number.
 static uint16_t start(const char *path, const char *peers, uint16_t id, enum error expected)
 {
     struct peer_list list = {0};

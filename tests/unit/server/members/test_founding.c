@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A blank node on a thread of its own, and the others whom it meets over the loopback interface.
+// Cluster creation: a new node runs on its own thread, and meets other nodes over the loopback
+// interface.
 #include "server/members/founding.h"
 
 #include <pthread.h>
@@ -17,9 +18,9 @@
 
 enum {
     OTHER = 2,
-    SURVIVOR = 3, // in no list
+    SURVIVOR = 3, // not in the new node's list
     ABSENT = 4,
-    QUIET_MS = 1000, // before anything is founded
+    QUIET_MS = 1000, // minimum wait before a cluster is created
 };
 
 struct founder {
@@ -48,7 +49,7 @@ static void *run(void *argument)
     return NULL;
 }
 
-// Addresses that no other process has.
+// Chooses loopback addresses from the process ID, so that parallel test runs do not collide.
 static void choose_places(struct founder *founder)
 {
     struct party *party = founder->party;
@@ -83,7 +84,7 @@ static void list_both(struct founder *founder)
     list_node(founder, OTHER);
 }
 
-// The blank node is started with its list.
+// Starts the new node with its list of peers.
 static void begin(struct founder *founder)
 {
     founder->party->members[OTHER].hello.members = peer_list_hash(&founder->list);
@@ -110,7 +111,7 @@ static int teardown(void **state)
     struct founder *founder = *state;
     void *party = founder->party;
 
-    if (!atomic_load(&founder->done)) { // the test has failed, and the thread would never end
+    if (!atomic_load(&founder->done)) { // the test has failed; the thread would never end
         struct node_status status = {0};
         start_status_fill(&founder->start, &status);
         fprintf(stderr, "the founding does not end: %s\n", status.reason);
@@ -152,7 +153,7 @@ static void who_is_alone_founds_a_cluster_of_one(void **state)
     assert_int_equal(founder->identity.member_count, 1);
 }
 
-// A member of a cluster that knows another disk of the blank node.
+// Starts a member of an existing cluster, which knows the new node by an earlier incarnation.
 static void start_member(struct founder *founder, uint16_t node)
 {
     struct member *member = &founder->party->members[node];
@@ -184,7 +185,8 @@ static void give_genesis(struct founder *founder, struct member *member)
     buffer_deinit(&frame);
 }
 
-// As when the member's cluster has entered the blank disk.
+// Lets member `node` act as if its cluster had registered the new node's incarnation, and send the
+// genesis.
 static void offer_to_let_in(struct founder *founder, uint16_t node)
 {
     struct party *party = founder->party;
@@ -197,7 +199,8 @@ static void offer_to_let_in(struct founder *founder, uint16_t node)
     give_genesis(founder, member);
 }
 
-// The blank node makes its connections anew at times, and a member gives the genesis over each of them.
+// Returns whether the new node has joined, and resends the genesis if not. The new node reconnects
+// at times, and a real member sends the genesis over each new connection.
 static bool is_let_in(struct founder *founder, uint16_t node)
 {
     if (!atomic_load(&founder->done))
@@ -205,7 +208,7 @@ static bool is_let_in(struct founder *founder, uint16_t node)
     return atomic_load(&founder->done);
 }
 
-// That is the way out.
+// Admits the new node to the member's cluster, which ends its wait and its thread.
 static void let_in(struct founder *founder, uint16_t node)
 {
     const struct member *member = &founder->party->members[node];
@@ -226,14 +229,14 @@ static void who_is_sought_by_a_cluster_founds_none(void **state)
     start_member(founder, SURVIVOR);
     WAIT_FOR(party, says(founder, "node 3, at 127."));
     assert_true(says(founder, "\"A data directory is lost\" in docs/troubleshooting.md"));
-    party_start(party, OTHER); // blank, too: nobody founds with him
+    party_start(party, OTHER); // also new, but node 1 refuses it
     party_run_for(party, 300);
     assert_false(party_connected(party, OTHER, 1));
     assert_false(atomic_load(&founder->done));
     let_in(founder, SURVIVOR);
 }
 
-// The others could found one as soon as the last of them is there.
+// Otherwise the new nodes could create a cluster as soon as the last of them starts.
 static void who_is_sought_by_a_cluster_leaves_those_who_would_found_one(void **state)
 {
     struct founder *founder = *state;
@@ -250,7 +253,8 @@ static void who_is_sought_by_a_cluster_leaves_those_who_would_found_one(void **s
     let_in(founder, SURVIVOR);
 }
 
-// It was the first of a cluster that has grown from one, and was started as then.
+// The node was the first of a cluster that has grown since, and is started with its original
+// options.
 static void who_is_alone_and_sought_founds_none(void **state)
 {
     struct founder *founder = *state;
@@ -263,7 +267,7 @@ static void who_is_alone_and_sought_founds_none(void **state)
     let_in(founder, SURVIVOR);
 }
 
-// The operator has made a new cluster of the member's directory.
+// Restarts the member as if the operator had restored a new cluster from its directory.
 static void restore_member(struct founder *founder, uint16_t node)
 {
     struct member *member = &founder->party->members[node];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who founds a cluster, who is let in, and with which sentence the others are not.
+// Which nodes create a cluster, which are admitted, and with which message the others are refused.
 #include <string.h>
 
 #include "base/bytes.h"
@@ -94,7 +94,7 @@ static void genesis_has_the_departures_only_for_a_member_of_format_19(void **sta
     memcpy(one.members[3].incarnation, eight.incarnation, sizeof eight.incarnation);
     memcpy(rows.row[0].incarnation, eight.incarnation, sizeof eight.incarnation);
     genesis_of(&one, &genesis);
-    assert_true(genesis_date(&genesis, &one, &rows, 2)); // a founder needs no row
+    assert_true(genesis_date(&genesis, &one, &rows, 2)); // an initial member needs no row
     assert_false(genesis_date(&genesis, &one, &rows, 8));
     rows.count = 1;
     for (uint64_t epoch = 0; epoch < 2; epoch++) {
@@ -127,7 +127,7 @@ static void genesis_of_others_is_not_taken(void **state)
     buffer_deinit(&frame);
 }
 
-// What the one gives, the other takes.
+// Encodes the genesis of `one`, and asserts that `other` accepts it.
 static void hand_over(const struct identity *one, const struct identity *other,
                       const struct peer_list *list, struct buffer *frame, struct genesis *taken)
 {
@@ -162,7 +162,7 @@ static void a_spare_gets_its_number_and_the_addresses(void **state)
     buffer_deinit(&frame);
 }
 
-// The log begins with the founders, who may all have left since.
+// The log begins with the initial members, which may all have left since.
 static void a_genesis_names_as_many_members_as_there_can_be(void **state)
 {
     enum { COUNT_AT = 1 + 16 + 1 + 3 * sizeof(uint16_t), CHECKSUM = sizeof(uint64_t) };
@@ -216,8 +216,8 @@ static enum genesis_verdict judge(const struct identity *self, const struct iden
     return genesis_judge(self, list, &hello, failure);
 }
 
-// A node that was met as a member gets no genesis again: a copy of its directory from before the
-// cluster was created looks new, but lacks its votes.
+// A node that has connected as a member is never sent the genesis again. A copy of its directory
+// from before the cluster was created looks new, but lacks its votes.
 static void verdicts(void **state)
 {
     struct peer_list list = list_of("a,b,c");
@@ -233,7 +233,7 @@ static void verdicts(void **state)
     assert_int_equal(judge(&blank_two, &one, &list, &failure), GENESIS_ACCEPT);
     assert_int_equal(judge(&one, &other_two, &list, &failure), GENESIS_REFUSE);
     assert_non_null(strstr(failure.text, "node 2 is empty"));
-    one.members[1].boot = 1; // it was met as a member, so it was not blank any more
+    one.members[1].boot = 1; // it has connected as a member before
     assert_int_equal(judge(&one, &blank_two, &list, &failure), GENESIS_REFUSE);
     assert_non_null(strstr(failure.text, "node 2 is empty"));
     assert_int_equal(judge(&one, &stranger, &list, &failure), GENESIS_REFUSE);

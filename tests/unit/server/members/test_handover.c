@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whoever waits for a leader is told when it leads, or when his time is over, and only one is wanted at a time.
+// A request for a certain leader is answered when that node leads, or at its deadline. Only one
+// handover is requested at a time.
 #include "server/members/handover.h"
 #include "server/replication/waiters.h"
 
@@ -38,7 +39,7 @@ static void wishes_come_true_one_after_the_other(void **state)
     assert_int_equal(answers[1], ERROR_COUNT);
     assert_int_equal(answers[2], ERROR_OK);
     assert_int_equal(waiters_wishes(&waiters).heir, 3);
-    waiters_look(&waiters, 3, FORMAT_FIRST, 100); // at the last moment
+    waiters_look(&waiters, 3, FORMAT_FIRST, 100); // exactly at the deadline
     assert_int_equal(answers[1], ERROR_OK);
     assert_int_equal(waiters_wishes(&waiters).heir, 0);
     waiters_deinit(&waiters);
@@ -89,7 +90,7 @@ static void each_kind_of_wait_ends_by_its_own_event(void **state)
     waiters_deinit(&waiters);
 }
 
-// Node 1 leads ballot 7; a client of node 2 wants node 3.
+// Node 1 leads ballot 7, and a client of node 2 wants node 3 to lead.
 static void the_leader_hears_of_wishes_in_its_ballot(void **state)
 {
     struct report own = {.role = PAXOS_LEADER, .ballot = {7, 1}};
@@ -99,12 +100,12 @@ static void the_leader_hears_of_wishes_in_its_ballot(void **state)
 
     (void)state;
     assert_int_equal(handover_find(&own, peers, 2, 2), 3);
-    assert_int_equal(handover_find(&own, peers, 2, 2000000000), 0); // both are silent
+    assert_int_equal(handover_find(&own, peers, 2, 2000000000), 0); // both peers are silent
     peers[0].report.ballot.round = 6;
     assert_int_equal(handover_find(&own, peers, 2, 2), 0);
     own.heir = 3;
     assert_int_equal(handover_find(&own, peers, 2, 2), 3);
-    peers[1].report.reason[0] = 'x'; // could not serve
+    peers[1].report.reason[0] = 'x'; // node 3 is not ready
     assert_int_equal(handover_find(&own, peers, 2, 2), 0);
     own.heir = 1;
     assert_int_equal(handover_find(&own, peers, 2, 2), 0);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Whom a member lets in, and with which sentence it does not.
+// Which nodes a member admits, and with which message it refuses the others.
 #include "server/members/joining.h"
 
 #include <string.h>
@@ -42,7 +42,7 @@ static void expect_of(const struct joining_view *view, const struct hello *hello
         fail_msg("\"%s\" does not say \"%s\"", failure.text, sentence);
 }
 
-// All others are silent.
+// Like `expect_of`, with a view in which all other members are silent.
 static void expect(const struct members *members, const struct hello *hello, bool proven,
                    uint64_t wall_ms, const char *sentence)
 {
@@ -100,10 +100,10 @@ static void a_place_must_be_free(void **state)
     hello = blank("e");
     expect(&members, &hello, true, NOW_MS, "remove one");
     hello = blank("h");
-    expect(&members, &hello, true, NOW_MS, NULL); // in the place of node 8
+    expect(&members, &hello, true, NOW_MS, NULL); // it replaces node 8
     hello = blank("e");
     memcpy(hello.incarnation, members.row[1].incarnation, sizeof hello.incarnation);
-    expect(&members, &hello, true, NOW_MS, NULL); // in its own place
+    expect(&members, &hello, true, NOW_MS, NULL); // it is node 8 itself
 }
 
 static void the_refusal_says_which_numbers_are_left(void **state)
@@ -137,7 +137,7 @@ static void nobody_takes_the_place_of_who_is_there(void **state)
     (void)state;
     expect_of(&view, &hello, "node 8 is running at h:2190");
     memcpy(hello.incarnation, members.row[1].incarnation, sizeof hello.incarnation);
-    expect_of(&view, &hello, NULL); // it is there itself
+    expect_of(&view, &hello, NULL); // it is node 8 itself
     hello.address.port++;
     expect_of(&view, &hello, "at h:2191 has a copy of the data directory of node 8");
 }
@@ -157,13 +157,13 @@ static void who_was_let_in_has_a_minute_to_come(void **state)
     view.silent_ms[1]++;
     expect_of(&view, &hello, NULL);
     view.silent_ms[1] = 1;
-    view.awaited[1] = false; // it was there, and is lost
+    view.awaited[1] = false; // node 8 had connected, and is lost
     expect_of(&view, &hello, NULL);
     view.awaited[1] = true;
     memcpy(hello.incarnation, members.row[1].incarnation, sizeof hello.incarnation);
-    expect_of(&view, &hello, NULL); // it is the one
+    expect_of(&view, &hello, NULL); // it is node 8 itself
     hello.address.port++;
-    expect_of(&view, &hello, NULL); // its address was wrong
+    expect_of(&view, &hello, NULL); // node 8 was registered with a wrong address
 }
 
 static void too_few_let_nobody_in(void **state)
@@ -180,7 +180,7 @@ static void too_few_let_nobody_in(void **state)
 
     (void)state;
     expect_of(&view, &hello, "1 of 3 voters is left: put a directory back");
-    view.silent_ms[1] = 100; // it may be back in a moment
+    view.silent_ms[1] = 100; // node 2 may be back in a moment
     expect_of(&view, &hello, NULL);
     view.silent_ms[1] = 0;
     expect_of(&view, &hello, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a node says that it can serve, and what it says when it cannot.
+// When a node reports that it is ready, and which reason it gives when it is not.
 #include "server/members/node_status.h"
 
 #include <string.h>
@@ -8,7 +8,7 @@
 
 static const uint64_t NOW_NS = 100000000000;
 
-// Node 2 of three, which follows node 1 and is level with it.
+// Node 2 of three, which follows node 1 and is caught up.
 struct fixture {
     struct identity identity;
     struct node_facts facts;
@@ -259,7 +259,7 @@ static void each_member_says_why_it_is_not_ready(void **state)
     assert_string_equal(told, "node 2 has not heard from this member since it started");
 }
 
-// Node 8 is one that does not vote.
+// Node 8 is a spare: it does not vote.
 static void spares_count_for_no_quorum(void **state)
 {
     struct fixture fixture;
@@ -300,7 +300,7 @@ static void it_is_told_when_a_spare_takes_a_place(void **state)
     assert_int_equal(replaced_in_ms(&fixture), UINT64_MAX);
     members->row[members->count++] = (struct member){.node = 8};
     members->last = 8;
-    assert_int_equal(replaced_in_ms(&fixture), UINT64_MAX); // nobody hears of it
+    assert_int_equal(replaced_in_ms(&fixture), UINT64_MAX); // the spare has not been heard from
     fixture.loop.peers[fixture.loop.peer_count++] =
         (struct core_loop_peer){.node = 8, .heard_ns = NOW_NS, .report = {.applied = 5000}};
     assert_int_equal(replaced_in_ms(&fixture), 588000);
@@ -308,7 +308,7 @@ static void it_is_told_when_a_spare_takes_a_place(void **state)
     assert_int_equal(fixture.status.members[3].replaced_in_ms, UINT64_MAX);
     fixture.facts.replace_after_ms = 5000;
     assert_int_equal(replaced_in_ms(&fixture), 0);
-    fixture.loop.peers[1].heard_ns = NOW_NS + 1; // after the time was taken
+    fixture.loop.peers[1].heard_ns = NOW_NS + 1; // heard after `now_ns` was read
     assert_int_equal(replaced_in_ms(&fixture), UINT64_MAX);
     fixture.loop.peers[1].heard_ns = NOW_NS - 12000000000;
     members->row[3].wish = MEMBER_NEVER_VOTES;
@@ -318,7 +318,8 @@ static void it_is_told_when_a_spare_takes_a_place(void **state)
     assert_int_equal(replaced_in_ms(&fixture), UINT64_MAX);
 }
 
-// Founders or not: who is of this epoch counts.
+// The quorum is computed from the voters of the current epoch, whether or not they are initial
+// members.
 static void the_voters_of_the_present_epoch_count(void **state)
 {
     struct fixture fixture;
@@ -364,14 +365,14 @@ static void who_takes_a_place_is_ready_when_it_votes(void **state)
     fixture.facts.members.row[fixture.facts.members.count++] =
         (struct member){.node = 8, .replaces = 2};
     assert_string_equal(reason(&fixture), "the node replaces node 2, and does not vote yet");
-    assert_string_equal(fixture.status.members[3].reason, ""); // it does what others do
+    assert_string_equal(fixture.status.members[3].reason, ""); // its member status shows no fault
     fixture.facts.members.row[3].wish = MEMBER_NEVER_VOTES;
     assert_string_equal(reason(&fixture), "");
     fixture.facts.members.row[3].wish = MEMBER_AS_NEEDED;
     fixture.loop.paxos.members.node[1] = 8;
     assert_string_equal(reason(&fixture), "");
     fixture.loop.paxos.members = (struct paxos_members){.epoch = 2, .count = 1, .node = {1}};
-    assert_string_equal(reason(&fixture), ""); // nobody waits for the place of a spare
+    assert_string_equal(reason(&fixture), ""); // replacing a spare needs no wait
 }
 
 int main(void)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where this node is and where the others are, when several things say so.
+// The addresses of this node and of the other members, when several sources disagree.
 #include "server/members/places.h"
 
 #include <string.h>
@@ -62,7 +62,7 @@ static void expect_at(const struct identity *identity, uint16_t node, const char
     assert_int_equal(member->address.port, host[0] == '\0' ? 0 : 1);
 }
 
-// Node 3 is lost, and a blank disk came in its place.
+// Node 3 is lost, and node 2, with an empty directory, has replaced it at the same address.
 static const struct members none = {0};
 static const struct members rows = {
     .count = 3,
@@ -91,7 +91,7 @@ static void what_a_member_says_of_itself_counts_until_its_row_changes(void **sta
 
     (void)state;
     places_follow(&identity, &none, &rows);
-    assert_true(places_settle(&identity, 3, &place)); // its directory was found again
+    assert_true(places_settle(&identity, 3, &place)); // node 3's directory was found again
     assert_false(places_settle(&identity, 3, &place));
     expect_at(&identity, 2, "");
     assert_true(places_settle(&identity, 1, &moved));
@@ -121,7 +121,7 @@ static void the_list_has_newer_addresses_than_the_rows(void **state)
     identity.founders[0] = 2;
     places_follow(&identity, &none, &old);
     places_take_list(&identity, &list);
-    expect_at(&identity, 1, "old"); // it has its number from elsewhere
+    expect_at(&identity, 1, "old"); // node 1 is not an initial member here
 }
 
 static void a_member_is_sought_wherever_it_may_be(void **state)
@@ -139,7 +139,7 @@ static void a_member_is_sought_wherever_it_may_be(void **state)
     expect_at(&identity, 3, "c");
     assert_true(places_seek(&known, &identity, 3));
     expect_at(&identity, 3, "row");
-    assert_false(places_hear(&known, &identity, 3, &moved)); // it may still be found there
+    assert_false(places_hear(&known, &identity, 3, &moved)); // the current address may still work
     for (int i = 0; i < 2; i++) {
         expect_at(&identity, 3, "row");
         assert_true(places_seek(&known, &identity, 3));
@@ -153,7 +153,7 @@ static void a_member_is_sought_wherever_it_may_be(void **state)
     assert_false(places_seek(&known, &identity, 1));
 }
 
-// It is sought at an old address, and another node uses the one in its row.
+// The member is being dialled at an old address, and another node uses the one in its row.
 static void a_member_that_has_no_known_place_is_sought_where_the_list_says(void **state)
 {
     struct identity identity = {.node = 1, .founder_count = 1, .founders = {3}};
@@ -179,7 +179,7 @@ static void who_was_sought_nowhere_is_where_it_says(void **state)
 
     (void)state;
     places_follow(&identity, &none, &rows);
-    assert_false(places_seek(&known, &identity, 3)); // somebody else is there
+    assert_false(places_seek(&known, &identity, 3)); // another node has that address
     assert_true(places_hear(&known, &identity, 3, &place));
     expect_at(&identity, 3, "c");
     expect_at(&identity, 2, "");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A node that comes back with less than it had.
+// A node that restarts with a shorter log than its last run had executed.
 #include "server/members/recollection.h"
 
 #include <string.h>
@@ -8,7 +8,7 @@
 
 enum { NODE = 3, BOOT = 5, RUN = 50, EXECUTED = 100 };
 
-// Node 3 was let in with its fifth start, and has executed slot 100 since.
+// Node 3 was admitted at its fifth start, and has executed slot 100 since.
 static struct recollection met_before(void)
 {
     struct recollection recollection = {0};
@@ -58,18 +58,18 @@ static void nobody_else_is_refused(void **state)
     hello.log_end = LOG_END_UNKNOWN;
     assert_false(is_refused(&hello));
     hello.log_end = 0;
-    hello.incarnation[0]++; // a blank disk in its place
+    hello.incarnation[0]++; // an empty directory replaces it
     assert_false(is_refused(&hello));
     hello = next_start();
     hello.log_end = 0;
     hello.node += PAXOS_NODES_MAX;
     assert_false(is_refused(&hello));
-    hello = next_start(); // the run that was let in, whose connection was lost
+    hello = next_start(); // the admitted run reconnects
     hello.boot = BOOT;
     hello.run = RUN;
     hello.log_end = 0;
     assert_false(is_refused(&hello));
-    hello.boot--; // the one before it: the identity decides
+    hello.boot--; // an earlier run: the identity check decides
     hello.run--;
     assert_false(is_refused(&hello));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How founders and joiners become rows of the state.
+// Member registration: how initial members and joining nodes become rows of the state.
 #include "server/members/registrar.h"
 
 #include <string.h>
@@ -53,14 +53,14 @@ static struct fixture *open_fixture(void)
     return &fixture;
 }
 
-// What was submitted is executed by then.
+// Stops the backend, which first executes everything that was submitted.
 static void close_fixture(struct fixture *fixture)
 {
     backend_stop(&fixture->backend);
     registrar_free(fixture->registrar);
 }
 
-// Reads until there are so many rows.
+// Polls the state until it has `count` member rows, and returns them.
 static struct members await_rows(struct fixture *fixture, size_t count)
 {
     uint64_t until_ns = clock_monotonic_ns() + PATIENCE_NS;
@@ -145,7 +145,7 @@ static void the_only_voter_gets_an_address_later(void **state)
     while (strcmp(await_rows(fixture, 1).row[0].address, "a:1") != 0)
         assert_true(clock_monotonic_ns() < until_ns);
     struct registrar *third = start_alone(fixture, &place);
-    assert_int_equal(fixture->submitted, 2); // it is as it should be
+    assert_int_equal(fixture->submitted, 2); // the third start submits nothing
     close_fixture(fixture);
     registrar_free(first);
     registrar_free(second);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// How old the state of a node may be: never told younger than it is.
+// Reports between nodes: their encoding, round trips, and the age of a node's state, which is never
+// understated.
 #include "server/members/report.h"
 
 #include "base/hash_bytes.h"
@@ -36,7 +37,7 @@ static void a_round_trip_leaves_out_how_long_the_peer_held_it(void **state)
     assert_int_equal(report_round_trip_us(&report, 1350), 0);
 }
 
-// A peer may say what it likes.
+// The times in a peer's report cannot be trusted.
 static void an_impossible_echo_is_no_round_trip(void **state)
 {
     struct report late = {.echo_us = 2000};
@@ -94,7 +95,8 @@ static void a_report_comes_back_as_it_was(void **state)
     buffer_deinit(&frame);
 }
 
-// Seals the report again, with `change` bytes more or fewer at its end.
+// Encodes the report with `change` bytes more or fewer at its end and a valid checksum, and decodes
+// it into `back`.
 static enum error decode_resized(const struct report *report, int change, struct report *back)
 {
     struct buffer frame = {0}, empty = {0};

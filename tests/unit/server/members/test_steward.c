@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which step is taken next, as a table, and that none ever leaves too few who are level.
+// The voter rules: a table of the next step in each situation, and a check that no step leaves too
+// few voters that are caught up.
 #include "server/members/steward.h"
 
 #include <stdio.h>
@@ -10,8 +11,12 @@
 
 static const uint64_t S = 1000000000, LONG_S = 600;
 
-// A word for each member: its number; `v` votes, `s` is a spare; `+` is level, `~` will be, `-` is not, `x` has not been for long;
-// and what is wished: `!` a voter, `o` a spare, `g` that it goes; nothing: as needed. `=3`: it came in the place of 3.
+// Parses the description of a member, such as "8s+o=3". Its parts, in order:
+//   number   the node
+//   role     `v` voter, `s` spare
+//   state    `+` caught up, `~` about to be, `-` not caught up, `x` not for a long time
+//   request  `!` always vote, `o` never vote, `g` leave; none: vote as needed
+//   `=3`     optional: the node has come to replace node 3
 static struct steward_member read_member(const char *word)
 {
     static const char wishes[] = "!og";
@@ -56,12 +61,13 @@ static void write_step(const struct steward_step *step, char *text, size_t size)
 static const struct {
     const char *members, *step, *reason;
 } table[] = {
-    // The founders are not in the state yet; nothing to do.
+    // The initial members are not in the state yet, or there is nothing to do.
     {"", "rests", ""},
     {"1s+ 2s+", "rests", ""},
     {"1v+", "rests", ""},
     {"1v+ 2v+ 3v+", "rests", ""},
-    // Spares make the number odd, two in one step, and only who is level.
+    // Spares are promoted only to make the number of voters odd, two in one step if necessary, and
+    // only if they are caught up.
     {"1v+ 2v+ 3v+ 4s+", "rests", ""},
     {"1v+ 2v+ 3v+ 4s+ 8s+", "votes 1 2 3 4 8", ""},
     {"1v+ 2v+ 3v+ 4s+ 8s-", "waits for 8", "will vote as soon as it is caught up"},
@@ -72,14 +78,15 @@ static const struct {
     {"1v+ 2v+ 3s-", "waits for 3", ""},
     {"1v+ 2v+ 3v+ 4v+ 5v+ 8s+ 9s+", "votes 1 2 3 4 5 8 9", ""},
     {"1v+ 2v+ 3v+ 4v+ 5v+ 6v+ 7v+ 8s+ 9s+", "rests", ""},
-    // One that is wanted votes in any case, one that is not wanted never.
+    // A member that should always vote is promoted even if the number becomes even. One that should
+    // never vote is not promoted.
     {"1v+ 2v+ 3v+ 4s+!", "votes 1 2 3 4", ""},
     {"1v+ 2v+ 3v+ 4s+ 8s+ 9s+!", "votes 1 2 3 4 9", ""},
     {"1v+ 2v+ 3v+ 4s+o 8s+", "rests", ""},
     {"1v+ 2v+ 3v+ 4v+ 5v+ 6v+ 7v+ 8s+!", "votes 2 3 4 5 6 7 8", ""},
     {"1v+! 2v+ 3v+! 4v+! 5v+! 6v+! 7v+! 8s+!", "votes 1 3 4 5 6 7 8", ""},
     {"1v+! 2v+! 3v+! 4v+! 5v+! 6v+! 7v+! 8s+!", "rests", ""},
-    // Who goes is replaced in the same step, unless one less is as good.
+    // A leaving voter is replaced in the same step, unless one voter fewer is just as good.
     {"1v+ 2v+ 3v+g", "votes 1 2", ""},
     {"1v+ 2v+ 3v+g 4s+", "votes 1 2 4", ""},
     {"1v+ 2v+ 3v+g 4s-", "votes 1 2", ""},
@@ -90,24 +97,26 @@ static const struct {
     {"1v+ 2v+ 3v+ 4v+o 5s+", "votes 1 2 3", ""},
     {"1v+g 2s+", "votes 2", ""},
     {"1v+ 2vxg", "votes 1", ""},
-    // It does not go while the others are too few; but who is not level can.
+    // A voter does not leave if too few of the others are caught up. A voter that is not caught up
+    // itself may leave.
     {"1v+g", "waits for 1", "only voter"},
     {"1v+ 2v- 3v+g", "waits for 2",
      "of the 2 voters after the change only 1 would be caught up, and 2 are needed"},
     {"1v+ 2v-g 3v+g", "votes 1 3", ""},
     {"1v+ 2v- 3v+g 4s+", "votes 1 2 4", ""},
     {"1v+ 2v- 3v+g 4s+o 5s+!", "votes 1 2 5", ""},
-    // Who has left the voters leaves the cluster, before anything else.
+    // A leaving member that does not vote is removed from the cluster before any other step.
     {"1v+ 2v+ 3v+ 4s+g 8s+ 9s+", "dismisses 4", ""},
     {"1v+ 2v+ 3v+g 4s-g", "dismisses 4", ""},
-    // Who was lost for long changes places, one after the other.
+    // Voters that have been lost for a long time swap roles with spares, one at a time.
     {"1v+ 2v+ 3v- 4s+", "rests", ""},
     {"1v+ 2v+ 3vx 4s+", "votes 1 2 4", ""},
     {"1v+ 2v+ 3vx 4s+ 8s+", "votes 1 2 4", ""},
     {"1v+ 2v+ 3vx 4s+o", "waits for 3", "has not been caught up for 600 s"},
     {"1v+ 2v+ 3vx 4s-", "waits for 3", ""},
     {"1v+ 2v+ 3v+ 4vx 5vx 8s+ 9s+", "votes 1 2 3 5 8", ""},
-    // A blank disk in the place of one that is lost does not wait for that, and then the lost one leaves.
+    // A new node at the address of a lost member replaces it without that delay. The lost member is
+    // then removed.
     {"1v+ 2v+ 3v- 8s+=3", "votes 1 2 8", ""},
     {"1v+ 2v+ 3v- 8s+=3 9s+", "votes 1 2 8", ""},
     {"1v+ 2v+ 3v- 8s-=3", "waits for 8", "node 8 replaces node 3 as soon as it is caught up"},
@@ -117,15 +126,15 @@ static const struct {
     {"1v+ 2v+ 3v- 8s+o=3", "rests", ""},
     {"1v+ 2v- 3v- 8s-=3", "waits for 8", ""},
     {"1v+ 2v- 3v- 4v- 5v- 8s+=3", "waits for 2", "only 2 would be caught up, and 3 are needed"},
-    // Who was there before is back, or was only looked at for too short.
+    // The member that was to be replaced is back, or has not been observed for long enough.
     {"1v+ 2v+ 3v+ 8s-=3", "rests", ""},
     {"1v+ 2v+ 3v+ 8s+=3", "rests", ""},
     {"1v+ 2v+ 3v+ 8sx=3", "dismisses 8", ""},
     {"1v+ 2v+ 3v~ 8sx=3", "rests", ""},
-    {"1v+ 2v+ 3s+ 8vx=3", "votes 1 2 3", ""}, // and then it leaves
+    {"1v+ 2v+ 3s+ 8vx=3", "votes 1 2 3", ""}, // node 8 is removed in the next step
     {"1v+ 2v+ 3v~ 8s+=3", "rests", ""},
     {"1v+ 2v+ 3s~ 8v+=3", "rests", ""},
-    // Too many are not level: nothing helps.
+    // Too many voters are not caught up, so no step is safe.
     {"1v+ 2v- 3v- 4v- 5vx 8s+", "waits for 2", "node 2 is not caught up"},
     {"1v- 2v- 3v- 4s+ 5s+", "waits for 1", ""},
 };
@@ -196,7 +205,7 @@ static void check_change(const struct steward_view *view, const struct paxos_mem
     assert_true(2 * level > next->count);
 }
 
-// Whatever there is: all steps are safe, and where nothing else happens they come to an end.
+// For random views: every step is safe, and the steps come to an end if nothing else changes.
 static void every_way_is_safe_and_ends(void **state)
 {
     enum { VIEWS = 20000, STEPS_MAX = 2 * PAXOS_NODES_MAX };
@@ -219,11 +228,11 @@ static void every_way_is_safe_and_ends(void **state)
     assert_true(changes > VIEWS / 2);
 }
 
-// ---- How the members have fared ------------------------------------------------------------------
+// ---- Observing the members ----------------------------------------------------------------------
 
 enum { LOOK_MS = 200 };
 
-// Looks at two nodes for so long.
+// Observes two nodes for `seconds`. Node 1 is caught up, and node 9 is if `level` is set.
 static void look(struct steward_watch *watch, uint64_t *now_ns, uint64_t seconds, bool level)
 {
     const struct steward_sight sights[] = {{.node = 1, .level = true}, {.node = 9, .level = level}};
@@ -241,7 +250,8 @@ static void level_is_who_was_it_for_five_seconds(void **state)
 
     (void)state;
     look(&watch, &now_ns, 5, true);
-    assert_false(steward_is_level(steward_seen(&watch, 1))); // the first look is a beginning
+    // The first observation only starts the clock.
+    assert_false(steward_is_level(steward_seen(&watch, 1)));
     look(&watch, &now_ns, 1, false);
     assert_true(steward_is_level(steward_seen(&watch, 1)));
     look(&watch, &now_ns, 4, true);

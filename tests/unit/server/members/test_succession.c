@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps that the leader takes follow from the newest state, and from what it has seen in its own ballot.
+// Voter changes: the leader's steps follow from the newest state, and from what it has observed
+// during its own ballot.
 #include "server/members/succession.h"
 
 #include <string.h>
@@ -9,7 +10,7 @@
 
 static const uint64_t LOOK_NS = 200000000, S = 1000000000;
 
-// Three founders that vote, 1 to 3, and two spares, 4 and 5.
+// Three initial members that vote, 1 to 3, and two spares, 4 and 5.
 struct stage {
     struct fixture *fixture;
     struct live *live;
@@ -17,13 +18,13 @@ struct stage {
     uint64_t now_ns;
     bool leads;
     struct node_status status;
-    uint16_t dead;      // which cannot be noticed yet; 0: nobody
-    size_t refusals;    // still to come; each time something else was proposed meanwhile
-    uint64_t drains_ns; // for so long what was proposed before is under way
-    uint64_t asked_ns;  // the last look that has asked for a change, ...
-    uint64_t held_ns;   // ... and when it began to
+    uint16_t dead;      // a node whose death is not noticed yet; 0: none
+    size_t refusals;    // changes to refuse because another write came first
+    uint64_t drains_ns; // time until earlier proposals are executed
+    uint64_t asked_ns;  // `now_ns` of the last check that asked for a change
+    uint64_t held_ns;   // real time at which that check first asked
     size_t asked;
-    struct paxos_change taken; // the last one; slot 0: none
+    struct paxos_change taken; // the last accepted change; slot 0: none
     uint16_t dismissed;
 };
 
@@ -41,7 +42,8 @@ static void tell_status(void *context, struct node_status *status)
         status->members[i].heard_ns = status->members[i].id == stage->dead ? S : stage->now_ns;
 }
 
-// Whether everything is executed that was under way when this look began to ask: nothing else is proposed meanwhile.
+// Returns whether all proposals are executed that were in flight when this check first asked for a
+// change. No others are proposed in the meantime.
 static bool is_drained(struct stage *stage)
 {
     uint64_t now_ns = clock_monotonic_ns();
@@ -142,12 +144,12 @@ static void next_voters_follow_from_the_newest_state(void **state)
 
     stage->refusals = 2;
     look(stage, 5);
-    assert_int_equal(stage->asked, 0); // nobody has been level for long enough
+    assert_int_equal(stage->asked, 0); // no node has been caught up for long enough
     look(stage, 1);
     assert_int_equal(stage->asked, 3);
     assert_int_equal(stage->taken.slot, position_of(stage->fixture).applied);
     assert_int_equal(stage->taken.members.count, 5);
-    look(stage, 4); // whoever leads now begins anew
+    look(stage, 4); // observation starts again after a change
     assert_int_equal(stage->asked, 3);
 }
 
@@ -168,7 +170,7 @@ static void writes_go_on_when_it_takes_too_long(void **state)
     assert_int_equal(stage->asked, asked + 1);
 }
 
-// Two flushes of disks that take nearly a second for each.
+// The proposals in flight need two flushes of nearly a second each.
 static void voters_change_although_disks_are_slow(void **state)
 {
     struct stage *stage = *state;
@@ -194,7 +196,8 @@ static void only_who_leads_counts_and_from_the_beginning_of_its_ballot(void **st
     assert_int_equal(stage->asked, 1);
 }
 
-// Each of them keeps a spare from voting; and then there is no second one.
+// Each of these conditions keeps spare 5 from voting, and spare 4 alone would make the number of
+// voters even.
 static void who_is_not_fit_does_not_become_a_voter(void **state)
 {
     struct stage *stage = *state;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// See the header.
+// The driver of a single node, with fake ports: see the header.
 #include "tests/unit/server/replication/replica_fixture.h"
 
 #include <stdlib.h>

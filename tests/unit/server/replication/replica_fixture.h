@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The driver of a single node on model ports. Records become durable and entries are executed when a test says so.
+// The driver of a single node, with fake ports. Records become durable and entries are executed
+// only when the test says so.
 #pragma once
 
 #include "server/replication/replica.h"
@@ -22,12 +23,12 @@ struct fixture {
     struct entry applies[QUEUE]; // entries handed to the executor, not yet executed
     size_t apply_first, apply_count;
     paxos_slot executed;
-    uint64_t next_sequence;  // of this node's next command, as the state would know it
-    unsigned of_others;      // commands executed
-    uint64_t sent_by_other;  // commands, where a test counts them
-    unsigned forwarded;      // frames
-    unsigned questions;      // READ_REQUESTs ...
-    uint64_t first_question; // ... and the number of the first
+    uint64_t next_sequence;  // this node's next sequence, as the state knows it
+    unsigned of_others;      // commands of other nodes executed
+    uint64_t sent_by_other;  // commands that OTHER sent, if a test counts them
+    unsigned forwarded;      // frames that this node forwarded
+    unsigned questions;      // READ_REQUESTs sent
+    uint64_t first_question; // the number of the first READ_REQUEST
 };
 
 uint64_t draw(struct fixture *fixture, uint64_t below);
@@ -46,7 +47,7 @@ void become_leader(struct fixture *fixture);
 void submit_and_run(struct fixture *fixture, struct test_submission *test, size_t length);
 size_t proposed(const struct fixture *fixture);
 void settle(struct fixture *fixture, struct test_submission *tests, size_t count);
-// Another node's command number `sequence`, as it forwards it to this one.
+// Delivers the command with number `sequence`, as `node` forwards it to this node.
 void receive_forwarded_of(struct fixture *fixture, uint16_t node, uint64_t sequence, size_t length);
 void receive_forwarded(struct fixture *fixture, uint64_t sequence, size_t length);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The inbox and the status of the loop of one node of three. The test is the loop's thread.
+// The inbox and the status of the core loop, on one node of three. The test acts as the loop's
+// thread.
 #include "server/replication/core_loop.h"
 
 #include <sys/eventfd.h>

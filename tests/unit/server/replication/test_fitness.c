@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the driver tells the core of its disk, its apply thread and its loop.
+// The delays of the disk, the apply thread and the loop, as the driver reports them to the core.
 #include "server/replication/fitness.h"
 #include "tests/unit/cmocka_test.h"
 
@@ -49,7 +49,7 @@ static uint64_t flush_waits_us(const struct fitness *fitness, uint64_t now_ns)
     return fitness_health(fitness, now_ns).flush.waiting_us;
 }
 
-// Who waits behind others is not to blame for them.
+// The time that a job spends queued after others is not part of its own delay.
 static void what_is_queued_counts_from_when_the_one_before_is_done(void **state)
 {
     struct fitness fitness = {0};

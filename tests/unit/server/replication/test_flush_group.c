@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What goes into the journal at once.
+// Which records are written to the journal in one flush.
 #include "server/replication/flush_group.h"
 
 #include <stdlib.h>
@@ -9,7 +9,8 @@
 
 enum { VALUE_BYTES = 100, STEPS = 3, MANY = 1000 };
 
-// Each step has a PROMISE and an APPEND, and found the slot before its own decided.
+// Queues STEPS steps. Each has a PROMISE and an APPEND, and knows that the slot before its own is
+// decided.
 static struct fifo queue_steps(void)
 {
     struct paxos_output *output = memory_zalloc(sizeof *output);

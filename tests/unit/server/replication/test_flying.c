@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When a follower takes for lost what it has forwarded.
+// When a follower considers the batches that it has forwarded lost.
 #include "server/replication/flying.h"
 
 #include "tests/unit/cmocka_test.h"
@@ -7,8 +7,8 @@
 #define HEARTBEAT_NS 100000000ull
 #define SECOND_NS    1000000000ull
 
-// Looks every 10 ms, while `decided` moves each time that so many heartbeats have passed (0: never), and returns
-// when the batches were taken for lost.
+// Checks every 10 ms, and returns the time at which the batches count as lost. The decided slot
+// advances every `heartbeats` heartbeats (0: never).
 static uint64_t lost_after_ns(struct flying *flying, uint64_t heartbeats)
 {
     uint64_t now_ns = 0;

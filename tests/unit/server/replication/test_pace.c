@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A leader whose link carries what its clients write to one follower, and what another one lacks.
+// Pacing of writes, on a model: the leader's link carries new writes to one follower, and missing
+// entries to a lagging one.
 #include "server/replication/pace.h"
 
 #include "paxos/types.h"
@@ -10,10 +11,10 @@ enum { LINK_PER_MS = 12000, LOOK_MS = 50, MISSING = 150000000 };
 struct model {
     struct pace pace;
     struct pace_sample sample;
-    uint64_t own_per_ms; // that the link of the member that is behind carries
+    uint64_t own_per_ms; // capacity of the lagging member's own link
     uint64_t missing;
     uint64_t written;
-    uint64_t before; // what others are still sent that was written before there was a limit
+    uint64_t before; // unsent bytes that were written before the limit began
     uint64_t now_ns;
 };
 
@@ -22,7 +23,8 @@ static uint64_t least(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-// The clients want all there is; both connections share the link evenly, and what one leaves the other takes.
+// Advances the model by LOOK_MS. The clients write as much as they may. Both connections share the
+// link evenly, and each takes what the other leaves unused.
 static void go_on(struct model *model)
 {
     bool limited = model->pace.bytes_per_ms != 0;
@@ -60,7 +62,7 @@ static void member_that_is_behind_gains_and_then_the_limit_ends(void **state)
         go_on(&model);
         assert_true(model.now_ns < seconds * 1000000000);
     }
-    assert_true(model.written > MISSING / 3); // the clients go on, too
+    assert_true(model.written > MISSING / 3); // the clients can still write
     model.missing = 0;
     for (int i = 0; i < 40; i++) {
         model.missing = 0;
@@ -69,7 +71,7 @@ static void member_that_is_behind_gains_and_then_the_limit_ends(void **state)
     assert_int_equal(model.pace.bytes_per_ms, 0);
 }
 
-// Six others had a whole window waiting each, on a link that needs seconds for that.
+// Six other members each have a whole window queued, on a link that needs seconds to send that.
 static void limit_has_time_until_what_was_written_before_has_left(void **state)
 {
     struct model model = begin(LINK_PER_MS);
@@ -108,7 +110,7 @@ static void limit_leaves_the_clients_a_share(void **state)
     assert_true(model.pace.bytes_per_ms > LINK_PER_MS / 5);
 }
 
-// Its heartbeats pass and nothing else does, so it gains nothing by what others leave it.
+// Only the member's heartbeats get through, so it gains nothing from a limit on writes.
 static void nobody_waits_for_a_member_that_gets_nothing(void **state)
 {
     enum { MINUTES = 10 };
@@ -124,7 +126,7 @@ static void nobody_waits_for_a_member_that_gets_nothing(void **state)
     assert_true(limited * 10 < looks);
 }
 
-// What they wrote before is no measure for what they may write now.
+// The clients' earlier write rate, zero here, must not determine their limit.
 static void clients_that_were_idle_are_not_stopped(void **state)
 {
     struct model model = begin(0);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The driver on model ports: records become durable and entries executed later, in an order and at
-// times that a seed draws. Every submission is answered exactly once, in its place.
+// The driver with fake ports. A seed decides when records become durable and entries are executed.
+// Every submission is answered exactly once, with its own result.
 #include "server/replication/replica.h"
 
 #include <stdlib.h>
@@ -87,7 +87,7 @@ static void what_was_proposed_ends_as_unknown_and_is_not_answered_again(void **s
     blob_unref(test.submission.command);
 }
 
-// What it has sent since it left has no effect, and it knows that.
+// A node that has left the cluster knows that its later commands have no effect.
 static void who_has_left_says_that_nothing_was_done(void **state)
 {
     struct fixture *fixture = *state;
@@ -122,14 +122,15 @@ static void await_answer(struct fixture *fixture, struct test_submission *test)
     blob_unref(test->submission.command);
 }
 
-// Voters that were computed from an older state are refused, and the log then waits for new ones.
+// A voter change that was computed from an older state is refused. Proposals then pause, so that
+// the next attempt can succeed.
 static void change_of_voters_finds_the_log_where_it_was_left(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_change change = {.members = {.count = 1, .node = {NODE}}};
     struct test_submission test;
 
-    fixture->now.monotonic_ns = ROUND_NS; // no clock shows 0
+    fixture->now.monotonic_ns = ROUND_NS; // a real clock never shows 0
     become_leader(fixture);
     assert_false(replica_change_members(fixture->replica, &change, fixture->now));
     submit_and_run(fixture, &test, 10);
@@ -144,7 +145,7 @@ static void change_of_voters_finds_the_log_where_it_was_left(void **state)
     await_answer(fixture, &test);
 }
 
-// Nobody came back in time.
+// The voter change is not retried within 50 ms.
 static void log_goes_on_if_no_voters_come(void **state)
 {
     struct fixture *fixture = *state;
@@ -238,7 +239,7 @@ static void more_nodes_forward_in_a_ballot_than_are_members_at_a_time(void **sta
     assert_int_equal(executed_of_others(fixture), NODES);
 }
 
-// Execution has skipped what came behind the gap.
+// Execution has skipped the commands that came after the gap.
 static void what_was_forwarded_behind_a_gap_is_proposed_again(void **state)
 {
     struct fixture *fixture = *state;
@@ -296,7 +297,7 @@ static void receive_message(struct fixture *fixture, const struct paxos_message 
     buffer_deinit(&frame);
 }
 
-// The fixture's replica is one that follows the other node.
+// Replaces the fixture's replica with one that follows node OTHER.
 static void follow(struct fixture *fixture)
 {
     struct paxos_config config = {.node = NODE,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When the driver lets a batch leave.
+// When the driver proposes or forwards the next batch.
 #include "server/replication/round.h"
 
 #include <stdlib.h>
@@ -62,7 +62,7 @@ static void full_batch_waits_for_no_round(void **state)
     settle(fixture, tests, COUNT);
 }
 
-// ---- Gathering -----------------------------------------------------------------------------------
+// ---- Gathering ----------------------------------------------------------------------------------
 
 enum { USUAL = 32, GOAL = 28, GATHER_NS = ROUND_GATHER_TIMEOUTS * ROUND_NS };
 
@@ -74,7 +74,7 @@ static void forget(struct submission *submission, enum error error, struct blob 
     free(submission);
 }
 
-// It frees itself when it is answered.
+// Returns a submission that frees itself when it is answered.
 static struct submission *fleeting_submission(void)
 {
     struct submission *submission = memory_alloc(sizeof *submission);
@@ -84,7 +84,7 @@ static struct submission *fleeting_submission(void)
     return submission;
 }
 
-// The batch of the round under way is decided and executed after this time.
+// Lets `took_ns` pass, then decides and executes the batch of the current round.
 static void decide(struct fixture *fixture, uint64_t took_ns)
 {
     fixture->now.monotonic_ns += took_ns;
@@ -95,7 +95,7 @@ static void decide(struct fixture *fixture, uint64_t took_ns)
     replica_run(fixture->replica, fixture->now);
 }
 
-// Half of the commands come from another node.
+// Submits `count` commands. Half of them are forwarded by another node.
 static void offer(struct fixture *fixture, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -107,7 +107,7 @@ static void offer(struct fixture *fixture, size_t count)
     replica_run(fixture->replica, fixture->now);
 }
 
-// A round after a pause.
+// After a pause, runs one round of `count` commands that takes `took_ns`.
 static void run_round(struct fixture *fixture, size_t count, uint64_t took_ns)
 {
     fixture->now.monotonic_ns += UINT64_C(10) * ROUND_NS;
@@ -123,7 +123,7 @@ static void begin_gathering(struct fixture *fixture)
     run_round(fixture, USUAL, 1);
 }
 
-// How long the leader would gather at most; 0: it does not.
+// Returns how much longer the leader would gather at most, or 0 if it is not gathering.
 static uint64_t gathers_ns(const struct fixture *fixture)
 {
     uint64_t end_ns = replica_round_end_ns(fixture->replica);
@@ -170,7 +170,8 @@ static void goal_has_bounds(void **state)
     }
 }
 
-// The client sends the next burst as soon as the last is decided. Returns whether the burst had to wait.
+// Sends a burst as soon as the previous one is decided, as a client would. Returns whether the
+// burst had to wait.
 static bool burst_waits(struct fixture *fixture, size_t count)
 {
     offer(fixture, count);
@@ -262,7 +263,7 @@ static void loop_wakes_when_the_last_awaited_command_comes(void **state)
     core_loop_free(loop);
 }
 
-// ---- Followers -----------------------------------------------------------------------------------
+// ---- Followers ----------------------------------------------------------------------------------
 
 static void follower_holds_back_only_what_exceeds_its_share(void **state)
 {

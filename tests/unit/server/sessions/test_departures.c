@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What follows when clients leave, over a loop that the test plays.
+// How sessions are ended when their clients disconnect. The test acts as the core loop.
 #include "server/sessions/departures.h"
 
 #include "server/sessions/session_clock.h"
@@ -95,7 +95,7 @@ static void departures_without_grace_are_proposed_at_once(void **state)
     struct stage *stage = *state;
 
     add(stage, 9, 0);
-    assert_int_equal(stage->submitted, 0); // only by the loop
+    assert_int_equal(stage->submitted, 0); // only the loop submits
     pass(stage, 0);
     assert_int_equal(stage->submitted, 1);
     assert_int_equal(answer(stage, ERROR_OK), 9);
@@ -143,7 +143,7 @@ static void departures_are_proposed_again_for_a_while(void **state)
         assert_int_equal(stage->submitted, i + 1);
         assert_int_equal(answer(stage, errors[i]), 4);
         pass(stage, 0);
-        assert_int_equal(stage->submitted, i + 1); // not at once
+        assert_int_equal(stage->submitted, i + 1); // the retry is delayed
     }
     pass(stage, DEPARTURES_TRY_AGAIN_MS);
     stage->now_ns += DEPARTURES_TRY_FOR_MS * ms;
@@ -151,7 +151,7 @@ static void departures_are_proposed_again_for_a_while(void **state)
     answer(stage, ERROR_NO_LEADER);
     pass(stage, 0);
     pass(stage, DEPARTURES_TRY_FOR_MS);
-    assert_int_equal(stage->submitted, 4); // given up
+    assert_int_equal(stage->submitted, 4); // no further retry
 }
 
 static void departures_are_proposed_a_part_at_a_time(void **state)
@@ -182,7 +182,7 @@ static void those_that_wait_are_bounded(void **state)
     unsigned wakes = stage->wakes;
     departures_add(stage->departures, 1, &binding, 60000);
     assert_int_equal(stage->wakes, wakes);
-    add(stage, 7, 0); // who has no grace does not wait
+    add(stage, 7, 0); // without grace it needs no room to wait
     pass(stage, 0);
     assert_int_equal(answer(stage, ERROR_OK), 7);
     departures_drain(stage->departures);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes are busy without a break, and nobody else decides which sessions live: those of clients
-// that speak in time, and no others.
+// The time that counts against a session. Even on nodes that are constantly busy, the sessions of
+// clients that send in time must stay alive, and all others must expire.
 #include "server/sessions/heard_time.h"
 
 #include <string.h>
@@ -54,7 +54,8 @@ static void a_turn_keeps_clients_from_being_heard_unless_it_is_short_or_hangs(vo
     assert_false(heard_time_is_busy(60 * second_ns));
 }
 
-// Turns of the same length, one after the other; looks, and so all time here, go by steps.
+// Simulates `count` consecutive iterations of `length_ns` each. The clock is checked, and time
+// advances, in steps of SESSION_STEP_NS.
 static void look_at_turns(struct heard_time *time, uint64_t *now_ns, uint64_t length_ns,
                           uint64_t count)
 {
@@ -85,7 +86,8 @@ static void turns_are_spared_by_the_longest_since_a_client_was_heard(void **stat
                      HEARD_TURNS * (long_ns + SESSION_STEP_NS));
 }
 
-// Of more turns than are remembered each stands for one that is as long or longer.
+// If there are more long iterations than fit into the list, each is covered by an entry that is at
+// least as long.
 static void no_turn_is_forgotten(void **state)
 {
     struct heard_time time = {0};
@@ -104,17 +106,16 @@ static void no_turn_is_forgotten(void **state)
                     HEARD_TURNS * (uint64_t)(2 + count - i) * SESSION_STEP_NS);
 }
 
-// ---- Threads that are always busy
-// ----------------------------------------------------------------
+// ---- Threads that are always busy ----
 
 struct threads {
-    uint64_t length_ms; // of each turn
-    bool elsewhere;     // the leader has only the word of their node
+    uint64_t length_ms; // of each iteration
+    bool elsewhere;     // on another node, which reports only "busy" or not
     struct busy_word word;
-    uint64_t yes_ms; // since when that was yes; 0: it is no
+    uint64_t yes_ms; // since when it reports "busy"; 0: it does not
 };
 
-// Begin of the turn in which a thread is. They begin one after the other.
+// Returns when the current iteration of `thread` began. The threads' iterations are staggered.
 static uint64_t turn_ms(const struct threads *threads, uint64_t thread, uint64_t now_ms)
 {
     uint64_t shift_ms = thread * threads->length_ms / THREADS;
@@ -140,7 +141,8 @@ static uint64_t longest_turn_ns(struct threads *threads, uint64_t now_ms)
     return threads->yes_ms != 0 ? busy_word_turn_ns((now_ms - threads->yes_ms) * ms) : 0;
 }
 
-// What comes in is read in the next turn, at worst at its end, and so it is with an answer.
+// Returns when a request that arrives at `now_ms` is read at the latest: at the end of the next
+// iteration. Sending a reply takes as long.
 static uint64_t carried_ms(const struct threads *threads, uint64_t now_ms)
 {
     return turn_ms(threads, 0, now_ms) + 2 * threads->length_ms;
@@ -154,8 +156,8 @@ static void note_end(void *context, uint64_t id, uint64_t generation)
     ended[id]++;
 }
 
-// Session 1 is that of a client which waits for an answer before it speaks again, 2 that of one
-// which has died. Returns how long the dead one had its session.
+// Session 1 belongs to a client that waits for each reply before it sends again, and session 2 to a
+// dead client. Returns how long session 2 lasted.
 static uint64_t keep_busy(struct threads *threads, uint64_t duration_ms)
 {
     struct heard_time time = {0};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sessions end after their timeout of silence and never before, whatever the process goes through.
+// A session expires after it has been silent for its timeout, and never earlier, even if the
+// process is suspended.
 #include "server/sessions/session_clock.h"
 
 #include <malloc.h>
@@ -141,7 +142,7 @@ static void removed_session_takes_no_memory_where_no_time_passes(void **state)
     assert_int_equal(session_clock_count(*state), 1);
 }
 
-// Those that lie in one bucket, in front, between and behind others.
+// The removed sessions are at the front, in the middle and at the end of one bucket.
 static void removed_sessions_leave_the_others_where_they_are(void **state)
 {
     struct ended ended = {0};
@@ -166,7 +167,7 @@ static void count_ended(void *context, uint64_t id, uint64_t generation)
     (*ended)++;
 }
 
-// As on a node that begins to lead.
+// All sessions are due at the same time, as on a node that begins to lead.
 static void many_that_are_silent_end_in_several_steps(void **state)
 {
     size_t ended = 0;

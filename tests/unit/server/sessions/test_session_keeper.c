@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The driver of sessions between a loop, peers and a state that the test plays.
+// Session expiry and renewal. The test acts as the core loop, the peers and the apply thread.
 #include "server/sessions/session_keeper.h"
 
 #include <stdlib.h>
@@ -21,17 +21,17 @@ struct stage {
     struct session_keeper *keeper;
     struct paxos_status status;
     uint64_t now_ns;
-    struct buffer sent; // the last frame
+    struct buffer sent; // the last frame sent
     unsigned frames;
     uint16_t sent_to;
     struct fifo submissions;
     unsigned submitted;
-    struct read_wait *barrier; // the last one that began
+    struct read_wait *barrier; // the last barrier that began
     unsigned barriers;
     unsigned wakes;
 };
 
-// ---- Ports ---------------------------------------------------------------------------------------
+// ---- Ports --------------------------------------------------------------------------------------
 
 static void look(void *context, struct paxos_status *status)
 {
@@ -69,7 +69,7 @@ static void wake(void *context)
     ((struct stage *)context)->wakes++;
 }
 
-// ---- The stage -----------------------------------------------------------------------------------
+// ---- Helpers ------------------------------------------------------------------------------------
 
 static void lead(struct stage *stage, uint64_t round)
 {
@@ -139,7 +139,7 @@ static uint64_t open_one(struct stage *stage)
     return id;
 }
 
-// Time passes, in steps of the loop; a leader goes on being followed.
+// Advances time in steps of the loop. A leader stays confirmed by its quorum.
 static void pass(struct stage *stage, unsigned milliseconds)
 {
     for (unsigned i = 0; i < milliseconds; i += STEP_MS) {
@@ -170,7 +170,8 @@ static struct op execute(struct stage *stage)
         CONTAINER_OF(fifo_pop(&stage->submissions), struct submission, link);
     struct op op = op_of(submission);
 
-    op.session.leader = (struct ballot){.round = 1, .node = 1}; // of the fixture's entries
+    // The ballot of the fixture's entries.
+    op.session.leader = (struct ballot){.round = 1, .node = 1};
     run(stage->fixture, op);
     tell(stage);
     op = op_of(submission);
@@ -204,7 +205,7 @@ static struct touch_frame sent_frame(struct stage *stage, uint64_t *ids)
     return frame;
 }
 
-// A renewal and what came of it.
+// A renewal and its result.
 struct client {
     struct read_wait wait;
     unsigned answers;
@@ -239,7 +240,7 @@ static void pass_barrier(struct stage *stage, enum error error)
     read->complete(read, error);
 }
 
-// ---- Expiry --------------------------------------------------------------------------------------
+// ---- Expiry -------------------------------------------------------------------------------------
 
 static void leader_proposes_the_end_of_a_silent_session(void **state)
 {
@@ -296,14 +297,14 @@ static void only_a_leader_in_contact_lets_time_pass(void **state)
     pass(stage, TIMEOUT_MS / 2);
     uint64_t confirmed_us = stage->now_ns / 1000;
     for (unsigned i = 0; i < 3 * TIMEOUT_MS / STEP_MS; i++) {
-        stage->status.confirmed_us = confirmed_us; // nobody follows any more
+        stage->status.confirmed_us = confirmed_us; // no quorum confirms the leader
         stage->now_ns += STEP_MS * ms;
         session_keeper_tick(stage->keeper, stage->now_ns);
         session_keeper_advance(stage->keeper, stage->now_ns, stage->now_ns);
     }
     assert_int_equal(stage->submitted, 0);
     stage->status.confirmed_us = stage->now_ns / 1000;
-    pass(stage, TIMEOUT_MS - 2 * STEP_MS); // the full time again
+    pass(stage, TIMEOUT_MS - 2 * STEP_MS); // the full timeout again
     assert_int_equal(stage->submitted, 0);
     pass(stage, 6 * STEP_MS);
     assert_int_equal(stage->submitted, 1);
@@ -399,7 +400,7 @@ static void another_state_takes_the_place_of_all_sessions(void **state)
     struct stage *stage = *state;
 
     uint64_t id = open_session(stage->fixture);
-    assert_false(touch(stage, id)); // not told of yet
+    assert_false(touch(stage, id)); // not loaded yet
     assert_int_equal(session_keeper_load(stage->keeper, stage->live), ERROR_OK);
     assert_true(touch(stage, id));
     run(stage->fixture, op_on_session(OP_SESSION_CLOSE, id));
@@ -407,7 +408,7 @@ static void another_state_takes_the_place_of_all_sessions(void **state)
     assert_false(touch(stage, id));
 }
 
-// ---- Touches -------------------------------------------------------------------------------------
+// ---- Touches ------------------------------------------------------------------------------------
 
 static void follower_tells_the_leader_with_the_next_tick(void **state)
 {
@@ -447,13 +448,13 @@ static void leader_hears_what_followers_tell(void **state)
         receive(stage, LEADER, &frame, &id);
     }
     assert_int_equal(stage->submitted, 0);
-    assert_int_equal(stage->frames, 0); // no answer is wanted
+    assert_int_equal(stage->frames, 0); // a touch needs no reply
     session_keeper_receive(stage->keeper, LEADER, "\x08 nonsense", 10);
     pass(stage, TIMEOUT_MS + 4 * STEP_MS);
     assert_int_equal(stage->submitted, 1);
 }
 
-// ---- Renewals ------------------------------------------------------------------------------------
+// ---- Renewals -----------------------------------------------------------------------------------
 
 static void leader_takes_note_before_the_barrier(void **state)
 {
@@ -487,7 +488,7 @@ static void renewal_waits_for_an_end_that_is_under_way(void **state)
     pass(stage, TIMEOUT_MS + 4 * STEP_MS);
     assert_int_equal(stage->submitted, 1);
     const struct submission *end = CONTAINER_OF(stage->submissions.head, struct submission, link);
-    assert_true(end->deadline_ns == UINT64_MAX); // what is not known may still come about
+    assert_true(end->deadline_ns == UINT64_MAX); // after a timeout it could still be executed
     renew(stage, &client, id);
     struct touch_frame frame = {
         .kind = FRAME_TOUCH, .ballot = stage->status.ballot, .number = 7, .count = 1};
@@ -496,13 +497,13 @@ static void renewal_waits_for_an_end_that_is_under_way(void **state)
     assert_int_equal(stage->frames, 0);
     execute(stage);
     session_keeper_turn(stage->keeper, stage->now_ns);
-    assert_int_equal(stage->barriers, 1); // behind which the session is gone
+    assert_int_equal(stage->barriers, 1); // the session is gone after this barrier
     pass_barrier(stage, ERROR_OK);
     receive(stage, LEADER, &frame, &id);
     assert_int_equal(stage->frames, 1);
 }
 
-// Plays the leader's answer to the frame that was sent.
+// Delivers the leader's answer, in ballot `round`, to the last frame sent.
 static void answer(struct stage *stage, uint64_t round)
 {
     static uint64_t ids[TOUCH_IDS_MAX];
@@ -526,7 +527,7 @@ static void follower_asks_the_leader_before_the_barrier(void **state)
     assert_int_equal(stage->barriers, 0);
     answer(stage, 1);
     assert_int_equal(stage->barriers, 1);
-    answer(stage, 1); // again
+    answer(stage, 1); // a duplicate
     assert_int_equal(stage->barriers, 1);
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(client.answers, 1);
@@ -548,10 +549,10 @@ static void lost_renewal_is_asked_again_and_a_late_answer_is_none(void **state)
     assert_int_equal(stage->frames, 2);
     struct buffer second = stage->sent;
     stage->sent = first;
-    answer(stage, 1); // to the first
+    answer(stage, 1); // answers the first frame
     assert_int_equal(stage->barriers, 0);
     stage->sent = second;
-    answer(stage, 2); // of another leader
+    answer(stage, 2); // from another ballot
     assert_int_equal(stage->barriers, 0);
     answer(stage, 1);
     assert_int_equal(stage->barriers, 1);
@@ -643,7 +644,7 @@ static void many_renewals_go_in_frames_that_fit(void **state)
     session_keeper_turn(stage->keeper, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     answer(stage, 1);
-    assert_int_equal(stage->barriers, 1); // of the last; the others wait for their frame
+    assert_int_equal(stage->barriers, 1); // only the last frame was answered
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(clients[TOUCH_IDS_MAX].answers, 1);
     session_keeper_drain(stage->keeper);

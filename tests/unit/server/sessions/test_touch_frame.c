@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Frames of touches: round trip, and refusal of everything else.
+// Touch frames survive encoding and decoding, and malformed ones are refused.
 #include "server/sessions/touch_frame.h"
 
 #include <string.h>
@@ -49,7 +49,8 @@ static void frames_come_back(void **state)
     check_round_trip(&frame, many);
 }
 
-// With a checksum that fits.
+// Sets byte `at` to `value`, removes `cut` bytes from the end, and decodes the frame with a valid
+// checksum.
 static enum error decode_changed(size_t at, uint8_t value, size_t cut)
 {
     struct touch_frame frame = frame_of(3);

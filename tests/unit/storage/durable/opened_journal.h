@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each test of the journal begins with an empty one that is open.
+// Setup and teardown for journal tests that begin with an open, empty journal.
 #pragma once
 
 #include "tests/lib/journal_fixture.h"
@@ -22,7 +22,7 @@ static inline int teardown(void **state)
     return 0;
 }
 
-// Opens it anew: it is whole, and holds nothing that was not written.
+// Opens the journal again. Checks that this succeeds and recovers only records that were written.
 static inline void open_well(struct fixture *fixture)
 {
     if (fixture_open(fixture) != ERROR_OK)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checkpoints: what is written is what is loaded, and no damaged file is.
+// Checkpoints: a load restores exactly what was written, and damaged files are refused.
 #include "tests/unit/storage/fixture.h"
 
 #include <dirent.h>
@@ -317,7 +317,7 @@ static bool add_item(void *context, const struct due_item *item)
     return append_text(context, item->path, item->path_length);
 }
 
-// What a session owns, what is due, and the history, as text.
+// Prints the znodes of session 1, the deadlines and the history into `into`.
 static void tell_lists(struct fixture *fixture, struct buffer *into)
 {
     struct view *view;
@@ -331,7 +331,7 @@ static void tell_lists(struct fixture *fixture, struct buffer *into)
     buffer_u8(into, 0);
 }
 
-// A user and a token that ends.
+// Creates a user with a token that expires.
 static void make_user(struct fixture *fixture)
 {
     static const uint8_t grants[] = {2, 1, 0, '/'}, hash[TOKEN_HASH_BYTES];
@@ -388,11 +388,11 @@ static void sessions_deadlines_and_history_come_along(void **context)
     disk_free(disk);
 }
 
-// ---- Rows without each other -------------------------------------------------------------------
+// ---- Missing tables ----------------------------------------------------------------------------
 
 struct copying {
     struct state *into;
-    int left_out; // table
+    int left_out; // the table to skip
     struct state_position position;
 };
 
@@ -406,7 +406,7 @@ static enum error copy_row(void *context, uint8_t table, const void *key, size_t
     return state_load_row(copying->into, table, key, key_length, value, value_length);
 }
 
-// Loads what `from` holds but for one table, with a digest and counts to match.
+// Loads all tables of `from` except `table`, and adjusts the digest and counts to match.
 static enum error load_without(struct fixture *from, struct fixture *into, int table)
 {
     struct copying copying = {.into = into->state, .left_out = table};
@@ -425,7 +425,6 @@ static enum error load_without(struct fixture *from, struct fixture *into, int t
     return state_load_end(into->state, &copying.position);
 }
 
-// What no session owns.
 static void ephemerals_without_their_session_are_refused(void **context)
 {
     const struct {
@@ -467,7 +466,7 @@ static void verify_reads_without_loading(void **context)
     disk_free(disk);
 }
 
-// Replaces the checkpoint of a slot by these bytes.
+// Replaces the checkpoint file of `slot` with `data`.
 static void put_file(struct plain_disk *disk, paxos_slot slot, const uint8_t *data, size_t length)
 {
     struct disk_file *file;
@@ -515,7 +514,7 @@ static void every_flipped_byte_is_noticed(void **context)
     assert_false(refused(disk, info.position.applied, bytes, info.bytes));
     for (size_t i = 0; i < info.bytes; i++) {
         uint8_t flipped = (uint8_t)(1u << (i % 8));
-        // The node and incarnation that wrote it are part of the header's checksum as well.
+        // The header's checksum also covers the node and incarnation that wrote the file.
         bytes[i] ^= flipped;
         assert_true(refused(disk, info.position.applied, bytes, info.bytes));
         bytes[i] ^= flipped;
@@ -540,7 +539,7 @@ static void every_other_length_is_noticed(void **context)
     disk_free(disk);
 }
 
-// Every part is whole by itself; only the trailer knows that they do not belong together.
+// Each part of the file is valid alone. Only the trailer shows that they do not belong together.
 static void chunk_of_another_file_is_noticed(void **context)
 {
     struct plain_disk *disk = disk_make(), *other_disk = disk_make();
@@ -624,7 +623,7 @@ static void list_is_newest_first_and_removes_leftovers(void **context)
     disk_free(disk);
 }
 
-// The newest file may be a damaged one that was passed over.
+// The newest file is not always kept, because it may be a damaged one that recovery skipped.
 static void prune_keeps_what_is_named(void **context)
 {
     const paxos_slot kept[] = {3, 1, 0};
@@ -645,13 +644,13 @@ static void prune_keeps_what_is_named(void **context)
     disk_free(disk);
 }
 
-// ---- Rows that no state writes -----------------------------------------------------------------
+// ---- Invalid rows ------------------------------------------------------------------------------
 
 struct crafted_row {
     uint8_t table;
     const char *key;
     size_t key_length;
-    size_t value_length; // of zeros
+    size_t value_length; // the value consists of zeros
 };
 
 static void rows_of_a_wrong_shape_are_refused(void **context)

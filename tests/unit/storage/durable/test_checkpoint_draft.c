@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The writing of checkpoints: when the device gets what, and how it is stopped.
+// Writing a checkpoint: when its bytes reach the device, and how the caller can stop it.
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,10 +12,10 @@
 enum {
     VALUES = 40,
     VALUE_BYTES = 100 << 10,
-    CHUNK_BYTES = 64 << 10, // and the row that reaches this
+    CHUNK_BYTES = 64 << 10, // plus the row that reaches this size
 };
 
-// What the device has of the file.
+// Tracks how much of the file has been written out to the device.
 static struct {
     const struct disk_operations *original;
     uint64_t bytes;
@@ -44,7 +44,7 @@ static void fill(struct fixture *fixture)
     free(value);
 }
 
-// Writes a checkpoint, and returns how much the device had when the view was closed.
+// Writes a checkpoint. Returns how many bytes had reached the device when the view was closed.
 static uint64_t write_checkpoint(struct fixture *fixture, bool hurry)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1};
@@ -73,7 +73,7 @@ static uint64_t write_checkpoint(struct fixture *fixture, bool hurry)
     return bytes;
 }
 
-// A flush of the journal waits for one piece at most, however the checkpoint is written.
+// With or without `hurry`, a journal flush has to wait for at most one piece of the checkpoint.
 static void device_gets_a_checkpoint_in_pieces(void **context)
 {
     const uint64_t most = DISK_BULK_BYTES + CHUNK_BYTES + 2 * VALUE_BYTES;
@@ -81,7 +81,7 @@ static void device_gets_a_checkpoint_in_pieces(void **context)
     fill(*context);
     assert_true(write_checkpoint(*context, false) > 2 * DISK_BULK_BYTES);
     assert_in_range(device.largest_piece, DISK_BULK_BYTES, most);
-    // Nothing of it while the view is open.
+    // With `hurry`, nothing is written out while the view is open.
     assert_int_equal(write_checkpoint(*context, true), 0);
     assert_in_range(device.largest_piece, DISK_BULK_BYTES, most);
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkpoint that goes to another data directory in pieces: what arrives there under its name is whole,
-// whatever was lost, mixed up or interrupted on the way.
+// Copying a checkpoint to another data directory in pieces. A file that gets its final name is
+// always intact, even if pieces are lost or mixed up or the transfer is interrupted.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -142,7 +142,7 @@ static void checkpoint_of_another_node_is_verified_and_loaded(void **context)
     assert_int_equal(position_of(loaded).applied, position_of(*context).applied);
     assert_true(exists(loaded, "/n199"));
     fixture_teardown(&other);
-    // It can be given on under the same tag.
+    // The receiver can pass the file on under the same tag.
     struct checkpoint_file again;
     assert_int_equal(checkpoint_find(pair.to, pair.file.slot, &again), ERROR_OK);
     assert_memory_equal(&again, &pair.file, sizeof again);
@@ -218,7 +218,7 @@ static void part_of_another_file_is_not_gone_on_with(void **context)
     assert_int_equal(files_in(pair.to), 1);
     assert_int_equal(copy(pair.from, &pair.file, part, 0, 70000), ERROR_OK);
     checkpoint_part_close(part);
-    // More is there than there should be.
+    // The part on disk is longer than the whole file should be.
     other.bytes = 60000;
     assert_int_equal(checkpoint_part_open(pair.to, &other, &part, &offset), ERROR_OK);
     assert_int_equal(offset, 0);
@@ -242,7 +242,7 @@ static void part_is_no_checkpoint_and_survives_listing(void **context)
     slots[0] = pair.file.slot - 1;
     assert_int_equal(checkpoint_prune(pair.to, slots, 1), ERROR_OK);
     assert_int_equal(files_in(pair.to), 1);
-    // A checkpoint of this node's own has overtaken it.
+    // The node's own checkpoint has reached the slot of the part, so pruning removes the part.
     slots[0] = pair.file.slot;
     assert_int_equal(checkpoint_prune(pair.to, slots, 1), ERROR_OK);
     assert_int_equal(files_in(pair.to), 0);
@@ -296,8 +296,8 @@ static void full_disk_is_answered_and_its_room_given_back(void **context)
     pair_free(&pair);
 }
 
-// The power fails: what is durable under the checkpoint's name is whole, and `done` says that it must be
-// there. The next try completes it.
+// Simulates a power loss. If the checkpoint survives under its final name, it must be intact; if
+// `done`, it must survive. A retry must then complete the transfer.
 static void lose_power(const struct pair *pair, struct disk *to, bool done, uint64_t seed)
 {
     paxos_slot slots[4];
@@ -308,7 +308,7 @@ static void lose_power(const struct pair *pair, struct disk *to, bool done, uint
     if (count > 0 || done)
         assert_true(is_whole(to, pair->file.slot));
     enum error error = transfer(pair->from, to, &pair->file);
-    if (error == ERROR_CORRUPT) // what a crash left of a part may have holes
+    if (error == ERROR_CORRUPT) // a part may have holes after a crash
         error = transfer(pair->from, to, &pair->file);
     assert_int_equal(error, ERROR_OK);
     assert_true(is_whole(to, pair->file.slot));

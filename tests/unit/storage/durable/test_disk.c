@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The disk port: the real file system, replacing a file atomically, and the fake disk's own
-// promises.
+// The disk port: the real file system, atomic replacement of a file, and the guarantees of the fake
+// disk.
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -77,7 +77,7 @@ static void second_opener_is_told_who_holds_the_directory(void **state)
     assert_int_equal(disk_posix_open(real->directory, &real->disk, &failure), ERROR_OK);
 }
 
-// An operator who takes the file for a leftover must not get two writers of one journal.
+// If an operator deletes the lock file as a leftover, the journal must still have only one writer.
 static void removed_lock_file_lets_no_second_one_in(void **state)
 {
     struct real *real = *state;
@@ -176,7 +176,7 @@ static void directory_lists_its_names(void **state)
     assert_int_equal(disk->operations->remove(disk, "journal/one"), ERROR_OK);
 }
 
-// The reader has the file's old blocks in the page cache by then.
+// The reader already has the file's old blocks in the page cache when the new ones are written.
 static void blocks_are_seen_by_whoever_reads(void **state)
 {
     enum { BLOCK = 4096 };
@@ -224,7 +224,8 @@ static void written_out_file_can_grow(void **state)
     assert_int_equal(disk->operations->remove(disk, "x"), ERROR_OK);
 }
 
-// A large file is cut down before it goes: not under somebody who reads it, or who gave it another name.
+// A large file is truncated before it is removed, but not if it is still open or has another hard
+// link.
 static void removed_file_stays_whole_for_who_has_it(void **state)
 {
     enum { LENGTH = 3 * DISK_BULK_BYTES };
@@ -253,7 +254,7 @@ static void removed_file_stays_whole_for_who_has_it(void **state)
     free(bytes);
 }
 
-// As on a device with larger blocks than ours, or a file system that knows none.
+// This happens on a device with larger blocks than ours, or on a file system without direct I/O.
 static void what_is_no_block_is_written_all_the_same(void **state)
 {
     struct disk *disk = ((struct real *)*state)->disk;
@@ -268,7 +269,7 @@ static void what_is_no_block_is_written_all_the_same(void **state)
     disk->operations->close(file);
 }
 
-// The linker puts this in the place of fsync (--wrap), which fails once.
+// The linker replaces fsync with the wrapper below (--wrap). Set this flag to make it fail once.
 static bool fsync_fails;
 int __real_fsync(int descriptor);
 int __wrap_fsync(int descriptor);
@@ -282,7 +283,7 @@ int __wrap_fsync(int descriptor)
     return -1;
 }
 
-// The kernel tells of it only once, so nobody else would hear of it.
+// The kernel reports the error only once, so it would otherwise be lost.
 static void failed_sync_of_a_removal_is_told(void **state)
 {
     enum { LENGTH = 2 * DISK_BULK_BYTES };
@@ -320,7 +321,7 @@ static void replace_works_on_the_real_disk(void **state)
     assert_content(disk, "x", "two");
 }
 
-// ---- The fake disk and replacing on it ---------------------------------------------------------
+// ---- The fake disk, and atomic replacement on it -----------------------------------------------
 
 static int setup_fake(void **state)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The identity file: formats once, counts every boot, survives crashes and one damaged copy.
+// The identity file: it is formatted once, counts every boot, and survives crashes and one damaged
+// copy.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -65,7 +66,7 @@ static void assert_boot_fails(struct context *context, uint16_t node, enum error
         fail_msg("\"%s\" does not say \"%s\"", context->failure.text, sentence);
 }
 
-// What the first file alone says.
+// Removes "identity.copy", so that a test sees only the contents of the first file.
 static void drop_second_file(struct context *context)
 {
     assert_int_equal(context->disk->operations->remove(context->disk, "identity.copy"), ERROR_OK);
@@ -118,7 +119,7 @@ static struct identity booted(struct context *context)
     return identity;
 }
 
-// Nodes 7 and 9.
+// Creates a cluster of nodes 7 and 9.
 static struct identity founded(struct context *context)
 {
     struct identity identity = booted(context);
@@ -144,7 +145,7 @@ static void members_are_known_from_genesis_on(void **state)
     assert_null(identity_member(&identity, 8));
 }
 
-// A disk that was lost: the number in the list is not the one under which the blank one is let in.
+// After the loss of a disk, the new node is admitted under another number than it has in the list.
 static void who_is_let_in_has_the_number_that_it_was_given(void **state)
 {
     struct context *context = *state;
@@ -156,7 +157,7 @@ static void who_is_let_in_has_the_number_that_it_was_given(void **state)
     assert_int_equal(identity_join(context->disk, &identity, cluster_id, &members[0].node, 1,
                                    members, 2, &context->failure),
                      ERROR_OK);
-    assert_int_equal(booted(context).node, 12); // whatever its place in the list is
+    assert_int_equal(booted(context).node, 12); // although booted() passes 7
     disk_fake_flip(context->disk, "identity", 100, 0);
     assert_int_equal(booted(context).node, 12);
 }
@@ -172,7 +173,8 @@ static void genesis_stands_in_both_copies(void **state)
     assert_int_equal(booted(context).member_count, 2);
 }
 
-// Node 9 in the run of this boot_count; the runs before it are those of `line`.
+// Meets node 9 at `boot_count`. Its runs from `branch` on belong to the history numbered `line`,
+// and earlier runs to history 1.
 static enum error meet(struct context *context, struct identity *identity, uint64_t boot_count,
                        uint64_t line, uint64_t branch)
 {
@@ -191,7 +193,7 @@ static void rolled_back_member_is_refused_however_often_it_starts(void **state)
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
     assert_int_equal(meet(context, &identity, 3, 1, 0), ERROR_OK);
     identity = booted(context);
-    // A copy from after its start 1 is started again and again.
+    // A copy of the directory, made after boot 1, is started again and again.
     for (uint64_t boot_count = 2; boot_count < 3 + PAXOS_RUNS_KEPT; boot_count++) {
         assert_int_equal(meet(context, &identity, boot_count, 2, 2), ERROR_FOREIGN);
         assert_non_null(strstr(context->failure.text, "older copy"));
@@ -199,7 +201,7 @@ static void rolled_back_member_is_refused_however_often_it_starts(void **state)
     assert_int_equal(meet(context, &identity, 4, 1, 0), ERROR_OK);
 }
 
-// Which is no older copy, though it comes behind its successor.
+// An earlier run is not an older copy of the directory, even if it is seen after a later run.
 static void earlier_run_of_the_same_directory_is_known(void **state)
 {
     struct node_met newest = {.node = 9, .boot = 20}, met = {.node = 9, .boot = 18};
@@ -209,10 +211,10 @@ static void earlier_run_of_the_same_directory_is_known(void **state)
     assert_true(identity_ran_before(&met, &newest));
     assert_false(identity_ran_before(&newest, &met));
     assert_false(identity_ran_before(&newest, &newest));
-    met.runs.of[18 % PAXOS_RUNS_KEPT] = 8; // a copy of the 17th, started once more
+    met.runs.of[18 % PAXOS_RUNS_KEPT] = 8; // a copy of run 17, started again
     assert_false(identity_ran_before(&met, &newest));
     met = newest;
-    met.boot = 20 - PAXOS_RUNS_KEPT; // whose number is forgotten
+    met.boot = 20 - PAXOS_RUNS_KEPT; // too old: its run is no longer recorded
     assert_false(identity_ran_before(&met, &newest));
     met = (struct node_met){.node = 9, .incarnation = "another disk", .boot = 19};
     assert_false(identity_ran_before(&met, &newest));
@@ -288,7 +290,7 @@ static void other_node_number_is_foreign(void **state)
     assert_boot_fails(*state, 8, ERROR_FOREIGN, "belongs to node 7");
 }
 
-// Whatever survives of a boot's write, no boot_count is returned twice.
+// No boot_count is returned twice, however much of a boot's write survives the crash.
 static void boot_count_is_never_used_twice_over_crashes(void **state)
 {
     struct context *context = *state;
@@ -326,7 +328,7 @@ static void format_leaves_nothing_or_everything_at_every_crash(void **state)
     }
 }
 
-// The damaged copy may have been the newer: the boot that it counted must not be counted again.
+// The damaged copy may have been the newer one, so its boot_count must not be used again.
 static void one_damaged_copy_skips_a_boot_and_is_repaired(void **state)
 {
     struct context *context = *state;
@@ -341,7 +343,8 @@ static void one_damaged_copy_skips_a_boot_and_is_repaired(void **state)
     }
 }
 
-// Missing, emptied, cut, of zeros: no start is counted twice, nobody who was met is forgotten.
+// The file is empty, truncated, zeroed or missing. No boot_count is used twice, and no peer that
+// the node has met is forgotten.
 static void lost_file_is_made_from_the_second(void **state)
 {
     static const uint8_t zeros[2 * COPY_BYTES];
@@ -362,7 +365,7 @@ static void lost_file_is_made_from_the_second(void **state)
     }
 }
 
-// A node notes there which nodes it meets.
+// A running node writes to the file when it meets a peer.
 static void unreadable_file_is_made_anew_while_the_node_runs(void **state)
 {
     struct context *context = *state;
@@ -395,7 +398,7 @@ static void both_files_survive_every_crash(void **state)
     }
 }
 
-// A peer that returns must not end a node whose disk is full.
+// A peer that reconnects must not stop a node whose disk is full.
 static void full_disk_has_room_to_note_who_is_met(void **state)
 {
     struct context *context = *state;

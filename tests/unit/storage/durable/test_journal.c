@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The journal in normal use: what is appended comes back, segments roll, spares and trimming.
+// The journal in normal use: recovery of appended records, segment rollover, spares and trimming.
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,7 +47,7 @@ static void every_record_type_round_trips(void **state)
     fixture_entry(fixture, 3);
     assert_int_equal(fixture_flush(fixture), ERROR_OK);
     fixture->scalars.decided = 9;
-    assert_int_equal(fixture_flush(fixture), ERROR_OK); // no records: the decided mark alone
+    assert_int_equal(fixture_flush(fixture), ERROR_OK); // only the decided mark, no records
     assert_reopens_with_everything(fixture);
     assert_int_equal(fixture->recovered.groups[4].decided, 4);
     assert_int_equal(fixture->recovered.groups[7].decided, 9);
@@ -179,7 +179,8 @@ static void unfinished_segment_is_removed_at_opening(void **state)
     assert_true(disk_fake_exists(fixture->disk, "journal/0000000000000002"));
 }
 
-// Two entries per segment: segment 1 holds the promise, slots 1 and 2, segment 2 slots 3 and 4 ...
+// Writes two entries per segment. Segment 1 holds the promise and slots 1 and 2, segment 2 holds
+// slots 3 and 4, and so on.
 static void fill_segments(struct fixture *fixture, unsigned segments)
 {
     fixture_fill(fixture, 2 * segments, 24000);
@@ -218,7 +219,8 @@ static void trimmed_journal_starts_with_the_scalars_before_it(void **state)
     assert_int_equal(fixture->recovered.count, 6);
 }
 
-// A SYNC may keep less than the trimmed part held: what it replaced was never decided.
+// A SYNC may truncate the log below the trimmed part, because the entries that it replaces were
+// never decided.
 static void sync_below_the_trimmed_part_is_recovered(void **state)
 {
     struct fixture *fixture = *state;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opening a damaged journal: everything that a crash cannot explain is refused with a sentence that
-// says which file and byte are wrong.
+// Opening a damaged journal. Damage that a crash cannot explain is refused, with a message that
+// names the file and the byte.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,8 @@ static void assert_refuses(struct fixture *fixture, enum error error, const char
     if (strstr(fixture->failure.text, name) == NULL ||
         strstr(fixture->failure.text, sentence) == NULL)
         fail_msg("\"%s\" does not say \"%s\" and \"%s\"", fixture->failure.text, name, sentence);
-    // What was reported before the damage was found is right; the group with it was not finished.
+    // The groups recovered before the damage must be correct. Discard the damaged, unfinished
+    // group.
     for (size_t i = 0; i < recovered->open_count; i++)
         blob_unref(recovered->open[i].entry.value);
     free(recovered->open);
@@ -33,7 +34,10 @@ static void assert_refuses(struct fixture *fixture, enum error error, const char
 
 // ---- Damage ------------------------------------------------------------------------------------
 
-// Groups at 4096: promise; 8192: slots 1 and 2; 24576: slot 2 again by a SYNC, an INSTALL of slot 3; then the end.
+// Writes three groups, at these offsets:
+//   4096   a promise
+//   8192   slots 1 and 2
+//   24576  a SYNC that replaces slot 2, and an INSTALL of slot 3
 static void write_for_damage(struct fixture *fixture)
 {
     fixture_promise(fixture, 1, 1);
@@ -48,7 +52,7 @@ static void write_for_damage(struct fixture *fixture)
     fixture_close(fixture);
 }
 
-// The groups say themselves whose they are.
+// The groups themselves identify the journal that they belong to.
 static void damaged_header_is_not_needed(void **state)
 {
     struct fixture *fixture = *state;
@@ -106,7 +110,7 @@ static void bad_place_behind_the_end_is_made_anew(void **state)
     assert_int_equal(fixture->recovered.count, 8);
 }
 
-// The next group would begin there, and the journal cannot tell whether one did.
+// The next group would begin at this sector, so the journal cannot know whether one was lost.
 static void bad_place_at_the_end_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;
@@ -139,7 +143,8 @@ static void hole_before_a_later_group_is_corrupt(void **state)
     assert_refuses(fixture, ERROR_CORRUPT, first_name, "byte 24576: flush 3 is here");
 }
 
-// A sector is written whole or not at all, so a bad one among the torn ones is damage.
+// Sector writes are atomic, so a bad sector in a torn group is damage and not the result of a
+// crash.
 static void bad_sector_in_a_torn_tail_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;
@@ -164,7 +169,7 @@ static void damage_names_the_slots_that_are_hit(void **state)
     assert_refuses(fixture, ERROR_CORRUPT, first_name,
                    "it holds slots 1 to 2, of which 2 to 2 are damaged");
     disk_fake_flip(fixture->disk, first_name, 8192 + 20 * JOURNAL_SECTOR + 100, 0);
-    // The first sector holds HEAD and the beginning of slot 1's value; TAIL knows.
+    // The first sector holds HEAD and the start of slot 1's value. The slots are known from TAIL.
     disk_fake_flip(fixture->disk, first_name, 8192 + 100, 0);
     assert_refuses(fixture, ERROR_CORRUPT, first_name,
                    "it holds slots 1 to 2, of which 1 to 1 are damaged");
@@ -174,7 +179,8 @@ static void damage_names_the_slots_that_are_hit(void **state)
     assert_refuses(fixture, ERROR_CORRUPT, first_name, "whose values are all intact");
 }
 
-// Rewrites a sealed sector of a group, as if a program with a fault had written it.
+// Changes a payload byte of a group and seals the sector again, as if a buggy program had written
+// it.
 static void poke_sealed(struct fixture *fixture, uint64_t group_at, uint64_t payload_at,
                         uint8_t value)
 {
@@ -299,9 +305,9 @@ static void promise_that_goes_back_is_corrupt(void **state)
     assert_refuses(fixture, ERROR_CORRUPT, first_name, "a promise has a lower ballot");
 }
 
-// ---- Well sealed sectors at places where no crash can leave them -------------------------------
+// ---- Valid sectors at offsets where no crash can leave them ------------------------------------
 
-// Seals a sector with the payload of zeros.
+// Writes a sealed sector whose payload is all zeros.
 static void poke_sector(struct fixture *fixture, const char *name, uint64_t at,
                         const struct journal_sector *sector)
 {
@@ -313,7 +319,7 @@ static void poke_sector(struct fixture *fixture, const char *name, uint64_t at,
     disk_fake_poke(fixture->disk, name, at, bytes, sizeof bytes);
 }
 
-// One group, flush 1 of boot 2, and a spare segment.
+// Writes one group (flush 1 of boot 2) and makes a spare segment.
 static void write_one_group(struct fixture *fixture)
 {
     open_well(fixture);
@@ -337,7 +343,7 @@ static void single_sector_of_the_next_group_is_torn(void **state)
 static void misplaced_sector_is_corrupt(void **state)
 {
     static const struct {
-        struct journal_sector sector; // at byte 8192 + 1024, behind the only group
+        struct journal_sector sector; // at byte 8192 + 1024, after the only group
         const char *sentence;
     } cases[] = {
         {{.flush = 2, .boot_count = 2, .index = 3, .sectors = 8}, "at the wrong offset"},
@@ -453,7 +459,7 @@ static void segment_under_another_name_is_corrupt(void **state)
     assert_refuses(fixture, ERROR_CORRUPT, third_name, "says that it is segment 1");
 }
 
-// The groups end at 12288. Whether there were more is known only if the file goes on with zeros.
+// The groups end at byte 12288. Only zeros after them prove that no further group was lost.
 static void truncated_segment_is_corrupt_unless_it_ends_behind_its_groups(void **state)
 {
     struct fixture *fixture = *state;
@@ -482,7 +488,7 @@ static void truncated_segment_is_corrupt_unless_it_ends_behind_its_groups(void *
     buffer_deinit(&content);
 }
 
-// Behind a segment without a group: nothing can have been in it.
+// A segment that follows one without a group cannot have held any data.
 static void damaged_file_that_was_never_used_is_made_anew(void **state)
 {
     struct fixture *fixture = *state;
@@ -552,7 +558,7 @@ static void other_format_version_is_foreign(void **state)
 }
 
 // With an old copy of `identity`, the node would use a boot_count twice, and the state would skip
-// its writes as repetitions.
+// its writes as duplicates.
 static void journal_of_a_later_boot_than_the_identity_is_refused(void **state)
 {
     struct fixture *fixture = *state;
@@ -561,7 +567,7 @@ static void journal_of_a_later_boot_than_the_identity_is_refused(void **state)
     open_well(fixture);
     fixture_fill(fixture, 1, 10);
     uint64_t boot_count = fixture->identity.boot_count;
-    for (unsigned behind = 1; behind <= 5; behind += 4) { // opening counts one more
+    for (unsigned behind = 1; behind <= 5; behind += 4) { // fixture_open() adds 1
         fixture->identity.boot_count = boot_count - behind;
         assert_refuses(fixture, ERROR_CORRUPT, first_name, "does not know of the start");
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading the journal back while it is written: what is handed out is what the log has for good.
+// Reading the journal while it is written. A reader returns only the final entry of each slot.
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@
 
 enum { BATCH_MAX = 64 };
 
-// ---- Short ways to say it ----------------------------------------------------------------------
+// ---- Helpers -----------------------------------------------------------------------------------
 
 // Sets the decided mark of the group that is built next.
 static void mark(struct fixture *fixture, paxos_slot decided)
@@ -25,7 +25,7 @@ static void flush(struct fixture *fixture)
     assert_int_equal(fixture_flush(fixture), ERROR_OK);
 }
 
-// As fixture_sync, with a LEARN: log_ballot stays.
+// Like fixture_sync(), but adds a LEARN, which leaves log_ballot unchanged.
 static void learn(struct fixture *fixture, uint64_t round, paxos_slot keep, uint32_t count)
 {
     struct ballot promised = fixture->scalars.promised;
@@ -39,7 +39,7 @@ static void learn(struct fixture *fixture, uint64_t round, paxos_slot keep, uint
         fixture->scalars.promised = promised;
 }
 
-// Reads one batch and compares it with the fixture's log. Returns how many there were.
+// Reads one batch and compares it with the fixture's log. Returns the number of entries.
 static size_t read_batch(struct fixture *fixture, struct journal_reader *reader,
                          paxos_slot executed, size_t capacity, size_t bytes_max)
 {
@@ -64,7 +64,7 @@ static size_t read_batch(struct fixture *fixture, struct journal_reader *reader,
     return count;
 }
 
-// Reads everything from `from` to `executed`; count of batches.
+// Reads all entries from `from` to `executed`. Returns the number of batches.
 static size_t read_all(struct fixture *fixture, paxos_slot from, paxos_slot executed,
                        size_t capacity, size_t bytes_max)
 {
@@ -97,7 +97,7 @@ static enum error read_error(struct fixture *fixture, paxos_slot from, paxos_slo
     return error;
 }
 
-// ---- One thing at a time -----------------------------------------------------------------------
+// ---- Individual cases --------------------------------------------------------------------------
 
 static void reads_from_any_slot_over_segments(void **state)
 {
@@ -150,7 +150,7 @@ static void replaced_entries_are_never_handed_out(void **state)
         fixture_entry(fixture, 2000);
     mark(fixture, 3);
     flush(fixture);
-    // Slots 6 to 20 are replaced in a later segment by fewer, twice.
+    // Later groups replace slots 6 to 20 with fewer entries: first a SYNC, then a LEARN.
     fixture_sync(fixture, 2, 5, 3);
     for (int i = 0; i < 3; i++)
         fixture_entry(fixture, 9000);
@@ -164,7 +164,7 @@ static void replaced_entries_are_never_handed_out(void **state)
     assert_int_equal(read_error(fixture, 1, 12), ERROR_MISSING);
 }
 
-// A slot whose entry was cut off stands in an older segment than the final one of a lower slot.
+// The discarded entry of a slot is in an older segment than the final entry of a lower slot.
 static void reading_begins_where_the_final_entry_is(void **state)
 {
     struct fixture *fixture = *state;
@@ -188,7 +188,7 @@ static void reading_begins_where_the_final_entry_is(void **state)
         assert_int_equal(read_all(fixture, from, 20, BATCH_MAX, SIZE_MAX), 1);
 }
 
-// The same entries written once more, below the mark, as a SYNC of another leader's log does.
+// A SYNC with another leader's log can write the same entries again, below the decided mark.
 static void repeated_entries_are_handed_out_once(void **state)
 {
     struct fixture *fixture = *state;
@@ -223,7 +223,7 @@ static void entries_that_a_checkpoint_stands_for_are_missing(void **state)
     struct entry entries[BATCH_MAX];
     size_t count;
 
-    fixture_fill(fixture, 10, 100); // marks up to 9
+    fixture_fill(fixture, 10, 100); // the decided mark reaches 9
     assert_int_equal(journal_reader_open(fixture->journal, 8, &reader), ERROR_OK);
     assert_int_equal(read_batch(fixture, reader, 9, BATCH_MAX, SIZE_MAX), 2);
     fixture_install(fixture, 3, 30);
@@ -235,7 +235,7 @@ static void entries_that_a_checkpoint_stands_for_are_missing(void **state)
     for (paxos_slot from = 10; from <= 30; from++)
         assert_int_equal(read_error(fixture, from, 31), ERROR_MISSING);
     assert_int_equal(read_all(fixture, 31, 31, BATCH_MAX, SIZE_MAX), 1);
-    // Within the log, whose slot 31 held something else.
+    // Install a checkpoint inside the log, whose slot 31 held a different entry.
     fixture_entry(fixture, 100);
     flush(fixture);
     fixture_install(fixture, 4, 31);
@@ -275,7 +275,7 @@ static void journal_without_entries_has_none_before_its_end(void **state)
     fixture_fill(fixture, 3, 100);
     assert_int_equal(read_batch(fixture, reader, 3, BATCH_MAX, SIZE_MAX), 3);
     journal_reader_close(reader);
-    // The entries are trimmed away and only a promise stands in what is left.
+    // Trim all entries away, so that the remaining segments hold only promises.
     fixture_entry(fixture, FIXTURE_SEGMENT_BYTES - 16384);
     flush(fixture);
     for (unsigned round = 5; round < 25; round++) {
@@ -292,7 +292,7 @@ static void journal_without_entries_has_none_before_its_end(void **state)
     journal_reader_close(reader);
 }
 
-// What was written and not flushed is on the disk and must not be believed.
+// A group that was written but not flushed is visible on the disk, but must not be trusted.
 static void unflushed_group_is_not_read(void **state)
 {
     struct fixture *fixture = *state;
@@ -328,9 +328,9 @@ enum { READERS = 3 };
 struct walk {
     struct fixture *fixture;
     uint64_t random;
-    paxos_slot decided; // never replaced
+    paxos_slot decided; // slots up to here are never replaced
     paxos_slot executed;
-    paxos_slot trimmed; // or never written here
+    paxos_slot trimmed; // slots up to here are trimmed or in a checkpoint
     struct journal_reader *readers[READERS];
 };
 
@@ -371,7 +371,8 @@ static void walk_append(struct walk *walk)
     flush(fixture);
 }
 
-// The log goes on from a checkpoint that another node gave, above its end or within what is undecided.
+// Installs a checkpoint from another node, either above the end of the log or within its undecided
+// part, and continues the log from there.
 static void walk_install(struct walk *walk)
 {
     struct fixture *fixture = walk->fixture;
@@ -469,14 +470,14 @@ static void random_histories_read_back(void **state)
     }
 }
 
-// ---- Beside a writer ---------------------------------------------------------------------------
+// ---- With a concurrent writer ------------------------------------------------------------------
 
 enum { RACE_SLOTS = 3000, RACE_KEPT = 200, RACE_SECONDS = 120 };
 
 struct race {
     struct fixture *fixture;
     _Atomic paxos_slot executed;
-    atomic_bool stop; // the reader has failed
+    atomic_bool stop; // set when the reader has finished or failed
 };
 
 static bool race_append(struct race *race, uint64_t *random)
@@ -509,7 +510,7 @@ static void *race_write(void *context)
     return NULL;
 }
 
-// Follows the writer until it has ended. Whatever is trimmed away under it is skipped.
+// Follows the writer until it finishes. Skips entries that are trimmed before they are read.
 static bool race_read(struct race *race, struct journal_reader **reader, time_t deadline)
 {
     struct entry entries[BATCH_MAX];

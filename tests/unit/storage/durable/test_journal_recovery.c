@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Opening a journal after a crash: a torn tail is dropped and nothing else is.
+// Opening a journal after a crash: recovery drops a torn tail and nothing else.
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 
 // ---- Torn tails --------------------------------------------------------------------------------
 
-// Keeps the unsynced sectors of the mask, counted from the lowest one on.
+// Selects the unsynced sectors that survive a crash: bit i of `mask` keeps sector `first` + i.
 struct subset {
     uint64_t first; // sector
     uint64_t mask;
@@ -31,8 +31,8 @@ static void leave_unsynced(struct fixture *fixture)
     fixture_close(fixture);
 }
 
-// Opens after a crash and checks that exactly the acknowledged groups are there, plus the last one
-// if it is `complete`; then that the journal goes on.
+// Opens the journal after a crash. Checks that it holds exactly the acknowledged groups, plus the
+// last group if that is `complete`. If it is not, also checks that appending works again.
 static void check_trial(struct fixture *trial, struct fixture *original, bool complete)
 {
     size_t expected = original->written.count;
@@ -107,7 +107,7 @@ static void journal_drops_torn_group_at_the_start_of_the_next_segment(void **sta
     try_subset(fixture, JOURNAL_HEADER_BYTES / JOURNAL_SECTOR, all, all);
 }
 
-// Each start loses its first group, so the number of the lost group is used again and again.
+// Each boot loses its first group, so the same flush number is used again and again.
 static void flush_number_is_used_again_by_later_boots(void **state)
 {
     struct fixture *fixture = *state;
@@ -155,7 +155,8 @@ static void repair_may_be_interrupted(void **state)
 
 // ---- Crashes anywhere --------------------------------------------------------------------------
 
-// One life with everything in it; every group has one entry. Ends at the first error.
+// Runs a workload that opens the journal, appends, makes spares and trims. Every group has one
+// entry. Stops at the first error.
 static void live(struct fixture *fixture)
 {
     if (fixture_open(fixture) != ERROR_OK)
@@ -172,7 +173,8 @@ static void live(struct fixture *fixture)
     }
 }
 
-// What was acknowledged and not trimmed is there, and at most the one group that was under way.
+// Crashes at disk operation `step`. Every acknowledged group that was not trimmed must be
+// recovered, plus at most the one group that was being written.
 static void crash_and_check(uint64_t step, uint64_t seed)
 {
     struct fixture trial;
@@ -206,7 +208,7 @@ static void nothing_acknowledged_is_lost_wherever_a_crash_hits(void **state)
             crash_and_check(step, seed * 1000 + step);
 }
 
-// After a process died between write and flush the group may be whole in the kernel's cache only.
+// If a process dies between write and flush, the group may be complete only in the page cache.
 static void what_recovery_reports_survives_a_later_power_loss(void **state)
 {
     struct subset none = {0};
@@ -223,18 +225,18 @@ static void what_recovery_reports_survives_a_later_power_loss(void **state)
     assert_int_equal(fixture->recovered.count, 3);
 }
 
-// ---- What may be executed before a group is taken in -------------------------------------------
+// ---- Slots that may be executed before a group is replayed -------------------------------------
 
 static enum error note_settled(void *context, paxos_slot settled, struct failure *failure)
 {
     struct history *history = context;
 
     (void)failure;
-    history->start.decided = settled; // of the last group in the end
+    history->start.decided = settled; // the last group's value remains
     return ERROR_OK;
 }
 
-// Its decided mark counts the entries that the group itself puts in the place of others.
+// The decided mark of a group also covers the entries with which the group itself replaces others.
 static void group_settles_nothing_that_it_replaces(void **state)
 {
     struct fixture *fixture = *state;

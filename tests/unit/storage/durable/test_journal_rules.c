@@ -41,7 +41,8 @@ static struct paxos_record promise_of(uint64_t epoch, uint64_t round, uint16_t n
         .type = RECORD_PROMISE, .epoch = epoch, .ballot = {.round = round, .node = node}};
 }
 
-// A log that holds slots 1 to 5, hashes tracked from slot 3 on, promised and log ballot (4, 1).
+// Builds a log of slots 1 to 5 with hashes tracked from slot 3 on. The promised ballot and the log
+// ballot are both (4, 1).
 static int setup(void **state)
 {
     struct journal_rules *rules = test_calloc(1, sizeof *rules);
@@ -107,7 +108,7 @@ static void promise_never_goes_back(void **state)
     assert_null(journal_rules_record(*state, &same));
 }
 
-// Slot 6 ends epoch 1.
+// Appends slot 6, which ends epoch 1.
 static void seal(struct journal_rules *rules)
 {
     struct paxos_record last = append_of(6);
@@ -130,9 +131,10 @@ static void epoch_begins_only_behind_the_last_entry_of_the_one_before(void **sta
     assert_wrong(journal_rules_record(rules, &skipped), "before the one before it has ended");
     assert_null(journal_rules_record(rules, &early));
     assert_int_equal(rules->scalars.epoch, 2);
-    assert_int_equal(rules->scalars.log_ballot.round, 0); // no ballot of this epoch has the log yet
+    assert_int_equal(rules->scalars.log_ballot.round, 0); // none in this epoch yet
     assert_int_equal(rules->scalars.promised.round, 5);
-    assert_wrong(journal_rules_record(rules, &lower), "has a lower ballot"); // ballots run on
+    // Ballots keep increasing across epochs.
+    assert_wrong(journal_rules_record(rules, &lower), "has a lower ballot");
     assert_wrong(journal_rules_record(rules, &back), "before the one before it has ended");
 }
 
@@ -145,7 +147,7 @@ static void nothing_stands_behind_the_last_entry_of_an_epoch(void **state)
     more = append_of(6);
     more.entry.epoch = 2;
     struct paxos_record other_leader = sync_of(6, 5, 1);
-    assert_null(journal_rules_record(*state, &other_leader)); // whose log has something else there
+    assert_null(journal_rules_record(*state, &other_leader)); // its log differs at slot 6
     assert_wrong(journal_rules_record(*state, &more), "another epoch");
     more.entry.epoch = 1;
     assert_null(journal_rules_record(*state, &more));
@@ -237,7 +239,7 @@ static void sync_must_keep_what_is_there(void **state)
     assert_wrong(journal_rules_record(*state, &low_ballot), "below the promised");
 }
 
-// What lies before the oldest segment is not known; from there on hashes are checked again.
+// The hashes before the oldest segment are unknown. After such a SYNC, hashes are checked again.
 static void sync_below_what_is_known_is_trusted_once(void **state)
 {
     struct paxos_record sync = sync_of(6, 1, 2);
@@ -270,7 +272,7 @@ static void installed_checkpoint_starts_the_log_anew(void **state)
     assert_null(journal_rules_record(rules, &record));
     assert_int_equal(rules->scalars.last, 50);
     assert_true(hash128_equal(rules->scalars.last_hash, record.hash));
-    // The mark that stands in the head of a group is that of its end.
+    // The decided mark in a group's head applies to the end of that group.
     struct paxos_scalars head = rules->scalars;
     head.decided = 60;
     assert_null(journal_rules_begin(rules, &head, false, true));

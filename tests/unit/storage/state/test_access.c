@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Users and tokens: who may do what, what a token can make and end, and what is left of it.
+// Users and tokens: permissions, the tokens that a token can create and revoke, and cleanup.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -11,9 +11,9 @@
 
 static const struct who root = {.kind = WHO_ROOT}, open_client = {.kind = WHO_OPEN};
 
-// ---- Short ways to say it ----------------------------------------------------------------------
+// ---- Helpers -----------------------------------------------------------------------------------
 
-// Of up to four grants as "/a=read /b=none"; lives until the eighth from now.
+// Parses up to four grants, such as "/a=read /b=none". The eighth later call overwrites the result.
 static struct grants list_of(const char *text)
 {
     static struct buffer lists[8];
@@ -52,7 +52,7 @@ static struct op user_put(const char *name, const char *grants)
     return op;
 }
 
-// The hash of a token is its name here, filled up with zeros.
+// In these tests, the hash of a token is its text padded with zeros.
 static const uint8_t *hash_of(const char *text)
 {
     static uint8_t hashes[8][TOKEN_HASH_BYTES];
@@ -105,7 +105,7 @@ static const struct access_result *answered(const struct fixture *fixture)
     return &fixture->last.ops[0].access;
 }
 
-// Somebody with a token without an end.
+// Creates a user with a token that never expires. The token's text is the user's name.
 static struct who enter(struct fixture *fixture, const char *name, const char *grants)
 {
     struct op op = user_put(name, grants);
@@ -139,7 +139,7 @@ static struct token read_token(struct fixture *fixture, const char *text, enum e
 struct decision {
     const char *what;
     struct op op;
-    enum level needs; // of LEVEL_COUNT: not even admin
+    enum level needs; // LEVEL_COUNT: not even admin is enough
 };
 
 static void check_decision(struct fixture *fixture, const struct decision *decision, struct who who,
@@ -203,7 +203,8 @@ static void admin_of_a_subtree_manages_no_users(void **context)
 
     assert_int_equal(run_as(fixture, he, user_put("he", "/=admin")), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, he, on_access(OP_USER_DELETE, "he")), ERROR_NO_AUTH);
-    assert_int_equal(run(fixture, user_put("he", "/=admin")), ERROR_NO_AUTH); // of an open node
+    // As a client of an open node.
+    assert_int_equal(run(fixture, user_put("he", "/=admin")), ERROR_NO_AUTH);
 }
 
 static void the_longest_grant_decides_for_all_that_is_touched(void **context)
@@ -221,7 +222,7 @@ static void the_longest_grant_decides_for_all_that_is_touched(void **context)
     assert_int_equal(run_as(fixture, he, op_tree("/a", 100, 0)), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, he, op_tree("/a/open", 100, 0)), ERROR_OK);
     assert_int_equal(run_as(fixture, he, op_flagged(op_create("/b/c/d", ""), OP_PARENTS)),
-                     ERROR_NO_AUTH); // it would make /b
+                     ERROR_NO_AUTH); // it would create /b
     assert_int_equal(run_as(fixture, he, op_flagged(op_put("/b/c/d", ""), OP_PARENTS)),
                      ERROR_NO_AUTH);
     run(fixture, op_create("/b", ""));
@@ -252,7 +253,7 @@ static void a_multi_with_one_forbidden_operation_changes_nothing(void **context)
     assert_false(exists(fixture, "/a"));
 }
 
-// Whoever makes a command for a client and forgets to say for whom.
+// Guards against code that builds a client's command and forgets to set the requester.
 static void a_command_of_nobody_does_only_what_nodes_do(void **context)
 {
     struct fixture *fixture = *context;
@@ -298,7 +299,7 @@ static void no_write_of_a_token_follows_its_end(void **context)
     assert_true(exists(fixture, "/before"));
     assert_false(exists(fixture, "/behind"));
     assert_int_equal(run_as(fixture, he, op_create("/behind", "")), ERROR_UNAUTHENTICATED);
-    he.token = 0; // known by a certificate
+    he.token = 0; // authenticated by a certificate
     assert_int_equal(run_as(fixture, he, op_create("/behind", "")), ERROR_OK);
 }
 
@@ -328,7 +329,7 @@ static void a_token_of_ones_own_can_do_no_more(void **context)
     assert_int_equal(run_as(fixture, build, op_create("/b", "")), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, build, token_make("he", "more", 10)), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, build, token_delete("he", he.token)), ERROR_NO_AUTH);
-    // Not even when his user has risen.
+    // The token still cannot create tokens after its user has become an admin.
     run_as(fixture, root, user_put("he", "/=admin"));
     assert_int_equal(run_as(fixture, build, token_make("he", "more", 10)), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, build, token_delete("he", build.token)), ERROR_OK);
@@ -344,7 +345,8 @@ static void a_token_ends_with_the_one_that_made_it(void **context)
                      ERROR_OK);
     struct who day = with_token(he, fixture);
     assert_int_equal(run_as(fixture, day, token_make("he", "hour", 9000)), ERROR_OK);
-    assert_int_equal(answered(fixture)->expires_ms, fixture->wall_ms + 5000); // no later
+    // The new token expires no later than the one that made it.
+    assert_int_equal(answered(fixture)->expires_ms, fixture->wall_ms + 5000);
     struct who hour = with_token(he, fixture);
     assert_int_equal(run_as(fixture, hour, op_create("/b", "")), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, day, token_delete("he", he.token)), ERROR_NO_AUTH);
@@ -367,7 +369,7 @@ static void what_a_certificate_has_made_ends_with_it(void **context)
     assert_int_equal(run_as(fixture, root, op), ERROR_CREDENTIAL_TAKEN);
     op.access.user = "he";
     assert_int_equal(run_as(fixture, he, token_make("he", "made", 1000)), ERROR_OK);
-    assert_int_equal(run_as(fixture, root, op), ERROR_OK); // the same again
+    assert_int_equal(run_as(fixture, root, op), ERROR_OK); // the subject is unchanged
     read_token(fixture, "made", ERROR_OK);
     op.access.subject = "CN=me";
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
@@ -393,7 +395,8 @@ static void the_same_text_again_is_the_same_token(void **context)
     assert_int_equal(answered(fixture)->token, he.token);
     assert_int_equal(position_of(fixture).zxid, before);
     assert_int_equal(run_as(fixture, root, token_make("he", "other", 0)), ERROR_CREDENTIAL_TAKEN);
-    // A deployment says the text itself, and a user who exists gets it, too; one that was made up for a new one not.
+    // An existing user gets the token only if the caller chose its text, as a deployment does. A
+    // generated token is only for a new user.
     op.access.hash = hash_of("second");
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
     assert_int_equal(answered(fixture)->token, 0);
@@ -443,7 +446,7 @@ static void a_token_is_good_until_its_time_is_over(void **context)
     assert_int_equal(fixture->last.ops[0].flags & RESULT_NO_EFFECT, 0);
     assert_int_equal(run_as(fixture, soon, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(first_expired(fixture, due_us), 0);
-    expire.access.token = he.token; // has no end
+    expire.access.token = he.token; // this token never expires
     fixture->log_time_us = UINT64_MAX / 2;
     assert_int_equal(run_as(fixture, (struct who){0}, expire), ERROR_OK);
     assert_true((fixture->last.ops[0].flags & RESULT_NO_EFFECT) != 0);
@@ -470,7 +473,7 @@ static void nothing_is_left_of_a_deleted_user(void **context)
     assert_int_equal(bytes_of(fixture), bytes);
     assert_int_equal(run_as(fixture, gone, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(run_as(fixture, root, on_access(OP_USER_DELETE, "gone")), ERROR_NOT_FOUND);
-    // Who has the name next is somebody else.
+    // A new user with the same name is a different user.
     struct who next = enter(fixture, "gone", "/=write");
     assert_int_not_equal(next.user, gone.user);
     assert_int_equal(run_as(fixture, gone, op_create("/a", "")), ERROR_UNAUTHENTICATED);
@@ -581,11 +584,12 @@ static void a_session_is_of_no_use_to_another_user(void **context)
     assert_int_equal(run_as(fixture, thief, op_put("/a", "")), ERROR_SESSION_DENIED);
     assert_int_equal(run_as(fixture, thief, op_on_session(OP_SESSION_CLOSE, session)),
                      ERROR_SESSION_DENIED);
-    assert_int_equal(run(fixture, op_put("/a", "")), ERROR_SESSION_DENIED); // nor at an open node
+    // Nor may a client of an open node use the session.
+    assert_int_equal(run(fixture, op_put("/a", "")), ERROR_SESSION_DENIED);
     run_as(fixture, root, token_make("he", "rotated", 0));
     assert_int_equal(run_as(fixture, with_token(he, fixture), op_put("/a", "")), ERROR_OK);
     assert_int_equal(run_as(fixture, he, op_on_session(OP_SESSION_CLOSE, session)), ERROR_OK);
-    // One of an open node belongs to whoever has its credential.
+    // A session that was opened on an open node can be used by any user with its credential.
     act_as(fixture, 0);
     act_as(fixture, open_session(fixture));
     assert_int_equal(run_as(fixture, thief, op_put("/a", "")), ERROR_OK);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Access lists of znodes: what may stand in one, what each operation needs of which node, and random lists against an evaluator
-// that knows nothing of how they are kept.
+// Access lists of znodes: valid entries, and the permission that each operation needs on which
+// znode. Random lists are compared with an evaluator that knows nothing of how lists are stored.
 #include "storage/state/acl.h"
 
 #include <stdio.h>
@@ -13,11 +13,11 @@
 
 #define DIGEST "user:smGaoVKd/cQkjm7b88GyorAUz20="
 
-static const uint8_t shown[] = "\x21\0" DIGEST; // its length and the id
+static const uint8_t shown[] = "\x21\0" DIGEST; // a u16 length, then the id
 
 static const struct who root = {.kind = WHO_ROOT}, open_client = {.kind = WHO_OPEN};
 
-// ---- Short ways to say it ----------------------------------------------------------------------
+// ---- Helpers -----------------------------------------------------------------------------------
 
 static enum error add_text(struct buffer *list, const char *text, const struct principal *asker)
 {
@@ -29,7 +29,7 @@ static enum error add_text(struct buffer *list, const char *text, const struct p
     return acl_add(list, &words, asker, &reason);
 }
 
-// Entries with blanks between them; lives until the fourth from now.
+// Parses entries separated by spaces. The fourth later call overwrites the result.
 static struct acl list_of(const char *text)
 {
     static const struct principal nobody;
@@ -90,7 +90,7 @@ static struct who user_with(struct fixture *fixture, const char *name, const cha
     return (struct who){.kind = WHO_USER, .user = fixture->last.ops[0].access.user};
 }
 
-// ---- What may stand in a list ------------------------------------------------------------------
+// ---- Valid entries -----------------------------------------------------------------------------
 
 static void entries_are_checked_as_zookeeper_does(void **context)
 {
@@ -130,7 +130,7 @@ static void auth_stands_for_what_was_shown(void **context)
     (void)context;
     buffer_text(&web.subject, "CN=web");
     assert_int_equal(add_text(&list, "auth::cd", &web), ERROR_OK);
-    assert_int_equal(add_text(&list, "sasl:web:cd", &web), ERROR_OK); // stands there
+    assert_int_equal(add_text(&list, "sasl:web:cd", &web), ERROR_OK); // a duplicate
     assert_int_equal(add_text(&list, "auth::cd", &anonymous), ERROR_INVALID_ACL);
     struct acl acl = {list.data, list.length};
     while (acl_next(&acl, &entry)) {
@@ -144,7 +144,7 @@ static void auth_stands_for_what_was_shown(void **context)
     buffer_deinit(&web.subject);
 }
 
-// What comes from the log or a checkpoint.
+// Such bytes could come from the log or a checkpoint.
 static void bytes_that_are_no_list_are_refused(void **context)
 {
     static const struct {
@@ -171,7 +171,7 @@ struct need {
     uint32_t permissions;
 };
 
-// The table of ZooKeeper, and what it does not have.
+// Follows ZooKeeper's table of permissions, and adds OP_PUT, which ZooKeeper does not have.
 static void each_operation_needs_one_permission_of_one_znode(void **context)
 {
     static const struct need needs[] = {
@@ -228,7 +228,7 @@ static void a_list_has_a_version_and_changes_nothing_else(void **context)
     assert_int_equal(run_as(fixture, root, op_delete("/a", -1)), ERROR_OK);
 }
 
-// Whoever deletes a tree empties each znode in it.
+// A recursive delete needs the delete permission on every znode whose children it removes.
 static void a_tree_goes_as_far_as_all_lists_permit(void **context)
 {
     struct fixture *fixture = *context;
@@ -237,7 +237,7 @@ static void a_tree_goes_as_far_as_all_lists_permit(void **context)
     RUN_MULTI(fixture, op_create("/t", ""), op_create("/t/a", ""), op_create("/t/b", ""),
               op_create("/t/b/c", ""), op_create("/t/c", ""));
     protect(fixture, "/t/b", "world:anyone:crwa");
-    protect(fixture, "/t/b/c", "sasl:none:r"); // that of a leaf does not matter
+    protect(fixture, "/t/b/c", "sasl:none:r"); // a leaf's list does not matter
     assert_int_equal(run(fixture, op), ERROR_NO_AUTH);
     assert_true(exists(fixture, "/t/a"));
     assert_int_equal(run(fixture, part), ERROR_OK);
@@ -261,7 +261,7 @@ static void a_refused_condition_tells_no_stat_of_what_is_hidden(void **context)
     assert_int_equal(fixture->last.ops[0].flags & RESULT_HAS_STAT, 0);
 }
 
-// ---- How they are kept -------------------------------------------------------------------------
+// ---- How lists are stored ----------------------------------------------------------------------
 
 static enum error count_list(void *context, uint8_t table, const void *key, size_t key_length,
                              const void *value, size_t value_length)
@@ -331,7 +331,7 @@ static void a_multi_that_sets_a_list_needs_format_19(void **context)
     const struct op ops[] = {op_acl("/a", list_of("sasl:web:r"), -1), op_create("/b", "")};
     struct command command;
 
-    for (uint32_t count = 0; count <= 2; count++) { // 0: no multi
+    for (uint32_t count = 0; count <= 2; count++) { // 0: a single op, not a multi
         encode(&fixture->command, fixture, count > 0, ops, count > 0 ? count : 1);
         assert_int_equal(command_decode(fixture->command.data, fixture->command.length, &command),
                          ERROR_OK);
@@ -383,7 +383,7 @@ static void a_failed_multi_restores_lists_and_their_counts(void **context)
     assert_int_equal(fixture->last.ops[3].flags & RESULT_HAS_STAT, 0); // /a is hidden again
     assert_int_equal(bytes_of(fixture), bytes);
     assert_int_equal(stat_of(fixture, "/c").aversion, 0);
-    struct fixture *loaded = fixture_load(fixture); // which checks the counts
+    struct fixture *loaded = fixture_load(fixture); // loading checks the counts
     assert_int_equal(run(loaded, op_delete("/a", -1)), ERROR_OK);
     assert_int_equal(count_lists(loaded), none + 1);
     assert_int_equal(run(loaded, op_delete("/b", -1)), ERROR_OK);
@@ -429,7 +429,7 @@ static void a_view_reads_for_a_stranger_until_it_is_told(void **context)
 }
 
 struct seen {
-    char text[200]; // the paths; behind those that are hidden a '!'
+    char text[200]; // the paths; a hidden one is followed by '!'
 };
 
 static bool note_change(void *context, const struct change *change)
@@ -454,7 +454,7 @@ static void assert_history(struct fixture *fixture, uint64_t after, const char *
     view_close(view);
 }
 
-// Neither what was hidden when it happened nor what is hidden now.
+// A change is hidden if the list hid the znode at the time of the change, or hides it at present.
 static void the_history_hides_what_a_list_hid_then_or_hides_now(void **context)
 {
     struct fixture *fixture = *context;
@@ -497,7 +497,7 @@ struct actor {
     const char *administers; // a subtree; NULL: none
 };
 
-// Who is meant by an entry, one bit for each actor. Written down by hand.
+// Each entry with the actors that it matches, one bit per actor. The bits were worked out by hand.
 static const struct {
     const char *text;
     unsigned meant;
@@ -511,7 +511,7 @@ enum { CHOICES = sizeof choices / sizeof *choices };
 
 static const char *const paths[NODES] = {"/r", "/r/a", "/r/a/b", "/r/c"};
 
-// What the lists of the nodes give to each actor.
+// The permissions that each znode's list gives to each actor.
 struct expected {
     uint32_t permissions[NODES][ACTORS];
 };
@@ -565,7 +565,7 @@ static void look(struct fixture *fixture, const struct actor *actor, const char 
     principal_deinit(&principal);
 }
 
-// One change, and what it needs.
+// Runs a random operation, and checks that it succeeds only with the permission that it needs.
 static void change(struct fixture *fixture, const struct actor *actor, const char *path,
                    uint32_t permissions)
 {
@@ -626,7 +626,7 @@ static void random_lists_answer_as_the_naive_evaluator(void **context)
         unsigned node = (unsigned)rand() % NODES, actor = (unsigned)rand() % ACTORS;
         uint32_t permissions = expected.permissions[node][actor];
         if (actor == 3 && node != 1 && node != 2)
-            continue; // no grant covers it
+            continue; // this user has no grant for the path
         look(fixture, &actors[actor], paths[node], permissions);
         change(fixture, &actors[actor], paths[node], permissions);
         if (round % 5 == 0)

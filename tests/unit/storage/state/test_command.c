@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Encodings: what was written is read back, and everything else is refused.
+// Encodings of commands, results and batches: round trips keep every field, and malformed input is
+// refused.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -457,7 +458,7 @@ static void batch_round_trip_keeps_parts_and_commands(void **context)
     buffer_deinit(&bytes);
 }
 
-// Whether all parts of a batch can be read.
+// Returns true if all parts of a batch can be read, and stores their number in `count`.
 static bool batch_is_whole(const void *data, size_t length, unsigned *count)
 {
     struct batch_part part;

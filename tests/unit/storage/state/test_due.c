@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Containers and TTL znodes: when they are due (in log time) and what reaps them.
+// Containers and TTL znodes: when they expire (in log time), and how OP_REAP deletes them.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -68,7 +68,7 @@ static bool reaped(struct fixture *fixture)
 
 // ---- Creation ----------------------------------------------------------------------------------
 
-// No kind but TTL has a time to live, and that has bounds.
+// A container cannot be sequential, and a TTL must be from 1 to TTL_MAX_MS.
 static void kinds_that_do_not_exist_are_refused(void **context)
 {
     struct fixture *fixture = *context;
@@ -77,7 +77,8 @@ static void kinds_that_do_not_exist_are_refused(void **context)
                      ERROR_BAD_ARGUMENTS);
     assert_int_equal(run(fixture, op_ttl("/t", 0)), ERROR_BAD_ARGUMENTS);
     assert_int_equal(run(fixture, op_ttl("/t", TTL_MAX_MS + 1)), ERROR_BAD_ARGUMENTS);
-    assert_int_equal(run(fixture, op_ttl("/no/t", 0)), ERROR_BAD_ARGUMENTS); // before the path
+    // The TTL is checked before the path.
+    assert_int_equal(run(fixture, op_ttl("/no/t", 0)), ERROR_BAD_ARGUMENTS);
     assert_int_equal(run(fixture, op_ttl("/t", 1)), ERROR_OK);
     assert_int_equal(run(fixture, op_ttl("/u", TTL_MAX_MS)), ERROR_OK);
     assert_int_equal(run(fixture, op_flagged(op_ttl("/t", 1), OP_SEQUENTIAL)), ERROR_OK);
@@ -87,7 +88,8 @@ static void kinds_that_do_not_exist_are_refused(void **context)
     assert_int_equal(stat_of(fixture, "/c").owner, 0);
 }
 
-// They may have children; data of every length survives beside what the kind needs.
+// Containers and TTL znodes may have children. Data of any length is kept intact next to the extra
+// fields of these kinds.
 static void nodes_of_every_kind_keep_their_data(void **context)
 {
     static const size_t lengths[] = {0, 1, 1700, 1880, 1890, 1895, 1900, 1910, 5000};
@@ -121,7 +123,8 @@ static void nodes_of_every_kind_keep_their_data(void **context)
 
 // ---- Containers --------------------------------------------------------------------------------
 
-// Never used, never due; due from the time at which the last child went.
+// A container that never had a child does not expire. Otherwise it expires when its last child is
+// deleted.
 static void container_is_due_without_its_last_child(void **context)
 {
     struct fixture *fixture = *context;
@@ -135,7 +138,7 @@ static void container_is_due_without_its_last_child(void **context)
     run_at(fixture, 5000, op_delete("/c/b", -1));
     check_due(fixture, 4999, "");
     check_due(fixture, 5000, "5000:C/c@1 ");
-    run_at(fixture, 6000, op_set("/c", "x", -1)); // a set neither saves nor delays it
+    run_at(fixture, 6000, op_set("/c", "x", -1)); // a set does not change the deadline
     check_due(fixture, 5000, "5000:C/c@6 ");
     run_at(fixture, 7000, op_create("/c/a", ""));
     check_due(fixture, UINT64_MAX, "");
@@ -145,7 +148,7 @@ static void container_is_due_without_its_last_child(void **context)
     check_due(fixture, UINT64_MAX, "");
 }
 
-// Who comes again in time finds it.
+// A client that returns within the container's `ttl_ms` still finds it.
 static void container_stays_for_its_time(void **context)
 {
     struct fixture *fixture = *context;
@@ -162,7 +165,8 @@ static void container_stays_for_its_time(void **context)
     assert_true(reaped(fixture));
 }
 
-// One that comes with a count has had children, and waits for others as long.
+// A container that is created with a sequence number counts as having had children, so it expires
+// after its `ttl_ms` unless it gets a child.
 static void container_with_a_count_waits_for_its_children(void **context)
 {
     struct fixture *fixture = *context;
@@ -175,7 +179,7 @@ static void container_with_a_count_waits_for_its_children(void **context)
     check_due(fixture, UINT64_MAX, "");
 }
 
-// Like a delete.
+// A reap updates the parent as a delete does.
 static void container_is_reaped_with_a_zxid_of_its_own(void **context)
 {
     struct fixture *fixture = *context;
@@ -199,7 +203,7 @@ static void reap_checks_everything_again(void **context)
     run(fixture, op_put("/p", ""));
     run_at(fixture, 2000, op_container("/c"));
     const struct op never[] = {
-        op_reap("/c", ZNODE_CONTAINER, 2), // never used
+        op_reap("/c", ZNODE_CONTAINER, 2), // never had a child
         op_reap("/p", ZNODE_CONTAINER, 1),
         op_reap("/", ZNODE_CONTAINER, 0),
         op_reap("/nope", ZNODE_CONTAINER, 2),
@@ -216,7 +220,7 @@ static void reap_checks_everything_again(void **context)
     run(fixture, op_reap("/c", ZNODE_CONTAINER, 2)); // has a child
     assert_false(reaped(fixture));
     run_at(fixture, 4000, op_delete("/c/a", -1));
-    run(fixture, op_reap("/c", ZNODE_CONTAINER, 1)); // another node of that name
+    run(fixture, op_reap("/c", ZNODE_CONTAINER, 1)); // another znode with that path
     assert_false(reaped(fixture));
     run(fixture, op_reap("/c", ZNODE_TTL, 2));
     assert_false(reaped(fixture));
@@ -243,7 +247,7 @@ static void container_of_ephemerals_is_due_when_their_session_ends(void **contex
 
 // ---- TTL ---------------------------------------------------------------------------------------
 
-// Only a change of the data gives the full time again.
+// Only a change of the data restarts the TTL.
 static void ttl_counts_from_the_last_set(void **context)
 {
     struct fixture *fixture = *context;
@@ -257,7 +261,7 @@ static void ttl_counts_from_the_last_set(void **context)
     check_due(fixture, UINT64_MAX, "");
     run_at(fixture, 200000, op_reap("/t", ZNODE_TTL, 2));
     assert_false(reaped(fixture));
-    run_at(fixture, 1000000, op_delete("/t/c", -1)); // children do not refresh
+    run_at(fixture, 1000000, op_delete("/t/c", -1)); // children do not restart the TTL
     check_due(fixture, UINT64_MAX, "151000:T/t@2 ");
     run_at(fixture, 150999, op_reap("/t", ZNODE_TTL, 2));
     assert_false(reaped(fixture));
@@ -281,7 +285,7 @@ static void set_while_there_are_children_counts(void **context)
     check_due(fixture, UINT64_MAX, "103000:T/t@3 ");
 }
 
-// Log time, whatever the wall clock says.
+// Expiry depends only on log time.
 static void wall_clock_does_not_matter(void **context)
 {
     struct fixture *fixture = *context;
@@ -328,7 +332,7 @@ static void failed_multi_leaves_deadlines_alone(void **context)
     check_due(fixture, UINT64_MAX, "2000:C/c@2 2000:T/t@1 ");
 }
 
-// Keys and znodes share the table: neither holds up the other.
+// Deadlines of idempotency keys and of znodes share a table. Neither kind blocks the other.
 static void keys_are_reaped_beside_what_is_due(void **context)
 {
     struct fixture *fixture = *context;

@@ -26,7 +26,7 @@ static struct op op_erase(enum erase_kind kind, const char *path, uint32_t limit
     return op;
 }
 
-// Returns whether the step has left something.
+// Runs one erase step. Returns true if there is more to erase.
 static bool step(struct fixture *fixture, enum erase_kind kind, const char *path, uint32_t limit)
 {
     assert_int_equal(run(fixture, op_erase(kind, path, limit)), ERROR_OK);
@@ -42,7 +42,8 @@ static enum error search_row(void *text, uint8_t table, const void *key, size_t 
     return found ? ERROR_NODE_EXISTS : ERROR_OK;
 }
 
-// Whether a checkpoint has the text. Loading it checks the digest and the counts.
+// Returns true if any row contains `text`. Also loads the state as a checkpoint, which checks the
+// digest and the counts.
 static bool is_stored(struct fixture *fixture, char *text)
 {
     void *loaded = fixture_load(fixture);
@@ -56,7 +57,7 @@ static bool is_stored(struct fixture *fixture, char *text)
     return error != ERROR_OK;
 }
 
-// "zxid+/path:value " for each. A value that is left out is "?", and a lost one "!".
+// Appends "zxid+/path:value " for each change. An omitted value shows as "?", a lost one as "!".
 static bool append(void *context, const struct change *change)
 {
     const char *mark = change->data_lost ? "!" : change->data_left_out ? "?" : "";
@@ -128,7 +129,7 @@ static void kept_histories_lose_only_these_values(void **context)
 
     run(fixture, op_make(OP_HISTORY_KEEP, "/c"));
     RUN_MULTI(fixture, op_create("/c", "top"), op_create("/c/a", "secret"), op_create("/c/b", "b"));
-    RUN_MULTI(fixture, op_set("/c/a", "new", -1), op_set("/c/b", "B", -1)); // 3
+    RUN_MULTI(fixture, op_set("/c/a", "new", -1), op_set("/c/b", "B", -1)); // zxid 3
     step(fixture, ERASE_VALUES, "/c/a", 100);
     run(fixture, op_set("/c/a", "later", -1));
     assert_false(is_stored(fixture, "secret"));
@@ -141,7 +142,7 @@ static void kept_histories_lose_only_these_values(void **context)
     assert_int_equal(run(fixture, op_make(OP_HISTORY_FORGET, "/c")), ERROR_OK);
 }
 
-// Two kept histories. Values and one path are longer than a row.
+// Creates two kept histories, with values and one path that are too long for a single row.
 static void fill(struct fixture *fixture)
 {
     static char value[LONG_BYTES + 1], deep[2500] = "/k/secret";
@@ -205,7 +206,7 @@ static void empty_histories_start_at_the_last_change(void **context)
 
     run(fixture, op_make(OP_HISTORY_KEEP, "/c"));
     run(fixture, op_create("/c", "1"));
-    run(fixture, op_set("/c", "2", -1)); // 3
+    run(fixture, op_set("/c", "2", -1)); // zxid 3
     open_session(fixture);
     assert_false(step(fixture, ERASE_CHANGES, "/", 100));
     assert_int_equal(position_of(fixture).history_start, 3);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Execution of entries: origins, idempotency keys, what a rollback leaves, and what the digest
-// says.
+// Execution of entries: origins, idempotency keys, rollback and the digest.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -86,7 +85,8 @@ static void origin_of_a_new_boot_starts_at_zero(void **context)
     assert_int_equal(position_of(fixture).zxid, 3);
 }
 
-// Whether the state has executed what is missing where the commands of node 9 were executed so far.
+// Returns true if the state has executed commands that another state lacks. The other state has
+// executed the commands of node 9 up to `boot` and `next`.
 static bool is_forgotten_at(struct fixture *fixture, uint64_t boot, uint64_t next)
 {
     const struct executed later = {.count = 2, .by = {{.node = 8}, {9, boot, next}}};
@@ -237,7 +237,7 @@ static void rollback_leaves_digest_and_counters(void **context)
     run(fixture, op_create("/a", ""));
     run(fixture, op_create("/a/b", big));
     run(fixture, op_create("/c", big));
-    // Makes the row of the origin as it will be behind the failing command.
+    // The origin's row already exists, so counting the failed command adds no bytes.
     struct state_position before = position_of(fixture);
     struct op tree = op_make(OP_DELETE_TREE, "/a");
     tree.limit = 10;
@@ -256,8 +256,8 @@ static void rollback_leaves_digest_and_counters(void **context)
     free(big);
 }
 
-// The digest of a state in which the origin's row counts one command more or less is another one,
-// so the commands are compared with ones that fail at once.
+// The digest covers the origin's row, which counts commands. So the other state also runs a
+// command, one that fails immediately.
 static void rollback_equals_never_having_tried(void **context)
 {
     struct fixture *fixture = *context, *other;
@@ -299,7 +299,8 @@ static struct op batched_op(unsigned i)
     return op;
 }
 
-// Executes 60 commands, so many per entry and so many entries per transaction.
+// Executes 60 commands: `per_entry` in each entry, and `per_transaction` entries in each
+// transaction.
 static struct state_position execute_batched(unsigned per_entry, unsigned per_transaction)
 {
     struct fixture *fixture;
@@ -436,7 +437,7 @@ static void key_is_forgotten_when_its_time_is_over(void **context)
     assert_int_equal(position_of(fixture).key_count, 1);
 }
 
-// More than one entry reaps, so that the key is still there when it is used again.
+// Stores more keys than one entry reaps, so the expired key still exists when it is used again.
 static void expired_key_that_was_not_reaped_is_not_answered(void **context)
 {
     struct fixture *fixture = *context;

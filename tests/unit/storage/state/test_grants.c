@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Lists of grants and what they permit, against an evaluator that goes up from the path and looks for each ancestor.
+// Lists of grants and what they permit, compared with a naive evaluator that looks up the path and
+// then each of its ancestors.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,7 +13,7 @@
 #include "base/hash.h"
 #include "storage/state/access.h"
 
-#ifndef __has_feature // as clang tells of sanitizers
+#ifndef __has_feature // clang reports sanitizers through this macro
 #define __has_feature(name) 0
 #endif
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__) ||                               \
@@ -21,7 +22,7 @@ enum { ROUNDS = 100000 };
 #else
 enum { ROUNDS = 1000000 };
 #endif
-// So a million paths are looked up in a million grants.
+// The lists are redrawn every 8 rounds, so a million paths are looked up in about a million grants.
 enum { ROUNDS_OF_A_LIST = 8, PATH_MAX_BYTES = 48, LISTED = 8 };
 
 static uint64_t drawn;
@@ -32,7 +33,7 @@ static unsigned draw(unsigned count)
     return (unsigned)(hash64(&drawn, sizeof drawn, 7) % count);
 }
 
-// Few names, so that paths meet; one is the beginning of another.
+// Uses few names, so that paths often overlap. One name is a prefix of another.
 static void draw_path(char path[PATH_MAX_BYTES])
 {
     static const char *const names[] = {"a", "ab", "b", "zookeeper"};
@@ -126,7 +127,7 @@ static uint8_t lower(uint8_t a, uint8_t b)
     return a < b ? a : b;
 }
 
-// Two lists, as of a user and his token, and what both allow.
+// Two lists, like those of a user and its token, and a principal with their intersection.
 struct drawn_pair {
     struct drawn_list a;
     struct drawn_list b;
@@ -167,7 +168,7 @@ static void check_levels(const struct drawn_pair *pair, const char *path)
                      shown && both == LEVEL_NONE ? LEVEL_READ : both);
 }
 
-// Of a sequential znode the parent decides.
+// For a sequential znode, the level of the parent decides.
 static bool naive_permits(const struct drawn_pair *pair, const struct op *op, const char *path)
 {
     char parent[PATH_MAX_BYTES];
@@ -199,7 +200,7 @@ static void check_operation(const struct drawn_pair *pair, const char *path)
                      naive_permits(pair, &op, path) ? ERROR_OK : ERROR_NO_AUTH);
 }
 
-// All that is made on the way from a znode that exists must be permitted.
+// Every znode that is created between an existing ancestor and `path` must be permitted.
 static void check_way(const struct drawn_pair *pair, const char *path)
 {
     size_t length = strlen(path), reached = draw((unsigned)length) + 1;
@@ -269,7 +270,7 @@ static void lists_that_say_nothing_clear_are_refused(void **context)
     assert_string_equal(reason, "there are more than 64 of them");
 }
 
-// What comes from the log or a checkpoint.
+// Such bytes could come from the log or a checkpoint.
 static void bytes_that_are_no_list_are_refused(void **context)
 {
     static const struct {

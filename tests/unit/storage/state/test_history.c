@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The history of changes: what each kind of change tells, what is kept of it, and for how
-// long.
+// The history of changes: which changes each operation records, what they contain, and how long
+// they are kept.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -16,13 +16,13 @@ enum { KEPT = 64, TEXT_BYTES = 4096 };
 
 // ---- Reading -----------------------------------------------------------------------------------
 
-// What view_changes visited, as "+/a" (created), "=/a" (changed), "-/a" (deleted) with the zxid in
-// front and a full stop behind the last change of a zxid; and the changes themselves.
+// The changes that view_changes() visited, also as text: the zxid, then "+/a" (created), "=/a"
+// (changed) or "-/a" (deleted). A full stop follows the last change of a zxid.
 struct seen {
     char text[TEXT_BYTES];
-    struct change changes[KEPT]; // pointers are not kept
+    struct change changes[KEPT]; // their pointers do not stay valid
     uint64_t count;
-    uint64_t limit; // stop after so many
+    uint64_t limit; // stop after this many; 0: no limit
 };
 
 static bool see(void *context, const struct change *change)
@@ -72,18 +72,20 @@ static uint64_t start_of(struct fixture *fixture)
     return start;
 }
 
-// ---- What is a change --------------------------------------------------------------------------
+// ---- Changes of each operation -----------------------------------------------------------------
 
-// One row of 7.2: what is executed, and what the history says of it. The columns follow from a change
-// and its parent's stat, which `see` checks: watches on the node, its ancestors, the parent's children.
+// One test case: a command, and the changes that the history must show for it. The watches that
+// fire (on the znode, its ancestors and the parent's children) follow from a change and its
+// parent's stat, which see() checks.
 struct cell {
     struct op ops[4];
     enum error error;
     const char *expected;
 };
 
-// What the cells find: session 1, /p (2) with /p/c (3) and the session's /p/e (4), the container /k
-// (5), which had a child, and the TTL node /t (8). All that can be due is.
+// Builds the state that each case starts from, with zxids in parentheses: session 1, /p (2), /p/c
+// (3), the session's /p/e (4), the container /k (5) that had a child, and the TTL znode /t (8).
+// Both /k and /t have expired.
 static void make_ground(struct fixture *fixture)
 {
     act_as(fixture, open_session(fixture));
@@ -200,7 +202,7 @@ static void change_carries_stats_of_node_and_parent(void **context)
     free(seen);
 }
 
-// In a multi each op's stats are those of its moment.
+// In a multi, each change carries the stats from the moment of its own op.
 static void multi_carries_the_stats_of_each_step(void **context)
 {
     struct fixture *fixture = *context;
@@ -264,7 +266,8 @@ static struct point since(struct fixture *fixture, uint64_t time_ms)
     return point;
 }
 
-// Zxids 1 to 100 at 10 ms, 20 ms, ...; every third opens a session, and has no changes.
+// Writes zxids 1 to 100 at 10 ms, 20 ms, and so on. Every third one opens a session and has no
+// changes.
 static void changes_are_found_by_their_time(void **context)
 {
     struct fixture *fixture = *context;
@@ -279,7 +282,7 @@ static void changes_are_found_by_their_time(void **context)
     assert_int_equal(seen->changes[2].time_ms, 40);
     free(seen);
     for (uint64_t time_ms = 0, last = 0; time_ms <= 1010; time_ms++) {
-        uint64_t before = time_ms / 10; // the zxid of 1 ms ago, if there is one
+        uint64_t before = time_ms / 10; // the zxid of 1 ms earlier, if any
         if (time_ms % 10 == 1 && before % 3 != 0)
             last = before;
         struct point point = since(fixture, time_ms);
@@ -289,7 +292,7 @@ static void changes_are_found_by_their_time(void **context)
 }
 
 // Sessions can use millions of zxids without a change. A page of the history has to skip them in
-// one step, or it blocks its HTTP worker.
+// one step, or it would block its HTTP worker.
 static void the_last_change_is_found_behind_zxids_without_any(void **context)
 {
     static const uint64_t expected[] = {0, 1, 1, 1, 4, 4, 4};
@@ -384,9 +387,9 @@ static void data_is_kept_up_to_its_bound(void **context)
     free(data);
 }
 
-// ---- Many --------------------------------------------------------------------------------------
+// ---- Large and numerous changes ----------------------------------------------------------------
 
-// Rows of every length around the size of a part: none of the seams may show.
+// Tries every data length around the size of a part. The split into parts must not affect the data.
 static void changes_survive_any_split_into_parts(void **context)
 {
     struct fixture *fixture = *context;
@@ -414,7 +417,7 @@ static bool check_chain(void *context, const struct change *change)
     return true;
 }
 
-// The paths alone are 400 MB; what is kept of them is what differs from one to the next.
+// The full paths would take 400 MB. The history stores only how each differs from the previous one.
 static void deep_tree_is_kept_in_little_room(void **context)
 {
     enum { LEVELS = 20000 };
@@ -514,7 +517,7 @@ static void oldest_go_when_there_are_too_many(void **context)
     free(ops);
 }
 
-// Bytes are those of the rows, so the greatest history is the one that just fits.
+// The limit counts the bytes of the rows, and the history keeps as many changes as fit.
 static void oldest_go_when_they_are_too_long(void **context)
 {
     struct fixture *fixture = *context;
@@ -538,7 +541,7 @@ static void oldest_go_when_they_are_too_long(void **context)
     free((void *)(uintptr_t)op.data);
 }
 
-// 300,000 nodes in one transaction: more than the history holds.
+// Creates 300,000 znodes in one transaction, which is more than the history holds.
 static void change_that_is_too_long_leaves_a_gap(void **context)
 {
     enum { LEVELS = 30000, TREES = 10 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who comes in under which number, who leaves, and what a node that has left can still do: nothing.
+// Membership: which number a joining node gets, how members leave, and that commands of former
+// members have no effect.
 #include "tests/unit/storage/fixture.h"
 
 #include <string.h>
@@ -51,7 +52,7 @@ static void begin(struct fixture *fixture, struct paxos_members voters)
     state_found(fixture->state, &voters);
 }
 
-// Ends the epoch: from now on these vote.
+// Ends the epoch and makes `voters` the voters of the next one.
 static void change_voters(struct fixture *fixture, struct paxos_members voters)
 {
     const struct state_position *position = state_writing_position(fixture->state);
@@ -68,7 +69,7 @@ static void change_voters(struct fixture *fixture, struct paxos_members voters)
     blob_unref(entry.value);
 }
 
-// Nodes 1 to 3 with the disks a to c.
+// Creates a cluster of nodes 1 to 3 with the disks 'a' to 'c'.
 static int found(void **context)
 {
     fixture_setup(context);
@@ -80,7 +81,7 @@ static int found(void **context)
     return 0;
 }
 
-// Returns its number, 0 when it is not let in.
+// Returns the number of the disk's member after the join, or 0 if it was not admitted.
 static uint16_t join(struct fixture *fixture, char disk, const char *address, uint16_t wish)
 {
     struct op op = op_join(disk, address, wish);
@@ -111,7 +112,7 @@ static void founders_come_in_together_and_once(void **context)
     assert_int_equal(members_now(*context).count, 3);
 }
 
-// What clients follow has not changed.
+// A zxid would signal a change to clients, but their data has not changed.
 static void members_take_no_zxid(void **context)
 {
     join(*context, 'd', "d:1", 0);
@@ -126,8 +127,8 @@ static void nobody_joins_before_the_founders(void **context)
 
 static void who_joins_gets_a_number_of_its_own(void **context)
 {
-    assert_int_equal(join(*context, 'd', "d:1", 5), 5); // its place in a list
-    assert_int_equal(join(*context, 'e', "e:1", 2), 8); // which another one has
+    assert_int_equal(join(*context, 'd', "d:1", 5), 5); // its position in the list of peers
+    assert_int_equal(join(*context, 'e', "e:1", 2), 8); // number 2 is taken
     assert_int_equal(join(*context, 'f', "f:1", 0), 9);
     struct members members = members_now(*context);
     assert_int_equal(members_find(&members, 9)->role, MEMBER_SPARE);
@@ -138,7 +139,7 @@ static void a_member_moves(void **context)
     assert_int_equal(join(*context, 'd', "d:1", 0), 8);
     assert_int_equal(join(*context, 'd', "d:1", 0), 8);
     move(*context, 8, "elsewhere:1");
-    move(*context, 2, "b:2"); // also a voter, who stays one
+    move(*context, 2, "b:2"); // a voter can move too, and stays a voter
     move(*context, 9, "nobody:1");
     struct members members = members_now(*context);
     assert_int_equal(members.count, 4);
@@ -154,15 +155,15 @@ static void a_copy_of_a_blank_disk_is_another_member(void **context)
     struct members members = members_now(*context);
     assert_int_equal(members.count, 4);
     assert_true(members_has_left(&members, 8));
-    assert_int_equal(join(*context, 'b', "f:1", 0), 2); // no copy moves a voter
+    assert_int_equal(join(*context, 'b', "f:1", 0), 2); // a copy does not move a voter
     assert_int_equal(join(*context, 'b', "f:1", 2), 2);
     members = members_now(*context);
     assert_string_equal(members_find(&members, 2)->address, "b:1");
     assert_int_equal(join(*context, 'g', "g:1", 5), 5);
-    assert_int_equal(join(*context, 'g', "h:1", 5), 10); // also where both were promised one
+    assert_int_equal(join(*context, 'g', "h:1", 5), 10); // even if both ask for number 5
 }
 
-// The number of the member whose place this one is to take; 0: nobody's.
+// Returns the number of the member that `node` is to replace, or 0 if there is none.
 static uint16_t replaced(const struct members *members, uint16_t node)
 {
     const struct member *before = members_replaced(members, members_find(members, node));
@@ -176,11 +177,11 @@ static void a_blank_disk_is_to_take_the_place_of_who_was_at_its_address(void **c
     assert_int_equal(join(*context, 'e', "e:1", 0), 9);
     assert_int_equal(join(*context, 'f', "e:1", 0), 10);
     struct members members = members_now(*context);
-    assert_int_equal(members.count, 6); // all are members until the leader has seen more
+    assert_int_equal(members.count, 6); // all stay until the leader completes the replacement
     assert_int_equal(replaced(&members, 8), 3);
     assert_int_equal(replaced(&members, 10), 9);
     assert_int_equal(replaced(&members, 9), 0);
-    move(*context, 3, "elsewhere:1"); // it was not lost
+    move(*context, 3, "elsewhere:1"); // its disk was not lost after all
     members = members_now(*context);
     assert_int_equal(replaced(&members, 8), 0);
 }
@@ -194,7 +195,7 @@ static void of_those_who_want_one_place_the_newest_is_there(void **context)
     assert_int_equal(replaced(&members, 9), 3);
     change_voters(*context, (struct paxos_members){.count = 3, .node = {1, 2, 9}});
     assert_int_equal(join(*context, 'f', "c:1", 3),
-                     10); // lost again, before the first was dismissed
+                     10); // lost again before node 3 was removed
     members = members_now(*context);
     assert_true(members_has_left(&members, 3));
     assert_int_equal(replaced(&members, 10), 9);
@@ -214,7 +215,7 @@ static void there_are_so_many_spares_at_most(void **context)
     assert_true(members_full(&members, "z:1"));
     assert_false(members_full(&members, "h:1"));
     assert_int_equal(join(*context, 'z', "z:1", 0), 0);
-    assert_int_equal(join(*context, 'z', "h:1", 0), 13); // in the place of one
+    assert_int_equal(join(*context, 'z', "h:1", 0), 13); // replaces a spare
 }
 
 static void there_are_so_many_members_at_most(void **context)
@@ -223,25 +224,26 @@ static void there_are_so_many_members_at_most(void **context)
 
     for (int i = 3; i < 8; i++)
         join(*context, (char)('a' + i), addresses[i], 0);
-    for (int i = 0; i < 4; i++) // each as if it was lost
+    for (int i = 0; i < 4; i++) // as if each had lost its disk
         assert_int_not_equal(join(*context, (char)('A' + i), addresses[i], 0), 0);
     struct members members = members_now(*context);
     assert_int_equal(members.count, PAXOS_NODES_MAX);
     assert_true(members_full(&members, "h:1"));
     assert_int_equal(join(*context, 'H', "h:1", 0), 0);
-    assert_int_not_equal(join(*context, 'Z', "a:1", 0), 0); // instead of one
+    // Admitted, because it supersedes the previous replacement at this address.
+    assert_int_not_equal(join(*context, 'Z', "a:1", 0), 0);
     assert_int_equal(members_now(*context).count, PAXOS_NODES_MAX);
 }
 
-// After 65535 would come 0, which no node can read: the whole cluster would stop for good.
+// After 65535 would come 0, which no node can read, so the whole cluster would stop permanently.
 static void numbers_do_not_begin_again(void **context)
 {
     assert_int_equal(run(*context, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(*context, 'd', "d:1", 0), 65534);
     assert_int_equal(join(*context, 'e', "d:1", 0), 65535);
     assert_int_equal(join(*context, 'f', "d:1", 0), 0);
-    assert_int_equal(join(*context, 'e', "e:1", 0), 65535); // as it was
-    move(*context, 65535, "e:1");                           // who is in may move
+    assert_int_equal(join(*context, 'e', "e:1", 0), 65535); // keeps its number
+    move(*context, 65535, "e:1");                           // an existing member can still move
     assert_int_equal(members_now(*context).count, 6);
 }
 
@@ -264,12 +266,13 @@ static void unused_numbers_follow_the_last_one(void **context)
 
     assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65535, 'v', "v:1")), ERROR_OK);
     fixture->format = FORMAT_19;
-    assert_int_equal(join(fixture, 'd', "d:1", 20), 0); // a wish proves nothing
+    // A requested number is no proof that the number is unused.
+    assert_int_equal(join(fixture, 'd', "d:1", 20), 0);
     struct members members = members_now(fixture);
     assert_int_equal(members_unused(&members, &founders), 8);
     assert_int_equal(join_unused(fixture, 'd', "d:1", 8), 8);
     assert_int_equal(run(fixture, op_gone(8)), ERROR_OK);
-    assert_int_equal(join_unused(fixture, 'e', "e:1", 8), 0); // proposed at the same time
+    assert_int_equal(join_unused(fixture, 'e', "e:1", 8), 0); // a concurrent proposal
     members = members_now(fixture);
     assert_int_equal(members_unused(&members, &founders), 10);
     assert_int_equal(join_unused(fixture, 'e', "e:1", 10), 10);
@@ -298,7 +301,8 @@ static void a_spare_that_always_starts_empty_never_runs_out_of_numbers(void **co
     assert_int_equal(run(fixture, op_on_member(OP_MEMBER_FOUND, 65530, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(fixture, 'd', "d:1", 0), 65531);
     for (unsigned i = 0; i < 20; i++) {
-        uint16_t node = (uint16_t)(65531 + (i + 1) % 5); // the earliest departure first
+        // The number that was freed first is reused first.
+        uint16_t node = (uint16_t)(65531 + (i + 1) % 5);
         uint16_t before = (uint16_t)(65531 + i % 5);
         assert_int_equal(join(fixture, (char)('A' + i), "d:1", 0), node);
         struct members members = members_now(fixture);
@@ -335,7 +339,7 @@ static void who_has_left_never_comes_back(void **context)
     assert_false(members_has_left(&members, 2));
     assert_false(members_has_left(&members, 9));
     assert_int_equal(run(*context, op_gone(8)), ERROR_NO_MEMBER);
-    assert_int_equal(run(*context, late), ERROR_OK); // asked for before it left
+    assert_int_equal(run(*context, late), ERROR_OK); // a join proposed before it left
     assert_int_equal(members_now(*context).count, 3);
     assert_int_equal(join(*context, 'e', "d:1", 0), 9);
 }
@@ -346,7 +350,8 @@ static void voters_stay(void **context)
     assert_int_equal(members_now(*context).count, 3);
 }
 
-// It could have become a voter a moment before: that is no reason to refuse it for as long as keys are kept.
+// The member may have become a voter just before the request. That refusal must not be replayed for
+// as long as the idempotency key is kept.
 static void who_asks_again_for_a_voter_to_go_is_judged_anew(void **context)
 {
     struct fixture *fixture = *context;
@@ -391,12 +396,14 @@ static void what_is_wanted_of_a_member_is_kept(void **context)
     assert_int_equal(join(*context, 'e', "elsewhere:1", 0), 9);
     assert_int_equal(join(*context, 'f', "c:1", 0), 10);
     struct members members = members_now(*context);
-    assert_int_equal(members_find(&members, 9)->wish, MEMBER_NEVER_VOTES); // as its predecessor
+    // The replacement inherits the preferred role.
+    assert_int_equal(members_find(&members, 9)->wish, MEMBER_NEVER_VOTES);
     assert_int_equal(members_find(&members, 10)->wish, MEMBER_AS_NEEDED);
     assert_int_equal(members_find(&members, 8)->wish, MEMBER_NEVER_VOTES);
     assert_string_equal(members_find(&members, 8)->address, "elsewhere:1");
     assert_int_equal(members_find(&members, 3)->wish, MEMBER_LEAVES);
-    assert_int_equal(members_find(&members, 3)->role, MEMBER_VOTER); // as long as its epoch
+    // Node 3 stays a voter until the epoch ends.
+    assert_int_equal(members_find(&members, 3)->role, MEMBER_VOTER);
     assert_int_equal(members_find(&members, 1)->wish, MEMBER_AS_NEEDED);
     change_voters(*context, (struct paxos_members){.count = 1, .node = {1}});
     assert_int_equal(wish(*context, 1, MEMBER_LEAVES), ERROR_LAST_VOTER);
@@ -404,14 +411,14 @@ static void what_is_wanted_of_a_member_is_kept(void **context)
     assert_int_equal(wish(*context, 1, MEMBER_ALWAYS_VOTES), ERROR_OK);
 }
 
-// Each of them could, as long as the others stay.
+// Any one voter may ask to leave or stop voting, as long as another member can still vote.
 static void not_all_voters_can_be_unwanted(void **context)
 {
     assert_int_equal(wish(*context, 1, MEMBER_LEAVES), ERROR_OK);
     assert_int_equal(wish(*context, 2, MEMBER_NEVER_VOTES), ERROR_OK);
     assert_int_equal(wish(*context, 3, MEMBER_LEAVES), ERROR_LAST_VOTER);
     assert_int_equal(wish(*context, 3, MEMBER_NEVER_VOTES), ERROR_LAST_VOTER);
-    join(*context, 'd', "d:1", 0); // who can take the place of one of them
+    join(*context, 'd', "d:1", 0); // a spare that can replace one of them
     assert_int_equal(wish(*context, 3, MEMBER_LEAVES), ERROR_OK);
     assert_int_equal(wish(*context, 8, MEMBER_NEVER_VOTES), ERROR_LAST_VOTER);
 }
@@ -430,7 +437,7 @@ static void who_votes_now_stays_and_a_founder_who_does_not_can_leave(void **cont
     assert_int_equal(join(*context, 'e', "c:1", 3), 9);
 }
 
-// Who votes no more is a spare, too, so there can be more of them than may join.
+// Former voters become spares, so the number of spares can exceed the limit for joining.
 static void nobody_joins_while_there_are_more_spares_than_may(void **context)
 {
     static const char *const addresses[] = {"d:1", "e:1", "f:1", "g:1", "h:1"};
@@ -442,7 +449,7 @@ static void nobody_joins_while_there_are_more_spares_than_may(void **context)
     assert_int_equal(run(*context, op_gone(1)), ERROR_LAST_VOTER);
 }
 
-// ---- Commands of nodes ---------------------------------------------------------------------------
+// ---- Commands of nodes --------------------------------------------------------------------------
 
 static void count_results(void *context, const struct origin *origin, struct blob *result)
 {
@@ -452,7 +459,7 @@ static void count_results(void *context, const struct origin *origin, struct blo
     *count += result != NULL;
 }
 
-// Executes commands of that node in one part and returns how many had an effect.
+// Executes `ops` as commands from `node` in one part. Returns how many were executed.
 static int run_from(struct fixture *fixture, uint16_t node, uint64_t sequence, const struct op *ops,
                     uint32_t count)
 {
@@ -523,7 +530,8 @@ static void a_new_holder_inherits_nothing(void **context)
     assert_false(members_is_former(&first, 65534, new, boot) ||
                  members_is_former(&between, 65534, new, boot) ||
                  members_is_former(&now, 65534, new, boot));
-    assert_int_equal(run_from(fixture, 65534, 0, &write, 1), 0); // from start 1 of the old holder
+    // A command from boot 1 of the number's previous holder is not executed.
+    assert_int_equal(run_from(fixture, 65534, 0, &write, 1), 0);
     assert_int_equal(run(fixture, op_gone(65534)), ERROR_OK);
     const struct members after = members_now(fixture);
     assert_true(members_is_former(&after, 65534, new, boot));
@@ -540,7 +548,7 @@ static void a_node_can_dismiss_itself_and_nothing_behind_counts(void **context)
     assert_int_equal(origin_of(*context, 8), 0);
 }
 
-// ---- Invitations -----------------------------------------------------------------------------------
+// ---- Invitations --------------------------------------------------------------------------------
 
 static void an_invitation_holds_for_an_hour_or_until_it_is_used(void **context)
 {
@@ -553,7 +561,7 @@ static void an_invitation_holds_for_an_hour_or_until_it_is_used(void **context)
     assert_false(members_invites(&members, "e:1", fixture->wall_ms));
     join(fixture, 'd', "d:1", 0);
     assert_int_equal(members_now(fixture).invited_count, 0);
-    assert_int_equal(run(fixture, op_invite("d:1")), ERROR_OK); // whoever takes the spare's place
+    assert_int_equal(run(fixture, op_invite("d:1")), ERROR_OK); // for a replacement of the spare
     assert_int_equal(join(fixture, 'e', "d:1", 0), 9);
     assert_int_equal(members_now(fixture).invited_count, 0);
 }
@@ -570,7 +578,8 @@ static void invitations_are_bounded_and_those_that_are_over_go(void **context)
     }
     struct members members = members_now(fixture);
     assert_int_equal(members.invited_count, MEMBER_INVITATIONS_MAX);
-    assert_false(members_invites(&members, "A:1", fixture->wall_ms)); // would have ended first
+    // It was dropped because it would have expired first.
+    assert_false(members_invites(&members, "A:1", fixture->wall_ms));
     assert_true(members_invites(&members, "B:1", fixture->wall_ms));
     fixture->wall_ms += MEMBER_INVITATION_MS;
     assert_int_equal(run(fixture, op_invite("z:1")), ERROR_OK);

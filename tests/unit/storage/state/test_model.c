@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random commands on three states, one command per entry, many, and many with checkpoints that are loaded
-// in between, against a model that knows nothing of rows: znodes, sessions, what is due and the history of
-// changes are the model's after each command, and neither batching nor loading leaves a trace. The model is
-// told which commands succeed; what they then do it works out by itself.
+// Runs random commands on three states: one command per entry, many per entry, and many with
+// checkpoint loads in between. The first must match a model that knows nothing of rows, and the
+// others must match the first. The model learns which commands succeed, but computes their effects
+// (znodes, sessions, deadlines, history) itself.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -16,11 +16,11 @@
 
 enum {
     SEEDS = 20,
-    ENTRIES = 150,   // of the state that batches
-    PER_ENTRY = 6,   // commands at most
-    PER_LOAD = 4,    // entries
-    OPS_MAX = 4,     // of one command
-    PATH_BYTES = 64, // with room for numbers
+    ENTRIES = 150,   // for the states that batch commands
+    PER_ENTRY = 6,   // maximum commands per entry
+    PER_LOAD = 4,    // entries between checkpoint loads
+    OPS_MAX = 4,     // per command
+    PATH_BYTES = 64, // includes sequence numbers
     NODES_MAX = 400,
     SESSIONS_KEPT = 3,
     CHANGES_KEPT = 1000,
@@ -30,7 +30,7 @@ enum {
 
 struct model_node {
     char path[PATH_BYTES];
-    struct stat_fields stat; // but for cversion
+    struct stat_fields stat; // except cversion; see visible()
     uint32_t creates;
     uint8_t kind;
     uint64_t ttl_ms;
@@ -152,7 +152,7 @@ static void model_create_ancestors(struct model *model, const char *path)
     }
 }
 
-// Names that exist are passed over.
+// Appends the next sequence number to `path`, skipping names that exist.
 static void model_number(struct model *model, char *path, size_t prefix_length)
 {
     struct model_node *parent = parent_of(model, path);
@@ -187,7 +187,7 @@ static void model_remove(struct model *model, const char *path)
     *node = model->nodes[--model->node_count];
 }
 
-// The first child in byte order.
+// Returns the first child in byte order.
 static struct model_node *first_child(struct model *model, const char *path)
 {
     size_t length = strlen(path);
@@ -227,7 +227,7 @@ static struct model_session *find_session(struct model *model, uint64_t id)
     return NULL;
 }
 
-// The oldest node of the session.
+// Returns the oldest znode of the session.
 static struct model_node *first_owned(struct model *model, uint64_t id)
 {
     struct model_node *first = NULL;
@@ -273,7 +273,7 @@ static bool model_reap(struct model *model, const struct op *op)
     return true;
 }
 
-// Returns whether it has an effect. The op has succeeded.
+// Applies an op that has succeeded. Returns true if it has an effect.
 static bool model_session_op(struct model *model, const struct op *op)
 {
     struct model_session *session = find_session(model, op->session.id);
@@ -337,7 +337,7 @@ static bool model_op(struct model *model, const struct op *op, const struct op_r
     case OP_SET_ACL:
         find(model, path)->stat.aversion++;
         return true;
-    case OP_QUOTA_PUT: // takes a zxid, and decides what else succeeds
+    case OP_QUOTA_PUT: // takes a zxid; otherwise affects only which commands succeed
     case OP_QUOTA_DELETE:
         return true;
     default:
@@ -351,7 +351,7 @@ struct comparison {
     struct model *model;
     struct view *view;
     unsigned at;
-    uint64_t last; // order of what was visited before
+    uint64_t last; // sort key of the previous item
     uint64_t session;
 };
 
@@ -391,7 +391,7 @@ static bool compare_owned(void *context, uint64_t id, const char *path, size_t l
     return true;
 }
 
-// An ephemeral exists exactly if its session does, and the session knows of it.
+// An ephemeral exists only while its session does, and the session lists it.
 static void compare_sessions(struct model *model, struct view *view)
 {
     unsigned owned = 0, ephemerals = 0;
@@ -448,7 +448,7 @@ static void compare_due(struct model *model, struct view *view)
 
 static void compare_nodes(struct model *model, struct view *view)
 {
-    assert_int_equal(view_position(view)->node_count, model->node_count + 3); // of /zookeeper
+    assert_int_equal(view_position(view)->node_count, model->node_count + 3); // /zookeeper
     for (unsigned i = 0; i < model->node_count; i++) {
         struct model_node *expected = &model->nodes[i];
         struct stat_fields stat = visible(expected);
@@ -482,7 +482,7 @@ static void compare(struct fixture *fixture, struct model *model, uint64_t befor
 
 struct random {
     uint64_t seed;
-    const char *big; // more than fits into a row
+    const char *big; // a value too large for one row
     bool lists;      // a multi may set access lists
 };
 
@@ -514,7 +514,7 @@ static const char *random_path(struct random *random)
     return paths[next_random(random, sizeof paths / sizeof *paths)];
 }
 
-// Everybody may do all but write, all but delete, or all.
+// Returns a list that allows all but writing, all but deleting, or everything.
 static struct acl random_list(struct random *random)
 {
     static const char *const lists[] = {"\x1d\0\0\0\0\6\0anyone", "\x17\0\0\0\0\6\0anyone"};
@@ -523,7 +523,7 @@ static struct acl random_list(struct random *random)
     return choice < 2 ? (struct acl){(const uint8_t *)lists[choice], 13} : (struct acl){0};
 }
 
-// Of an access list or a quota.
+// Returns a random op on an access list or a quota.
 static struct op random_limit(struct random *random)
 {
     static const uint8_t types[] = {OP_SET_ACL, OP_QUOTA_PUT, OP_QUOTA_PUT, OP_QUOTA_DELETE};
@@ -607,7 +607,7 @@ static struct op random_reap(struct random *random, const struct model *model)
                    node->stat.mzxid + !right);
 }
 
-// A command: its ops borrow paths from the model, so it is encoded before it is executed.
+// A command. Its ops borrow paths from the model, so it is encoded before it is executed.
 struct command_maker {
     struct op ops[OPS_MAX];
     uint32_t count;
@@ -635,7 +635,7 @@ static struct command_maker random_command(struct random *random, struct model *
     return maker;
 }
 
-// What the commands of all seeds were, so that none of it is left untried.
+// Counts over all seeds, to check that the random commands cover every case.
 struct reached {
     unsigned executed;
     unsigned succeeded;
@@ -651,7 +651,7 @@ static void add_to_entry(struct fixture *one, struct buffer *commands,
     buffer_string(commands, one->command.data, one->command.length);
 }
 
-// Executes it on the state of one command per entry and on the model, and compares.
+// Executes the command on `one` (one command per entry) and on the model, and compares them.
 static void execute_and_compare(struct fixture *one, struct model *model,
                                 const struct command_maker *maker, struct reached *reached)
 {
@@ -660,7 +660,7 @@ static void execute_and_compare(struct fixture *one, struct model *model,
     uint64_t before = model->zxid;
     bool changed = false;
 
-    if (first.type == OP_REAP) { // its path is the model's
+    if (first.type == OP_REAP) { // copy the path, which belongs to the model
         snprintf(reaped, sizeof reaped, "%.*s", (int)first.path_length, first.path);
         first.path = reaped;
     }
@@ -685,7 +685,7 @@ static void keep_result(void *results, const struct origin *origin, struct blob 
     buffer_string(results, result->data, result->length);
 }
 
-// Executes all commands of an entry at once.
+// Executes `count` encoded commands as one entry.
 static void execute_entry(struct fixture *many, const struct model *model,
                           const struct buffer *commands, uint32_t count, struct buffer *results)
 {
@@ -702,7 +702,7 @@ static void execute_entry(struct fixture *many, const struct model *model,
     many->sequence += count;
 }
 
-// Both execute the entry, and must answer and count alike. The digest is part of the position.
+// Executes the entry on both states and compares results and positions, including the digest.
 static void execute_on_both(struct fixture *many, struct fixture *loaded, const struct model *model,
                             const struct buffer *commands, uint32_t count)
 {
@@ -718,7 +718,7 @@ static void execute_on_both(struct fixture *many, struct fixture *loaded, const 
     buffer_deinit(&found);
 }
 
-// What was in memory alone is gone.
+// Replaces the state with one loaded from its rows, which drops anything kept only in memory.
 static void load_anew(struct fixture **fixture)
 {
     struct fixture *before = *fixture;
@@ -727,7 +727,7 @@ static void load_anew(struct fixture **fixture)
     fixture_teardown((void **)&before);
 }
 
-// Keeps the history of all znodes.
+// Returns a new fixture that keeps the history of all znodes.
 static struct fixture *start(void)
 {
     struct fixture *fixture;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Long names: the limit under each format, byte order against a sorted array, and the rows of stems.
+// Long names: the limit in each format, byte order compared with a sorted array, and the rows of
+// stems.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -10,14 +11,14 @@
 #include "storage/state/session.h"
 #include "storage/state/state_internal.h"
 
-// `head`, so many times 'n', and `tail`. The last four results are valid.
+// Erases the histories, and returns the size of the remaining rows.
 static uint64_t bytes_without_past(struct fixture *fixture)
 {
     struct op erase = op_make(OP_HISTORY_ERASE, "/");
 
     erase.kind = ERASE_CHANGES;
     erase.limit = UINT32_MAX;
-    run(fixture, op_set("/", "", -1)); // the default history has a row from its first change on
+    run(fixture, op_set("/", "", -1)); // creates the row of the default history
     assert_int_equal(run(fixture, erase), ERROR_OK);
     return bytes_of(fixture);
 }
@@ -108,8 +109,8 @@ enum { TAILS = 3, NAMES = TAILS * sizeof lengths / sizeof *lengths };
 struct model {
     char *paths[NAMES]; // sorted
     bool exists[NAMES];
-    size_t at;   // of the next one that a listing may show
-    size_t skip; // bytes of the path that the listing does not show
+    size_t at;   // index of the next path that a listing may show
+    size_t skip; // leading bytes of the path that the listing omits
 };
 
 static int by_bytes(const void *a, const void *b)
@@ -135,7 +136,7 @@ static bool compare_name(void *context, const struct znode *node)
     return true;
 }
 
-// Lists children and tree after each of the names, whether it exists or not.
+// Lists the children and the tree, starting after each of the names, whether it exists or not.
 static void compare_listings(struct fixture *fixture, struct model *model)
 {
     struct znode parent;

@@ -117,7 +117,7 @@ static void visible_cversion_counts_creates_and_deletes(void **context)
     assert_int_equal(stat_of(fixture, "/p").num_children, 2);
 }
 
-// Writes a node's record as no command could.
+// Changes the record of a znode directly, in a way that no command could.
 static void rewrite(struct fixture *fixture, const char *path, void (*change)(struct node *node))
 {
     struct state *state = fixture->state;
@@ -195,7 +195,7 @@ static void ephemerals_have_no_children(void **context)
     assert_int_equal(run(fixture, op_put("/e/x", "")), ERROR_NO_CHILDREN_FOR_EPHEMERALS);
     assert_int_equal(run(fixture, op_flagged(op_create("/e/x/y", ""), OP_PARENTS)),
                      ERROR_NO_CHILDREN_FOR_EPHEMERALS);
-    assert_true(stat_of(fixture, "/e").owner == 0x1234); // C17
+    assert_true(stat_of(fixture, "/e").owner == 0x1234);
     assert_int_equal(run(fixture, op_create("/e/\x01", "")), ERROR_BAD_PATH);
 }
 
@@ -266,7 +266,7 @@ static void check_next(struct fixture *fixture, const char *prefix, const char *
     assert_memory_equal(fixture->last.ops[0].path, expected, strlen(expected));
 }
 
-// A name that somebody chose stands in nobody's way, and no later name comes before it.
+// A sequential create skips names that clients chose, and later names never sort before them.
 // Otherwise a queue or lock whose next name is taken refuses every further sequential create.
 static void sequential_passes_over_names_that_exist(void **context)
 {
@@ -342,10 +342,10 @@ static void order_of_errors_of_create(void **context)
     static const struct precedence cases[] = {
         {"no-slash", ERROR_BAD_PATH},
         {"", ERROR_BAD_PATH},
-        {"/nope/x\x1e", ERROR_NO_NODE},      // the parent before the name
-        {"/zookeeper/x\x1e", ERROR_NO_AUTH}, // the permission before the name
+        {"/nope/x\x1e", ERROR_NO_NODE},      // parent is checked before name
+        {"/zookeeper/x\x1e", ERROR_NO_AUTH}, // permission is checked before name
         {"/zookeeper/quota", ERROR_NO_AUTH},
-        {"/zookeeper/nope/x", ERROR_NO_NODE}, // the parent before the permission
+        {"/zookeeper/nope/x", ERROR_NO_NODE}, // parent is checked before permission
         {"/x\x1e", ERROR_BAD_PATH},
         {"/p/", ERROR_BAD_PATH},
         {"/a//b", ERROR_NO_NODE},
@@ -590,7 +590,7 @@ static struct op op_large(struct op op, const uint8_t *data, unsigned works)
     return op;
 }
 
-// Three znodes below /t: one of 10 and two of 20.
+// Creates three znodes below /t. One counts as 10 znodes of work, and two count as 20 each.
 static void make_large_tree(struct fixture *fixture, const uint8_t *data)
 {
     run(fixture, op_create("/t", ""));
@@ -610,7 +610,7 @@ static void large_values_count_as_several_znodes(void **context)
     assert_int_equal(run(fixture, op_tree("/t", 11, OP_PARTIAL)), ERROR_OK);
     assert_int_equal(fixture->last.ops[0].deleted, 2);
     assert_int_equal(fixture->last.ops[0].flags, RESULT_MORE);
-    assert_int_equal(run(fixture, op_tree("/t", 1, OP_PARTIAL)), ERROR_OK); // always one
+    assert_int_equal(run(fixture, op_tree("/t", 1, OP_PARTIAL)), ERROR_OK); // at least one
     assert_int_equal(fixture->last.ops[0].deleted, 1);
     assert_int_equal(run(fixture, op_tree("/t", 1, OP_PARTIAL)), ERROR_OK);
     assert_int_equal(fixture->last.ops[0].flags, 0);
@@ -698,7 +698,7 @@ static void failed_multi_names_every_op(void **context)
     assert_int_equal(fixture->last.ops[0].flags, 0);
     assert_int_equal(fixture->last.ops[1].error, ERROR_OK);
     assert_int_equal(fixture->last.ops[2].error, ERROR_BAD_VERSION);
-    assert_int_equal(fixture->last.ops[2].flags, 0); // there is no /m whose stat could be told
+    assert_int_equal(fixture->last.ops[2].flags, 0); // /m was rolled back: no stat
     assert_int_equal(fixture->last.ops[3].error, ERROR_RUNTIME_INCONSISTENCY);
     assert_int_equal(fixture->last.result.zxid, 0);
     assert_false(exists(fixture, "/m"));

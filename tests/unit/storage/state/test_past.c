@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Kept histories: what was before each change, and for how long.
+// Kept histories: the value before each change, and how long it is kept.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -28,7 +28,7 @@ static struct kept_history history_of(struct fixture *fixture, const char *path)
     return history;
 }
 
-// "zxid+/path " for each, as in test_history.c.
+// Appends "zxid+/path " for each change, as in test_history.c.
 static bool append(void *context, const struct past_change *change)
 {
     char *text = context;
@@ -52,7 +52,7 @@ static void check_changes(struct fixture *fixture, const char *path, uint64_t af
     assert_string_equal(text, expected);
 }
 
-// The value then; NULL: there was none.
+// Checks the value of `path` at `zxid`. NULL means that the znode did not exist.
 static void check_then(struct fixture *fixture, const char *path, uint64_t zxid,
                        const char *expected)
 {
@@ -75,7 +75,7 @@ static bool take_index(void *context, const struct past_change *change)
     return true;
 }
 
-// Otherwise nodes store different rows in a kept history.
+// Otherwise nodes would store different rows in a kept history.
 static void a_command_that_is_taken_back_leaves_no_count(void **state)
 {
     struct fixture *fixture = *state;
@@ -91,7 +91,7 @@ static void a_command_that_is_taken_back_leaves_no_count(void **state)
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_past_changes(view, history.id, 0, take_index, &index), ERROR_OK);
     view_close(view);
-    assert_int_equal(index, 0); // as on a node that has loaded a checkpoint between the two
+    assert_int_equal(index, 0); // as on a node that loaded a checkpoint between the commands
 }
 
 static enum error error_then(struct fixture *fixture, const char *path, uint64_t zxid)
@@ -110,7 +110,7 @@ static void changes_of_the_subtree_are_kept(void **context)
     struct fixture *fixture = *context;
 
     run(fixture, op_create("/c", "0"));
-    assert_int_equal(keep(fixture, "/c"), ERROR_OK); // 2
+    assert_int_equal(keep(fixture, "/c"), ERROR_OK); // zxid 2
     run(fixture, op_set("/c", "1", -1));
     RUN_MULTI(fixture, op_create("/c/a", "a"), op_set("/c/a", "b", -1), op_create("/other", ""));
     run(fixture, op_create("/cc", ""));
@@ -198,10 +198,10 @@ static void the_oldest_go_first(void **context)
     check_then(fixture, "/c", 13, "x");
 }
 
-// One command can make more changes than are kept, and so drive out its own.
+// One command can make more changes than the history keeps, and so evict its own.
 static void what_a_refused_command_has_driven_out_is_there(void **context)
 {
-    enum { LEVELS = 6000 }; // their paths have 36 MB together
+    enum { LEVELS = 6000 }; // their paths total 36 MB
     struct fixture *fixture = *context;
     char *path = memory_zalloc(2 * LEVELS + 3);
 
@@ -240,7 +240,7 @@ static void check_comes_back(struct fixture *fixture, const uint8_t *data, size_
     view_close(view);
 }
 
-// Of every length around the size of a part, and far above.
+// Tries every length around the size of a part, and one far above it.
 static void values_of_any_length_come_back(void **context)
 {
     enum { LONG = 1000000 };
@@ -256,7 +256,7 @@ static void values_of_any_length_come_back(void **context)
     free(data);
 }
 
-// ---- The default history -------------------------------------------------------------------------
+// ---- The default history ------------------------------------------------------------------------
 
 static bool count_change(void *context, const struct past_change *change)
 {
@@ -265,7 +265,7 @@ static bool count_change(void *context, const struct past_change *change)
     return true;
 }
 
-// Its id is 0 if there is none.
+// Returns the default history, with id 0 if there is none. Stores its number of changes in `count`.
 static struct kept_history default_history(struct fixture *fixture, uint32_t *count)
 {
     struct kept_history history = {0};

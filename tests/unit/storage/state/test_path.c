@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// ZooKeeper's rules for paths, and the limits that are ours.
+// ZooKeeper's rules for paths, and Curlew's own limits.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who holds, against an evaluation that knows no order of keys; names as each of ZooKeeper's libraries reads them; and
-// what a token is worth.
+// Entries of locks and groups: which entry holds the lock, compared with a naive evaluation that
+// ignores the order of keys; how ZooKeeper's client libraries read their names; and fencing tokens.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -45,7 +45,7 @@ static struct op enter_for(const char *path, uint64_t ttl_ms)
     return op;
 }
 
-// Enters and returns the token.
+// Executes the OP_ENTER and returns the token of the new entry.
 static uint64_t take(struct fixture *fixture, struct op op)
 {
     assert_int_equal(run(fixture, op), ERROR_OK);
@@ -92,7 +92,7 @@ static uint32_t timeout_of(struct fixture *fixture, uint64_t session)
     return info.timeout_ms;
 }
 
-// ---- One place ---------------------------------------------------------------------------------
+// ---- A single entry ----------------------------------------------------------------------------
 
 static void a_place_is_one_change_with_all_that_it_needs(void **context)
 {
@@ -113,8 +113,8 @@ static void a_place_is_one_change_with_all_that_it_needs(void **context)
     assert_false(has_place(fixture, token));
 }
 
-// Otherwise a node that dies before it sends the token leaves a lock that no client holds, for its
-// whole timeout.
+// Otherwise a node that dies before it sends the token would leave a lock that no client holds, for
+// its whole timeout.
 static void whoever_enters_is_given_little_time_until_it_is_raised(void **context)
 {
     struct fixture *fixture = *context;
@@ -131,7 +131,7 @@ static void whoever_enters_is_given_little_time_until_it_is_raised(void **contex
     extend.session.binding = binding;
     assert_int_equal(run(fixture, extend), ERROR_OK);
     assert_int_equal(timeout_of(fixture, second), 50000);
-    // Who counted by the old timeout ends nothing.
+    // An expiry that was based on the old timeout has no effect.
     run(fixture, op_expire(second, 0));
     assert_true(has_place(fixture, second));
 }
@@ -186,7 +186,7 @@ static void places_stand_where_znodes_may(void **context)
     assert_int_equal(run(fixture, op_put(below, "")), ERROR_NO_CHILDREN_FOR_EPHEMERALS);
 }
 
-// ---- Places without a session ------------------------------------------------------------------
+// ---- Entries without a session -----------------------------------------------------------------
 
 static void a_place_with_a_time_to_live_ends_by_the_log(void **context)
 {
@@ -265,7 +265,7 @@ static void a_write_with_a_token_ends_with_the_place(void **context)
     assert_int_equal(run(fixture, op_put("/a", "2")), ERROR_OK);
 }
 
-// Its session may go on for a while.
+// The entry's session may outlive it for a while.
 static void a_place_ends_with_its_znode(void **context)
 {
     struct fixture *fixture = *context;
@@ -276,7 +276,7 @@ static void a_place_ends_with_its_znode(void **context)
     assert_false(has_place(fixture, token));
 }
 
-// Whoever comes back finds his place, however late, and nobody else's.
+// A client that retries with the same key gets its own entry back, however late it retries.
 static void the_key_of_a_place_is_kept_for_as_long(void **context)
 {
     struct fixture *fixture = *context;
@@ -301,15 +301,15 @@ static void the_key_of_a_place_is_kept_for_as_long(void **context)
     assert_true(take(fixture, enter("/l", PLACE_WRITER)) > token);
 }
 
-// ---- Lines -------------------------------------------------------------------------------------
+// ---- Lock queues -------------------------------------------------------------------------------
 
 enum { STANDING_MAX = 40, STEPS = 400, SEEDS = 10 };
 
 struct standing {
-    uint64_t token; // 0: a znode of a library
+    uint64_t token; // 0: a znode created by a client library
     uint32_t number;
     bool reads;
-    bool counts; // else a member, or no place at all
+    bool counts; // false for a group member or an ordinary znode
     char path[200];
 };
 
@@ -436,7 +436,7 @@ static void a_queue_that_was_stuck_continues_after_the_switch(void **context)
     create_queue(fixture, "/l", INT32_MAX);
     uint64_t holder = take(fixture, enter("/l", PLACE_WRITER));
     fixture->format = FORMAT_19;
-    for (uint64_t i = 1; i < 100; i++) { // never empty
+    for (uint64_t i = 1; i < 100; i++) { // the queue never drains
         uint64_t next = take(fixture, enter("/l", PLACE_WRITER));
         assert_int_equal(last_number(fixture), INT32_MAX + i);
         assert_true(holds(fixture, holder) && !holds(fixture, next));
@@ -484,7 +484,7 @@ static void a_queue_at_the_end_of_ten_digits_refuses_until_it_drains(void **cont
 
 // ---- Libraries ---------------------------------------------------------------------------------
 
-// Curator sorts by what follows the last mark (LockInternals.standardFixForSorting).
+// Curator sorts by the text after the last marker (LockInternals.standardFixForSorting).
 static const char *behind_last(const char *name, const char *mark)
 {
     const char *found = NULL;
@@ -494,7 +494,7 @@ static const char *behind_last(const char *name, const char *mark)
     return found != NULL ? found : "";
 }
 
-// Curator's read-write lock takes away what stands before either mark.
+// Curator's read-write lock strips everything up to either marker.
 static const char *behind_either(const char *name)
 {
     const char *read = behind_last(name, "__READ__"), *write = behind_last(name, "__WRIT__");
@@ -512,7 +512,7 @@ static const char *for_latch(const char *name)
     return behind_last(name, "latch-");
 }
 
-// kazoo matches (__lock__|__rlock__)\d{10}$ and sorts by the end.
+// kazoo matches (__lock__|__rlock__)\d{10}$ and sorts by the digits.
 static const char *for_kazoo(const char *name)
 {
     size_t length = strlen(name);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Quotas: what they refuse, and that they count right while a large subtree changes under their hands.
+// Quotas: what they refuse, and that counting stays correct while a large subtree changes.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -8,7 +8,7 @@
 
 #include "storage/state/quota.h"
 
-enum { WIDE = 150, DEEP = 160 }; // more than two steps of counting
+enum { WIDE = 150, DEEP = 160 }; // counting takes more than two steps
 
 static enum error limit(struct fixture *fixture, const char *path, uint64_t nodes, uint64_t bytes)
 {
@@ -38,7 +38,7 @@ static bool add(void *context, const struct znode *node)
     return true;
 }
 
-// What it counts is what there is.
+// Checks that the quota's counts match the subtree.
 static void check_count(struct fixture *fixture, const char *path)
 {
     struct quota quota = quota_of(fixture, path), sum = {0};
@@ -69,7 +69,7 @@ static void what_would_be_too_much_is_refused(void **context)
     assert_int_equal(run(fixture, op_create("/q/b", "")), ERROR_OK);
     assert_int_equal(run(fixture, op_create("/q/b/c", "")), ERROR_QUOTA_EXCEEDED);
     assert_int_equal(run(fixture, op_create("/q-beside/c", "1234567890")), ERROR_OK);
-    assert_int_equal(limit(fixture, "/q", 1, 1), ERROR_OK); // what is above may only become less
+    assert_int_equal(limit(fixture, "/q", 1, 1), ERROR_OK); // above its quota, it must not grow
     assert_int_equal(run(fixture, op_set("/q/a", "123", -1)), ERROR_OK);
     assert_int_equal(run(fixture, op_set("/q/a", "abc", -1)), ERROR_OK);
     assert_int_equal(run(fixture, op_set("/q/a", "abcd", -1)), ERROR_QUOTA_EXCEEDED);
@@ -100,7 +100,7 @@ static void nothing_is_left_of_what_was_refused(void **context)
     check_count(fixture, "/q");
 }
 
-// The multi must be refused at this operation, and leave no trace.
+// Checks that the multi is refused at operation `number` and leaves no trace.
 #define ASSERT_REFUSED_AT(fixture, number, ...)                                                    \
     assert_refused_at(fixture, number, (const struct op[]){__VA_ARGS__},                           \
                       sizeof((const struct op[]){__VA_ARGS__}) / sizeof(struct op))
@@ -124,7 +124,7 @@ static void assert_refused_at(struct fixture *fixture, uint32_t number, const st
     assert_int_equal(after.node_count, before.node_count);
 }
 
-// Two znodes with five bytes, and these limits.
+// Creates a subtree of two znodes and five bytes, with a quota of `nodes` and `bytes`.
 static void plant(struct fixture *fixture, uint64_t nodes, uint64_t bytes)
 {
     RUN_MULTI(fixture, op_create("/q", ""), op_create("/q/a", "12345"));
@@ -158,10 +158,10 @@ static void the_failed_operation_begins_the_excess_that_lasts(void **context)
                       op_create("/q/d", ""), op_delete("/q/b", -1), op_create("/other", ""));
     ASSERT_REFUSED_AT(fixture, 2, op_set("/q", "12", -1), op_set("/q", "", -1),
                       op_set("/q/a", "1234567", -1), op_check("/q", -1));
-    // The znodes fit again at the end, and the bytes do not.
+    // At the end the number of znodes fits again, but the bytes do not.
     ASSERT_REFUSED_AT(fixture, 1, op_flagged(op_create("/q/b/c", ""), OP_PARENTS),
                       op_set("/q", "12", -1), op_delete("/q/b/c", -1));
-    // Another error comes first, and the next command does not inherit the excess.
+    // Another error takes precedence, and the next command does not inherit the excess.
     assert_int_equal(RUN_MULTI(fixture, op_set("/q", "12", -1), op_delete("/none", -1)),
                      ERROR_NO_NODE);
     assert_int_equal(RUN_MULTI(fixture, op_create("/x", ""), op_create("/y", "")), ERROR_OK);
@@ -218,7 +218,7 @@ static void none_is_inside_another(void **context)
     assert_int_equal(quota_of(fixture, "/a/b/c").path_length, strlen("/a/b"));
     assert_int_equal(run(fixture, op_make(OP_QUOTA_DELETE, "/a/b/c")), ERROR_NOT_FOUND);
     assert_int_equal(run(fixture, op_tree("/a/b", 10, 0)), ERROR_OK);
-    check_count(fixture, "/a/b"); // it stays for who makes the znode again
+    check_count(fixture, "/a/b"); // the quota stays, in case the znode is created again
     run(fixture, op_create("/a/b", "x"));
     check_count(fixture, "/a/b");
 }
@@ -240,7 +240,7 @@ static void fill(struct fixture *fixture)
     }
 }
 
-// Anywhere in the subtree, before and behind the mark.
+// Makes a random change anywhere in the subtree, before or after the position of the count.
 static void change_something(struct fixture *fixture)
 {
     char path[40];
@@ -251,7 +251,7 @@ static void change_something(struct fixture *fixture)
         run(fixture, op_delete(path, -1));
         break;
     case 1:
-        run(fixture, op_tree((path[6] = '\0', path), 1000, 0)); // its parent
+        run(fixture, op_tree((path[6] = '\0', path), 1000, 0)); // deletes its parent
         break;
     case 2:
         strcat(path, "/new");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What of a state goes on in the cluster that is restored from it, and what does not.
+// Which parts of a state carry over into a cluster that is restored from it.
 #include "tests/unit/storage/fixture.h"
 
 #include <string.h>
@@ -35,7 +35,7 @@ static void sessions_end_with_their_ephemerals(void **context)
     assert_int_equal(restart(fixture), 2);
     struct stat_fields stat = stat_of(fixture, "/members");
     assert_int_equal(stat.num_children, 0);
-    assert_int_equal(stat.cversion, cversion + 2); // the next name is none that was there
+    assert_int_equal(stat.cversion, cversion + 2); // sequential names are not reused
     assert_int_equal(stat.pzxid, LATER);
     assert_int_equal(position_of(fixture).session_count, 0);
 }
@@ -49,7 +49,7 @@ static void the_position_is_above_and_the_history_empty(void **context)
     struct stat_fields before = stat_of(fixture, "/a");
     restart(fixture);
     struct stat_fields after = stat_of(fixture, "/a");
-    assert_true(same_stat(&before, &after)); // an ETag stays what it was
+    assert_true(same_stat(&before, &after)); // ETags stay valid
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_position(view)->zxid, LATER);
     assert_int_equal(view_position(view)->founded, LATER);
@@ -59,7 +59,8 @@ static void the_position_is_above_and_the_history_empty(void **context)
     view_close(view);
 }
 
-// Node 1 of the new cluster begins with its first start: an origin of the old one would skip its commands.
+// Node 1 of the new cluster begins with its first boot. An origin row left over from the old
+// cluster would make the state skip its commands.
 static void commands_of_a_first_start_run(void **context)
 {
     struct fixture *fixture = *context;
@@ -71,7 +72,7 @@ static void commands_of_a_first_start_run(void **context)
     assert_int_equal(fixture->last.result.zxid, LATER + 1);
 }
 
-// Nor does anybody of the old cluster belong to it, and its numbers are free again.
+// No member of the old cluster belongs to the new one, and the old numbers are free again.
 static void members_are_those_of_the_new_cluster(void **context)
 {
     static const uint8_t disk[16] = "first";
@@ -100,12 +101,13 @@ static void a_restored_cluster_is_above_the_old_one(void **context)
     assert_int_equal(restart_zxid(1ull << 52, now_ms), (1ull << 52) + (1ull << 32));
 }
 
-// Whoever has a position or a fencing token of the first attempt takes nothing of the second for the past.
+// A client with a position or fencing token from the first restore must not mistake a change after
+// the second restore for an old one.
 static void a_backup_that_is_restored_again_gives_no_position_twice(void **context)
 {
     (void)context;
     uint64_t now_ms = 1800000000000;
-    uint64_t backup = restart_zxid(5, now_ms) + 100; // of a cluster that was restored itself
+    uint64_t backup = restart_zxid(5, now_ms) + 100; // from a restored cluster
     uint64_t first = restart_zxid(backup, now_ms + 1500);
 
     assert_true(first > backup);

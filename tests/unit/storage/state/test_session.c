@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sessions and what they own, as far as the state knows of them.
+// Sessions and their ephemerals in the replicated state.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -18,7 +18,7 @@ static struct op op_ephemeral(const char *path)
     return op_kind(op_create(path, ""), ZNODE_EPHEMERAL);
 }
 
-// ---- Looking -----------------------------------------------------------------------------------
+// ---- Helpers -----------------------------------------------------------------------------------
 
 static enum error look(struct fixture *fixture, uint64_t id, struct session_info *info)
 {
@@ -90,7 +90,7 @@ static void check_changes(struct fixture *fixture, uint64_t after, const char *e
     assert_string_equal(text, expected);
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Opening and closing -----------------------------------------------------------------------
 
 static void session_is_its_zxid_and_what_was_asked(void **context)
 {
@@ -114,7 +114,7 @@ static void session_is_its_zxid_and_what_was_asked(void **context)
     check_changes(fixture, 1, "");
 }
 
-// Also when the record is written anew for what the session owns.
+// They must survive when a new ephemeral causes the session's record to be rewritten.
 static void name_and_address_stay(void **context)
 {
     struct fixture *fixture = *context;
@@ -231,7 +231,7 @@ static bool had_no_effect(struct fixture *fixture, uint64_t zxid)
     return (fixture->last.ops[0].flags & RESULT_NO_EFFECT) != 0;
 }
 
-// A session that was bound meanwhile does not expire.
+// A session does not expire if it was bound after the expiry was proposed.
 static void expiry_needs_the_generation(void **context)
 {
     struct fixture *fixture = *context;
@@ -252,7 +252,7 @@ static void expiry_needs_the_generation(void **context)
     assert_true(had_no_effect(fixture, 3));
 }
 
-// A leader that was deposed, and has heard nothing since, may still have its proposal forwarded.
+// A deposed leader, which has heard from no session since, may still have its proposal forwarded.
 static void expiry_needs_the_leader_that_says_so(void **context)
 {
     struct fixture *fixture = *context;
@@ -301,7 +301,7 @@ static void changed_sessions_are_named(void **context)
     assert_int_equal(state_changed_session(fixture->state, 0), other + 1);
 }
 
-// The newest stream binds; the end of an older one ends nothing.
+// The session is bound to its newest stream. The end of an older stream has no effect.
 static void only_the_current_binding_closes(void **context)
 {
     struct fixture *fixture = *context;
@@ -333,7 +333,7 @@ static void only_the_current_binding_closes(void **context)
     assert_true(had_no_effect(fixture, zxid));
 }
 
-// ---- Who asks ----------------------------------------------------------------------------------
+// ---- The acting session ------------------------------------------------------------------------
 
 // A wrong proof does not harm the real session.
 static void actor_must_exist_and_prove_itself(void **context)
@@ -362,7 +362,7 @@ static void actor_must_exist_and_prove_itself(void **context)
     assert_int_equal(run(fixture, op_put("/a", "")), ERROR_SESSION_EXPIRED);
 }
 
-// What a connection still had under way when its client went elsewhere comes too late.
+// When a client moves to another connection, commands still in flight on the old one are refused.
 static void fence_holds_back_who_came_before(void **context)
 {
     struct fixture *fixture = *context;
@@ -405,7 +405,7 @@ static void keyed_outcome_outlives_the_session(void **context)
     assert_int_equal(fixture->last.result.zxid, 2);
     assert_false(exists(fixture, "/e"));
     fixture->keyed.key = (const uint8_t *)"yek";
-    for (unsigned i = 0; i < 2; i++) { // not kept
+    for (unsigned i = 0; i < 2; i++) { // this error is not stored under the key
         assert_int_equal(run(fixture, op_ephemeral("/e")), ERROR_SESSION_EXPIRED);
         assert_false(fixture->last.result.replayed);
     }
@@ -447,7 +447,7 @@ static void ephemeral_has_no_children(void **context)
                      ERROR_NO_CHILDREN_FOR_EPHEMERALS);
 }
 
-// Whoever sets or deletes it; a PUT leaves it what it is.
+// Any client may set or delete an ephemeral. A PUT does not change its owner.
 static void others_may_set_and_delete_an_ephemeral(void **context)
 {
     struct fixture *fixture = *context;
@@ -474,7 +474,7 @@ static void others_may_set_and_delete_an_ephemeral(void **context)
     assert_false(exists(fixture, "/e"));
 }
 
-// One zxid, the order of creation.
+// The ephemerals are deleted in the order of their creation.
 static void closing_deletes_all_at_one_zxid(void **context)
 {
     struct fixture *fixture = *context;
@@ -541,7 +541,7 @@ static void failed_multi_leaves_ownership_alone(void **context)
     assert_int_equal(info_of(fixture, id).ephemeral_count, 2);
 }
 
-// All that a session owns ends in one transaction.
+// All ephemerals of a session are deleted in one transaction.
 static void a_session_owns_no_more_than_one_transaction_can_end(void **context)
 {
     struct fixture *fixture = *context;

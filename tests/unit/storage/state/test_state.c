@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The state as a whole: opening it, and random commands: one that fails leaves the state of one
-// that never was, and the counts that the rows keep of each other stay true.
+// The state as a whole: opening it, its free space, and random commands. A failed command must
+// leave no trace, and the counts in the rows must stay correct.
 #include "tests/unit/storage/fixture.h"
 
 #include <stdio.h>
@@ -56,7 +56,7 @@ static struct op random_op(struct random *random)
 struct tally {
     uint64_t nodes;
     uint64_t children; // sum of num_children
-    uint64_t chunks;   // that the records name
+    uint64_t chunks;   // blob chunks that the records refer to
     uint64_t blobs;    // rows of the blob table
     uint64_t bytes;
 };
@@ -108,8 +108,8 @@ static void check_counts(struct fixture *fixture)
     view_close(view);
 }
 
-// Executes a random command on `tried`; on `spared` only if it succeeded, else one that fails
-// without looking at anything.
+// Executes a random command on `tried`. If it succeeds, `spared` executes it too; otherwise
+// `spared` executes a command that fails immediately. Returns 1 on success.
 static unsigned execute_random(struct random *random, struct fixture *tried, struct fixture *spared)
 {
     struct op ops[OPS_MAX];
@@ -168,7 +168,7 @@ static void opening_empties_what_was_there(void **context)
     assert_int_equal(position_of(fixture).node_count, 4);
 }
 
-// Writes over `text` where the file has it; the map shows what is in the file.
+// Damages each occurrence of `text` in the database file. The memory map shows the change too.
 static void damage_file(const struct fixture *fixture, const char *text)
 {
     enum { SEARCHED = 1 << 20 };
@@ -249,7 +249,7 @@ static void second_state_in_one_directory_is_refused(void **context)
     run(fixture, op_put("/a", "the first one goes on"));
 }
 
-// Pages that a removed value gave up count as room, although the file does not shrink.
+// The pages of a removed value count as free space, although the file does not shrink.
 static void room_comes_back_when_values_go(void **context)
 {
     struct fixture *fixture = *context;
@@ -270,7 +270,7 @@ static void room_comes_back_when_values_go(void **context)
     assert_int_equal(after.total_bytes, before.total_bytes);
 }
 
-// Pages that an open view still reads are no room. They are as soon as it is closed.
+// Pages that an open view still reads count as free only after the view is closed.
 static void pages_that_a_view_holds_are_no_room(void **context)
 {
     enum { BIG = 1 << 20 };

@@ -87,7 +87,8 @@ static void an_addition_obeys_conditions_and_keys(void **context)
     check_value(fixture, "/n", "2");
 }
 
-// The same request looks again at what is there, and merges into that.
+// With `tries`, the same request reads the current value again and retries its merge under the same
+// key.
 static void who_tries_has_no_refusal_kept(void **context)
 {
     struct fixture *fixture = *context;

@@ -17,7 +17,7 @@ static bool comes_before(struct bytes a, struct bytes b)
     return order < 0 || (order == 0 && a.length < b.length);
 }
 
-// Most bytes are the same, so that keys differ at every position and are prefixes of each other.
+// Most bytes are zero, so that keys first differ at any position, or are prefixes of each other.
 static size_t draw_key(unsigned *seed, uint8_t key[KEY_MAX])
 {
     static const uint8_t bytes[16] = {0x01, 0x7f, 0x80, 0xff};

@@ -81,7 +81,7 @@ static void name_of_500_bytes_holds_data(void **context)
     }
 }
 
-// "/a/a/.../a"
+// Returns "/a/a/.../a" with `levels` components. The caller frees it.
 static char *deep_path(size_t levels)
 {
     char *path = memory_alloc(2 * levels + 1);
@@ -124,7 +124,7 @@ static void deep_tree_is_listed_without_recursion(void **context)
     struct fixture *fixture = *context;
     char *path = deep_path(DEEP_LEVELS);
     struct view *view;
-    size_t count = 1; // of "/", which stands for no level
+    size_t count = 1; // counts "/", which is not one of the levels
     bool more;
 
     run(fixture, op_flagged(op_create(path, "x"), OP_PARENTS));
@@ -142,7 +142,7 @@ static struct node sample_node(void)
     return (struct node){.id = 9, .blob = 0, .data_length = 3, .kind = ZNODE_PERSISTENT};
 }
 
-// Decodes a record with so much inline data below a key of a child of node 1.
+// Encodes `node` with `inline_length` bytes of inline data, and decodes it as a child of znode 1.
 static enum error decode(const struct node *node, size_t inline_length)
 {
     struct buffer row = {0};
@@ -167,7 +167,7 @@ static void record_of_a_wrong_shape_is_refused(void **context)
     assert_int_equal(decode(&node, 4), ERROR_CORRUPT);
     node.blob = 3;
     assert_int_equal(decode(&node, 3), ERROR_CORRUPT);
-    node = sample_node(), node.id = 1; // not greater than its parent's
+    node = sample_node(), node.id = 1; // not above its parent's id
     assert_int_equal(decode(&node, 3), ERROR_CORRUPT);
     node = sample_node(), node.flags = NODE_NULL_DATA;
     assert_int_equal(decode(&node, 3), ERROR_CORRUPT);

@@ -8,10 +8,11 @@
 
 enum { LIST_MAX = 64 };
 
-// A listing as a client gathers it; refuses or takes the node that fills a page.
+// A listing, collected page by page as a client does. If `refuses` is set, the callback ends a page
+// by refusing the next znode; otherwise it stops at the znode that fills the page.
 struct list {
     size_t count;
-    size_t page; // nodes of one page, 0 for all
+    size_t page; // znodes per page; 0: no limit
     size_t taken;
     bool refuses;
     char names[LIST_MAX][40];
@@ -110,7 +111,7 @@ static void tree_stops_at_its_depth(void **context)
     }
 }
 
-// Gathers all pages, each behind the last name of the one before.
+// Collects all pages. Each starts after the last name of the previous one.
 static void page_through_tree(struct fixture *fixture, const char *path, uint32_t depth,
                               struct list *list)
 {
@@ -273,7 +274,7 @@ static void view_stays_as_it_was_opened(void **context)
 
 enum { READERS = 3, READS = 2000 };
 
-// Counts the reads that were no picture of one moment.
+// Returns the number of failed or inconsistent reads.
 static void *read_pairs(void *context)
 {
     struct fixture *fixture = context;
