@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which mutant this run is: the environment variable CURLEW_MUTANT, 0 for none.
+// Selects the active mutant from the environment variable CURLEW_MUTANT; 0 means none.
 #include <stdlib.h>
 
 extern int mutant_chosen;

@@ -1,4 +1,4 @@
-# The simulator over mutated sources: built on demand (./dev test runs it).
+# The simulator, built from mutated sources. It is built on demand; ./dev test runs it.
 EXTRA_PROGRAMS += tests/mutants/sim
 MUTATED = tests/mutants/generated
 MUTATED_SOURCES = \
@@ -32,7 +32,7 @@ MUTATED_SOURCES = \
 	$(MUTATED)/storage_state_session.c \
 	$(MUTATED)/storage_state_state.c \
 	$(MUTATED)/storage_state_tree.c
-# What a source of the simulator includes.
+# Sources of the simulator #include these files, so they are not compiled separately.
 MUTATED_PARTS = $(MUTATED)/edge_hub.c $(MUTATED)/storage_state_history.c $(MUTATED)/storage_state_past.c $(MUTATED)/storage_state_quota.c
 tests_mutants_sim_CFLAGS = $(AM_CFLAGS) -Wno-parentheses \
 	-DHUB_SOURCE='"$(MUTATED)/edge_hub.c"' -DHISTORY_SOURCE='"$(MUTATED)/storage_state_history.c"' \
@@ -40,7 +40,7 @@ tests_mutants_sim_CFLAGS = $(AM_CFLAGS) -Wno-parentheses \
 tests_mutants_sim_SOURCES = $(tests_sim_sim_SOURCES) tests/mutants/chosen.c
 nodist_tests_mutants_sim_SOURCES = $(MUTATED_SOURCES)
 tests_mutants_sim_LDADD = $(tests_sim_sim_LDADD)
-# The recipe does nothing, but has make look at their times again.
+# The empty recipe forces make to check the timestamps of the generated files again.
 $(MUTATED_SOURCES) $(MUTATED_PARTS): $(MUTATED)/stamp
 	@:
 $(MUTATED)/stamp: $(srcdir)/tests/mutants/mutants.py $(wildcard $(srcdir)/api/*/*.c $(srcdir)/edge/*.c $(srcdir)/paxos/*.c $(srcdir)/server/*/*.c $(srcdir)/storage/*/*.c)

@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Bugs on purpose: each must be caught by the simulator, or the simulator is worth nothing. The sources
-are copied with every mutation built in beside the original; the environment variable CURLEW_MUTANT
-chooses one when the program starts, so one binary holds them all. Nothing of this is shipped.
+"""Deliberate bugs (mutants) that the simulator must find.
 
-  mutants.py sources              the sources that are mutated
-  mutants.py generate SRC OUT     writes the mutated copies into OUT, '/' in names becoming '_'
-  mutants.py run SIM [SEED]       runs the simulator on each mutant until it is caught; a mutant that
-                                  outlives its budget of seeds, counted from SEED, is a failure;
-                                  without SEED those that need very many are left out
-"""
+The sources are copied with each mutation compiled in next to the original code. The environment variable
+CURLEW_MUTANT selects one at startup, so one binary contains them all. None of this is shipped.
+
+  mutants.py sources              prints the sources that are mutated
+  mutants.py generate SRC OUT     writes the mutated copies into OUT, with '_' for each '/' in their names
+  mutants.py run SIM [SEED]       runs the simulator on each mutant until it finds the bug, and fails if a
+                                  mutant survives its budget of seeds, counted from SEED. Without SEED,
+                                  mutants with a budget above SEEDS_MAX are skipped"""
 import concurrent.futures
 import math
 import os
@@ -23,10 +23,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / 'lib'))
 from pace import patience  # noqa: E402
 
 E, S = 'expression', 'statement'
-TIMEOUT_S = 600  # of one mutant; none comes near it
-SEEDS_MAX = 1000  # budget of those that are hunted each time; `./dev test --long` hunts all
+TIMEOUT_S = 600  # for one mutant; far more than any needs
+SEEDS_MAX = 1000  # mutants with a larger budget run only in `./dev test --long`
 
-# (name, file, kind, original text, which must occur once, and what the mutant does instead)
+# (name, file, kind, original text, replacement). The original must occur exactly once in the file.
 MUTANTS = [
     ('promise_before_it_is_durable', 'paxos/acceptor.c', S,
      'note->promise = promise_to(paxos, message);',
@@ -150,14 +150,14 @@ MUTANTS = [
      'message->decided < paxos->decided && paxos->role == PAXOS_LEADER'),
     ('steward_counts_who_cannot_vote', 'server/members/steward.c', E,
      '2 * size_of(next & level(view)) <= size_of(next)', 'false'),
-    # Of use while it leads.
+    # Detection of leaders and candidates that make no progress.
     ('candidate_is_never_given_up', 'paxos/health.c', E, 'paxos->candidacy.awaited_us', 'UINT64_MAX'),
     ('leader_is_never_stuck', 'paxos/health.c', S, 'since_us = paxos->leadership.decided_us;', ';'),
     ('nobody_is_outdone', 'paxos/health.c', E, 'length_us(own) > patience_us(paxos)', 'false'),
     ('slow_disks_get_no_time', 'paxos/health.c', E, 'FLUSHES * quorum_usual_us(paxos)', '0'),
     ('execution_is_not_watched', 'server/replication/replica.c', S,
      'fitness_issue(&replica->fitness.execute, output->apply_to, now.monotonic_ns);', ';'),
-    # Full links.
+    # Saturated links.
     ('heartbeats_wait_behind_values', 'server/replication/replica.c', E, 'overtakes_values(message->type)', 'false'),
     ('decisions_are_told_to_who_is_behind', 'paxos/replication.c', E, 'peer->next <= paxos->decided', 'false'),
     # Sessions.
@@ -191,7 +191,7 @@ MUTANTS = [
      'remove_dependent(step, id, maker, &removed)', 'ERROR_OK'),
     ('token_ends_before_its_time', 'storage/state/access.c', E,
      'token.due_us > step->stamp->log_time_us', 'false'),
-    # Tenants: access lists, quotas, kept histories and times to live.
+    # Tenants: access lists, quotas, kept histories and TTLs.
     ('kept_history_counts_what_was_taken_back', 'storage/state/tree.c', S,
      'changes_forget(&tree->changes);\n    past_forget(&tree->past);', 'changes_forget(&tree->changes);'),
     ('forgotten_history_leaves_its_changes', 'storage/state/past.c', E,
@@ -251,8 +251,8 @@ MUTANTS = [
     ('write_behind_the_end_of_its_lock', 'storage/state/execute.c', E, 'i < command->fence_count', 'false'),
 ]
 
-# How long a mutant may live: seeds, the mode they are run in and further options. Most die in the first
-# few; where more are stated, it is about three times what was seen to be needed.
+# The budget of a mutant: number of seeds, mode, and further options. Most mutants are found within the first few seeds.
+# A larger budget is about three times the number of seeds that was needed.
 USUAL = (60, 'safety')
 BUDGETS = {
     'epoch_of_a_new_leader_goes_on_behind_its_end': (120, 'safety'),
@@ -308,7 +308,7 @@ BUDGETS = {
     'only_voter_hands_over_to_nobody': (900, 'safety', '--nodes', '1'),
 }
 
-# Mutants whose text is easier to give as a whole.
+# Mutants that are easier to write as (original text, new text), where MUTANT is true if the mutant is active.
 WHOLE = {
     'vote_of_another_ballot_counts': (
         '!ballot_equal(message->ballot, paxos->own))\n        return;\n    paxos__probe_answered',
@@ -412,7 +412,7 @@ def generate(source, out):
 
 
 def hunt(simulator, number, budget, first_seed):
-    """The seeds that one mutant lived through, and how it died; None when it did not."""
+    """Returns the number of seeds run and the failure that exposed the mutant, or None if it survived."""
     seeds, mode, *options = budget
     command = [simulator, '--mode', mode, '--seed', str(first_seed), '--count', str(seeds), *options]
     try:
@@ -430,7 +430,7 @@ def hunt(simulator, number, budget, first_seed):
 
 
 def chase(simulator, number, first_seed):
-    """Runs one mutant. Returns its name, and the seed count and cause of its death, if it died."""
+    """Runs one mutant and prints the result. Returns its name and the failure that exposed it, or None."""
     name = MUTANTS[number - 1][0]
     begun = time.monotonic()
     budget = BUDGETS.get(name, USUAL)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// An ambush springs inside a step of the driver, which must not be torn down there: whatever ends or
-// disturbs a node is an event of the same moment, and a sender that is to die before the message
-// leaves falls silent until then.
+// A trigger fires inside a step of the driver, which must not be destroyed there. An action that
+// ends or disturbs a node is therefore scheduled as an event with no delay. A sender that must die
+// first sends nothing until that event.
 #include "tests/sim/ambush.h"
 
 #include "tests/sim/epochs.h"
@@ -10,12 +10,12 @@
 
 enum { SKIP_MAX = 4 };
 
-// Beside the types of messages: whatever carries, accepts or tells the last entry of an epoch.
+// An extra message type: any message that carries, accepts or decides the last entry of an epoch.
 enum { ANY_OF_AN_END = MESSAGE_TYPE_COUNT };
 
-#define HANG_NS (500 * MILLISECOND_NS) // mean, of what hangs or stalls
+#define HANG_NS (500 * MILLISECOND_NS) // mean duration of a hang or stall
 
-// Some disturbances are short, some outlast an election.
+// Returns the end time of a disturbance. Some are short, and some outlast an election.
 static uint64_t draw_until(struct world *world)
 {
     static const uint64_t means_ns[] = {2 * MILLISECOND_NS, 20 * MILLISECOND_NS, HANG_NS, HANG_NS};
@@ -71,7 +71,7 @@ void ambush_lay(struct world *world)
     world_count(world, COUNT_AMBUSHES);
 }
 
-// ---- Springing ---------------------------------------------------------------------------------
+// ---- Firing ------------------------------------------------------------------------------------
 
 static enum passage spring(struct world *world, enum ambush_action action, struct node *node,
                            uint16_t to)
@@ -105,7 +105,7 @@ static enum passage spring(struct world *world, enum ambush_action action, struc
                                                                          : PASSAGE_FREE;
 }
 
-// The receiver and some others do not hear the sender any more, but everybody else.
+// Cuts the sender's links to the receiver and to a random subset of the other nodes.
 static void cut_off(struct world *world, uint16_t sender, uint16_t receiver)
 {
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {

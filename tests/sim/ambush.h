@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// Faults that wait for their moment: a message of a certain type, or about the end of an epoch, is about to leave, and
-// just then the sender dies, the receiver's disk hangs, the message is lost. What hits once in a million seeds by
-// chance hits often so.
+// Triggered faults. A trigger fires just before a node sends a message of a given type, or one
+// about the end of an epoch. Then the sender dies, the receiver's disk hangs, the message is lost,
+// and so on. By chance alone, such timing would occur in about one seed of a million.
 #pragma once
 
 #include "paxos/message.h"
 #include "tests/sim/node.h"
 
-// Draws which message ends the faults of this run, if any does.
+// In half of the seeds, chooses a final trigger, which ends the fault phase when it fires.
 void ambush_draw(struct world *world);
-// Lays one: drawn type, drawn action.
+// Sets a trigger with a random message type and a random action.
 void ambush_lay(struct world *world);
-// A message is about to leave.
+// The fate of a message that is about to be sent.
 enum passage {
     PASSAGE_FREE,
     PASSAGE_LOST,
-    PASSAGE_NEVER, // it is lost, and all that the sender would send after it: it is about to die
-    PASSAGE_LAST,  // it leaves, but nothing after it
+    PASSAGE_NEVER, // lost, like all later messages: the sender is about to die
+    PASSAGE_LAST,  // sent, but no later message is
 };
 enum passage ambush_on_send(struct node *node, const struct paxos_message *message);
 void ambush_on_spring(struct world *world, struct event *event);

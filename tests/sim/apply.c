@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The apply thread of a node, as server/node_apply.c is one: runs of entries in one transaction, answers
-// once it is visible.
+// Simulates the apply thread (server/node_apply.c). It executes several entries in one transaction,
+// and delivers the results after the commit.
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -14,7 +14,7 @@
 
 struct job {
     struct fifo_link link;
-    paxos_slot install; // load this checkpoint; 0: execute the entry
+    paxos_slot install; // slot of the checkpoint to load; 0: execute `entry`
     struct entry entry;
 };
 
@@ -23,13 +23,13 @@ struct result_of {
     struct blob *result;
 };
 
-// The results of a run, handed out when its transaction is over.
+// The results of one transaction, delivered after its commit.
 struct outcomes {
     struct result_of *all;
     size_t count;
     size_t capacity;
-    uint64_t hash;  // of the results of one entry
-    size_t skipped; // commands that had been executed before
+    uint64_t hash;  // hash of the results of the current entry
+    size_t skipped; // number of duplicate commands
 };
 
 static void run_later(struct node *node, uint64_t delay_ns)
@@ -97,7 +97,8 @@ static void keep_outcome(void *context, const struct origin *origin, struct blob
         (struct result_of){.origin = *origin, .result = blob_ref(result)};
 }
 
-// Whether the node's release can do the next job. A checkpoint shows its format only when it is loaded.
+// Returns whether the node's release supports the next job. The format of a checkpoint is known
+// only after it is loaded.
 static bool knows_next(const struct node *node)
 {
     const struct entry *entry = &first_job(node)->entry;
@@ -148,7 +149,8 @@ static void executed(struct node *node, paxos_slot slot)
     schedule(node);
 }
 
-// Opens a state and loads the checkpoint into it. NULL: the disk failed, or what it says was damaged.
+// Loads the checkpoint into a new state. Returns NULL if that fails on a damaged disk; any other
+// failure fails the run.
 static struct state *load(struct node *node, paxos_slot slot, struct checkpoint_info *info)
 {
     struct failure failure = {0};

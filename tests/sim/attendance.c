@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Time that a node ran: that of its clock without its pauses, of which each may count for one step of the
-// session clock, because a tick cannot know that it is late by less.
+// A node's running time is its clock minus its pauses. Each pause still counts for up to one step
+// of the session clock, because a tick cannot detect a shorter delay.
 #include "tests/sim/attendance.h"
 
 #include <inttypes.h>
@@ -17,22 +17,23 @@
 #include "tests/sim/network.h"
 #include "tests/sim/oracle.h"
 
-// As server/node.c: since a quorum followed, after which a leader's clock stands still.
+// As in server/node.c, a leader's session clock stops if no quorum has followed it for the longer
+// of these two times.
 enum { CONTACT_HEARTBEATS = 10, CONTACT_LEAST_MS = 1000 };
 
-// What was heard of one session, in time that the node ran.
+// When the node last heard from a session, in running time.
 struct heard {
     uint64_t at_ns;
-    bool ended; // its end was proposed: from then on what is heard waits for what comes of that
+    bool ended; // its expiry was proposed; later requests wait for the outcome
 };
 
 struct attendance {
     struct session_keeper *keeper;
-    struct heard_time time; // all of it counts
-    struct map heard;       // by session
-    uint64_t paused_ns;     // of the node's clock that do not count
-    struct ballot led;      // the ballot in which it led last, as far as it was seen
-    uint64_t leads_ns;      // since when
+    struct heard_time time; // stays zero, so no time is discounted
+    struct map heard;       // session id -> struct heard
+    uint64_t paused_ns;     // time on the node's clock that is not running time
+    struct ballot led;      // the last ballot in which the node was seen to lead
+    uint64_t leads_ns;      // running time at which it began to lead in that ballot
 };
 
 static uint64_t running_ns(const struct node *node)
@@ -56,7 +57,7 @@ void attendance_resume(struct node *node, uint64_t real_ns)
     *paused_ns -= local_ns < *paused_ns ? local_ns : *paused_ns;
 }
 
-// ---- What was heard ------------------------------------------------------------------------------
+// ---- The record of session activity -------------------------------------------------------------
 
 static struct heard *heard_of(struct node *node, uint64_t session)
 {
@@ -80,7 +81,8 @@ static void forget(struct attendance *attendance)
     attendance->heard = (struct map){0};
 }
 
-// Whoever begins to lead has heard nothing yet, but has to give everybody the full time.
+// Resets the record when the node begins to lead, because a new leader must give every session its
+// full timeout.
 static void follow(struct node *node)
 {
     struct attendance *attendance = node->attendance;
@@ -94,7 +96,7 @@ static void follow(struct node *node)
     attendance->leads_ns = running_ns(node);
 }
 
-// When somebody who leads hears of a session.
+// Records activity of a session, if this node leads.
 static void hear(struct node *node, uint64_t session)
 {
     follow(node);
@@ -112,7 +114,7 @@ static enum error session_of(struct node *node, uint64_t id, struct session_info
     return error;
 }
 
-// 36: nothing was heard for as long as the timeout says.
+// Fails the run if the node has heard from the session within its timeout.
 static void check_silence(struct node *node, uint64_t id)
 {
     uint64_t now_ns = running_ns(node);
@@ -133,7 +135,7 @@ static void check_silence(struct node *node, uint64_t id)
                    node->id, id, info.timeout_ms, (now_ns - since_ns) / MILLISECOND_NS);
 }
 
-// ---- Ports ---------------------------------------------------------------------------------------
+// ---- Ports --------------------------------------------------------------------------------------
 
 static void port_look(void *context, struct paxos_status *status)
 {
@@ -189,7 +191,7 @@ static void port_expired(void *context)
     world_count(node->world, COUNT_TOLD_EXPIRED);
 }
 
-// ---- Life ----------------------------------------------------------------------------------------
+// ---- Start and stop -----------------------------------------------------------------------------
 
 static void require(enum error error)
 {
@@ -224,7 +226,7 @@ void attendance_stop(struct node *node)
     node->attendance = NULL;
 }
 
-// ---- Events --------------------------------------------------------------------------------------
+// ---- Events -------------------------------------------------------------------------------------
 
 void attendance_changed(struct node *node)
 {
@@ -275,7 +277,8 @@ void attendance_turn(struct node *node)
     session_keeper_turn(node->attendance->keeper, node_time(node).monotonic_ns);
 }
 
-// What came in by now is taken before the clock runs. The keeper notices here that it leads.
+// The session clock advances in a separate event, so that messages that have already arrived are
+// handled first. Session expiry notices here that the node has become leader.
 void attendance_tick(struct node *node)
 {
     follow(node);

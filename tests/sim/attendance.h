@@ -1,34 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sessions in a simulated node: the shipped keeper, plugged in as server/node_ports.c does it, and what this
-// node has heard of them, kept a second time: whoever proposes the end of a session must have heard
-// nothing of it for its whole timeout, while it ran (invariant 36).
+// Session expiry in a simulated node: the daemon's code, connected as in server/node_ports.c.
+//
+// The simulator keeps its own record of when the node heard from each session. With it, the oracle
+// "silence" checks that a leader proposes to end a session only after it has run for the whole
+// timeout without hearing from that session.
 #pragma once
 
 #include "tests/sim/node.h"
 
-// With the sessions of the recovered state.
+// Starts session expiry with the sessions of the recovered state.
 void attendance_start(struct node *node);
-// The replica is gone.
+// Frees the node's session expiry. Call it after the replica is freed.
 void attendance_stop(struct node *node);
 
-// The state shows what a run of entries did.
+// Call after each committed transaction.
 void attendance_changed(struct node *node);
-// Another state has taken its place.
+// Call after a checkpoint has replaced the state.
 void attendance_installed(struct node *node);
 
-// A request with the session's credential came in. Returns whether this node knows the session.
+// Records a request with the session's credential. Returns whether this node knows the session.
 bool attendance_touch(struct node *node, uint64_t session, const uint8_t *proof);
 void attendance_renew(struct node *node, struct read_wait *wait);
-// A frame of server/sessions/touch_frame.h.
+// Handles a frame of server/sessions/touch_frame.h.
 void attendance_receive(struct node *node, uint16_t from, const void *data, size_t length);
 
-// Of the core loop.
+// The core loop calls these in each iteration and at each tick.
 void attendance_turn(struct node *node);
 void attendance_tick(struct node *node);
 void attendance_on_after_tick(struct world *world, struct event *event);
-// The node is about to end.
+// Call when the node begins an orderly shutdown.
 void attendance_drain(struct node *node);
-// The process stands still for so long.
+// Records that the process is paused for `real_ns`.
 void attendance_pause(struct node *node, uint64_t real_ns);
-// ... and goes on so much earlier.
+// Records that a pause ends `real_ns` earlier than planned.
 void attendance_resume(struct node *node, uint64_t real_ns);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The bulk thread of a node, as server/catchup/keeper.c is one: spare segments, checkpoints, trimming.
+// Simulates the bulk thread (server/catchup/keeper.c): spare segments, checkpoints and trimming.
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -41,7 +41,7 @@ static enum error trim(struct node *node)
     return error;
 }
 
-// `again`: also where nothing was executed since the newest one.
+// With `again`, writes a checkpoint even if nothing was executed since the newest one.
 static enum error write_checkpoint(struct node *node, bool again)
 {
     paxos_slot newest = node->retention.newest.position.applied;
@@ -104,7 +104,8 @@ void bulk_teach(struct node *node)
     courier_lagging(&world->nodes[giver], node->id, from > back ? from - back : 1);
 }
 
-// Always somebody who holds something else or has not promised what others have, others now and then.
+// Makes a peer send decided entries that this node did not request. It prefers a node whose log
+// contradicts the decided log, or whose promise is lower than another node's.
 static void teach_unasked(struct node *node)
 {
     enum { SELDOM = 20 };
@@ -118,7 +119,8 @@ static void teach_unasked(struct node *node)
         bulk_teach(node);
 }
 
-// A disk that is nearly full is noticed before it is, if somebody looks in time.
+// Reports the disk as full when its free space is below the reserve. The disk can still fill up
+// between two checks.
 static void watch_space(struct node *node)
 {
     uint64_t reserve = node->world->swarm.reserve;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// splitmix64 makes the choices; all arithmetic is in integers, so every machine makes the same.
+// The generator is splitmix64. All arithmetic uses integers, so all machines make the same choices.
 #include "tests/sim/choice.h"
 
 #include <stdlib.h>
@@ -77,7 +77,7 @@ bool choose_chance(struct choice_stream *choices, uint32_t per_million)
     return per_million > 0 && choose(choices, MILLION) >= MILLION - per_million;
 }
 
-// -ln(1 - x) for x = i/16, in 1/1024: an exponential distribution by interpolation.
+// Interpolates in a table of -ln(1 - i/16), in units of 1/1024.
 uint64_t choose_delay(struct choice_stream *choices, uint64_t mean)
 {
     static const uint32_t quantiles[] = {0,   66,   137,  213,  295,  384,  481,  589,  710,
@@ -87,7 +87,7 @@ uint64_t choose_delay(struct choice_stream *choices, uint64_t mean)
     uint64_t low = quantiles[choice / FINE];
     uint64_t high = quantiles[choice / FINE + 1];
 
-    // The last step is steep: most of it stays near its beginning.
+    // The last interval is very wide, so bias the values towards its start.
     uint64_t part = choice % FINE;
     if (choice / FINE == STEPS - 1)
         part = part * part / FINE * part / FINE * part / FINE;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The courier thread of a node, as server/catchup/courier.c is one: the shipped errands, one after the other, with
-// delays where a thread and a disk would take their time.
+// Simulates the catch-up thread (server/catchup/courier.c). It runs the daemon's tasks one at a
+// time, with delays in place of the time that a thread and a disk would need.
 #include <stdlib.h>
 
 #include "base/memory.h"
@@ -16,7 +16,8 @@ static void port_send(void *context, uint16_t to, const void *data, size_t lengt
     network_send(node->world, node->id, to, PEER_BULK, data, length);
 }
 
-// All checkpoints are of the one history that there is.
+// Fails the run if the checkpoint lacks a command that this node has executed. A simulated cluster
+// has only one history, so that must never happen.
 static void require_own_history(struct node *node, const struct checkpoint_info *info)
 {
     struct view *view;
@@ -32,7 +33,7 @@ static void require_own_history(struct node *node, const struct checkpoint_info 
     view_close(view);
 }
 
-// The file is kept from now on.
+// Protects the received file from pruning, and schedules its installation.
 static void port_install(void *context, const struct checkpoint_info *info, struct ballot ballot)
 {
     struct node *node = context;
@@ -130,7 +131,7 @@ void courier_on_errand(struct world *world, struct event *event)
         go_on_later(node, rest_ns);
 }
 
-// A peer that is still being sent what it asked for has no use for it a second time, as in server/node_ports.c.
+// As in server/node_ports.c, ignores the request while earlier data for this peer is still queued.
 void courier_lagging(struct node *node, uint16_t to, paxos_slot from)
 {
     struct paxos_status status;
@@ -169,7 +170,7 @@ void courier_on_install(struct world *world, struct event *event)
     const struct paxos_install *install = event->data;
 
     if (!retention_ask(&node->retention, install->position.slot))
-        return; // another one took its place, so it may be gone
+        return; // a newer checkpoint replaced it, so the file may be gone
     bool accepted = replica_install(node->replica, install, node_time(node));
     retention_answer(&node->retention, accepted);
     if (accepted) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A plain steward: it wants other voters for no reason, and asks whoever leads until somebody agrees.
+// Random changes of the voters: picks a set of nodes, and retries until a leader proposes one.
 #include "tests/sim/epochs.h"
 
 #include <inttypes.h>
@@ -16,21 +16,21 @@ enum { TRIES = 20, PROPOSALS_MAX = 64 };
 
 struct epoch {
     node_set voters;
-    paxos_slot last; // 0: not over
+    paxos_slot last; // 0 while the epoch lasts
     uint64_t since_ns;
 };
 
-// The voters that a leader has proposed for the epoch behind `epoch`. They may be decided yet, or never.
+// The voters that a leader has proposed for the epoch after `epoch`. They may never be decided.
 struct proposal {
     uint64_t epoch;
-    paxos_slot slot; // of the state that they were computed from
+    paxos_slot slot; // slot of the state that they were computed from
     node_set voters;
 };
 
 struct epochs {
     struct epoch *all; // epoch 1 first
     size_t count;
-    struct proposal proposals[PROPOSALS_MAX]; // the newest ones
+    struct proposal proposals[PROPOSALS_MAX]; // ring buffer of the newest proposals
     size_t proposed;
 };
 
@@ -116,7 +116,7 @@ void epochs_decided(struct world *world, const struct entry *entry)
     world_count(world, COUNT_EPOCHS);
 }
 
-// ---- Looking -----------------------------------------------------------------------------------
+// ---- Queries -----------------------------------------------------------------------------------
 
 node_set epochs_voters(const struct world *world, uint64_t epoch)
 {
@@ -210,7 +210,7 @@ void epochs_check(const struct node *node)
                    set_of(members), members->epoch, epochs_voters(node->world, members->epoch));
 }
 
-// ---- Changing ----------------------------------------------------------------------------------
+// ---- Changing the voters -----------------------------------------------------------------------
 
 static void change_later(struct world *world, uint64_t delay_ns, uint64_t tries)
 {
@@ -218,7 +218,7 @@ static void change_later(struct world *world, uint64_t delay_ns, uint64_t tries)
                    (struct event){.kind = EVENT_CHANGE, .node = NOBODY, .a = tries});
 }
 
-// One comes or goes, or all are others. Nobody wants a disk that is known to be damaged.
+// Adds or removes one voter, or picks a whole new set. Omits nodes with a damaged disk.
 static struct paxos_members draw_voters(struct world *world, node_set present)
 {
     struct choice_stream *choices = &world->choices;
@@ -282,7 +282,8 @@ void epochs_heal(struct world *world)
         know(&world->nodes[i], UINT32_MAX);
 }
 
-// Who is no voter comes and goes for each node at another time.
+// Sometimes gives one node a random set of spares, because nodes learn at different times that a
+// spare has joined or left.
 static void meet_others(struct world *world)
 {
     struct choice_stream *choices = &world->choices;

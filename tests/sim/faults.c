@@ -99,7 +99,7 @@ static void fail_disk(struct world *world, struct node *node)
     disk_fake_fail(node->disk, 1 + choose(&world->choices, 10), ERROR_IO, true);
 }
 
-// Space comes back with the restart: see faults_on_heal.
+// The space returns after a while: see faults_on_heal.
 static void fill_disk(struct world *world, struct node *node)
 {
     world_count(world, COUNT_DISK_FULL);
@@ -146,7 +146,8 @@ static void pick_name(void *context, const char *name)
         snprintf(pick->name, sizeof pick->name, "%s/%s", pick->directory, name);
 }
 
-// A place of a file, most of which is zero, has a wrong bit or cannot be read any more.
+// Flips a bit or makes a spot unreadable within the first 64 KiB of a file. Most of the rest is
+// zero.
 static void spoil(struct world *world, struct node *node, const char *name)
 {
     uint32_t offset = choose(&world->choices, 64 << 10);
@@ -164,7 +165,9 @@ static void spoil(struct world *world, struct node *node, const char *name)
     buffer_deinit(&content);
 }
 
-// Those that are left can go on. Half of them notice while they run, if they give the file to others.
+// Damages a file or replaces the disk, but only if the other nodes can continue without this one.
+// In half of the cases the node keeps running, and notices the damage only if it sends the file to
+// a peer.
 static void damage(struct world *world, struct node *node)
 {
     struct pick pick = {.world = world,
@@ -211,17 +214,17 @@ static bool linked(uint32_t shape, uint16_t a, uint16_t b, uint16_t special, uin
     uint16_t distance = (uint16_t)((a + count - b) % count);
 
     switch (shape) {
-    case 0: // isolate one
+    case 0: // isolate one node
         return a != special && b != special;
-    case 1: // split
+    case 1: // split into two sides
         return a_in == b_in;
-    case 2: // bridge: two sides, one node sees both
+    case 2: // bridge: two sides, and one node reaches both
         return a_in == b_in || a == special || b == special;
     case 3: // chain
         return distance == 1 || (distance == count - 1 && a != 0 && b != 0);
-    case 4: // star: one node sees all, the others see only it
+    case 4: // star: one node reaches all, the others only that one
         return a == special || b == special;
-    default: // ring of majorities: each sees its neighbours on both sides
+    default: // ring of majorities: each node reaches its neighbours on both sides
         return distance <= count / 4 + 1 || distance >= count - count / 4 - 1;
     }
 }
@@ -241,7 +244,7 @@ static void partition(struct world *world)
                 continue;
             if (shape == SHAPES - 1) // random directed links
                 network_cut(world, a, b, choose(&world->choices, 3) == 2);
-            else if (shape == SHAPES - 2) // one hears nothing, or is not heard
+            else if (shape == SHAPES - 2) // one node cannot receive, or cannot send
                 network_cut(world, a, b, (side & 1) != 0 ? a == special : b == special);
             else if (!linked(shape, a, b, special, count, side))
                 cut_or_join(world, a, b, true);
@@ -295,7 +298,7 @@ static void jump_clock(struct world *world, struct node *node)
     node->wall_offset_ms = (int64_t)choose(&world->choices, 7200000) - 3600000;
 }
 
-// All connections between two nodes, or a single one, which may end in silence.
+// Resets all connections between two nodes, or ends a single one, possibly without notice.
 static void reset_link(struct world *world, const struct node *node)
 {
     const struct node *other = any_node(world);
@@ -311,7 +314,8 @@ static void reset_link(struct world *world, const struct node *node)
                     choose(&world->choices, 2) == 0);
 }
 
-// Heartbeats pass between this node and some others, the rest does not: large packets vanish, say.
+// Lets heartbeats pass between this node and `others`, but blocks control or bulk traffic or both,
+// as when a network drops large packets.
 static void mute(struct world *world, const struct node *node, uint32_t others, uint32_t direction)
 {
     static const uint8_t channels[] = {1 << PEER_BULK, 1 << PEER_CONTROL,
@@ -350,7 +354,7 @@ void faults_transfer(struct node *node)
     node_stepped(node);
 }
 
-// Of some of a node's links, in one direction.
+// Stalls some of the node's links in one direction.
 static void stall_links(struct world *world, const struct node *node)
 {
     uint64_t until_ns = world->now_ns + choose_delay(&world->choices, SECOND_NS / 2);
@@ -472,7 +476,8 @@ static void leave_out(const struct world *world, uint16_t node, node_set *core)
         *core &= ~(1u << node);
 }
 
-// The core: all that can work, or hardly more than the voters that are needed.
+// Chooses the nodes to heal: all undamaged nodes, or with partial healing often little more than a
+// quorum.
 static void choose_core(struct world *world)
 {
     node_set core = undamaged_nodes(world);
@@ -484,7 +489,8 @@ static void choose_core(struct world *world)
     world->core = core;
 }
 
-// What is outside the core may be broken for good: a disk, the thread that executes, all but heartbeats.
+// A node that is not healed may stay broken permanently: its disk or its apply thread hangs, or its
+// links pass only heartbeats.
 static void break_for_good(struct world *world, struct node *node)
 {
     uint64_t never_ns = UINT64_MAX / 2;
@@ -499,8 +505,8 @@ static void break_for_good(struct world *world, struct node *node)
         mute(world, node, world->core, choose(&world->choices, 3));
 }
 
-// Links between the core and the rest stay as they are (half-open, say), or are drawn anew, or are cut,
-// so that the core is on its own.
+// Repairs the links among the healed nodes. With partial healing, their links to the other nodes
+// stay as they are (for example half-open), are chosen again at random, or are all cut.
 static void heal_links(struct world *world)
 {
     bool alone = world->in_part && world->whole_core;

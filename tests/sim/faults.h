@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What goes wrong, and when: the seed's mix of faults, and healing.
+// Fault injection: the kinds of faults, when they occur, and how they are healed.
 #pragma once
 
 #include "tests/sim/node.h"
 
-// F(NAME, name, weight when drawn, alone: makes sense with one node)
+// F(NAME, name, weight in the random choice, alone: also applies to a single node)
 #define FAULTS(F)                                                                                  \
     F(KILL, kill, 6, true)                                                                         \
     F(STOP, stop, 3, true)                                                                         \
@@ -33,22 +33,24 @@ enum fault_kind {
         FAULT_COUNT
 };
 
-// Draws the limits and the mix (swarm.c).
+// Chooses the seed's limits and its mix of faults (swarm.c).
 void swarm_draw(struct world *world, size_t nodes);
 void faults_start(struct world *world);
-// Everything heals, or (liveness) only a random quorum.
+// Ends the fault phase and heals all nodes, or with `in_part` only a random quorum.
 void faults_end(struct world *world, bool in_part);
-// Single faults.
+// Each of these injects one fault.
 void faults_kill(struct node *node);
 void faults_power(struct node *node);
 void faults_transfer(struct node *node);
-// It has left: its disk is emptied, once the others can go on without.
+// Simulates wiping the disk of a node that has left: the node never starts again. Does nothing
+// while the other nodes still need it.
 void faults_wipe(struct node *node);
-// Three times in four somebody who takes itself for the leader.
+// Returns a node that believes it leads in three cases of four, if there is one; otherwise a random
+// node.
 struct node *faults_leader(struct world *world);
-// Some links were cut: they heal after a while.
+// Schedules the healing of all cut links.
 void faults_heal_later(struct world *world);
-// Cuts all links of a node but those to another (NOBODY: all), for a while.
+// Cuts all links of a node for a while, except those to `but` (`NOBODY`: no exception).
 void faults_isolate(struct world *world, uint16_t who, uint16_t but);
 void faults_on_due(struct world *world, struct event *event);
 void faults_on_power(struct world *world, struct event *event);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The journal thread of a node, as server/replication/journal_writer.c is one, with the shipped groups and the shipped
-// journal. That is written at the moment at which the flush ends; a crash before that moment writes as much of it as
-// chance has it.
+// Simulates the journal thread (server/replication/journal_writer.c) with the daemon's flush groups
+// and journal. A group is written at the moment when its flush ends. A crash before that writes a
+// random part of it.
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -9,7 +9,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
 
-// Small ones, so that there are many.
+// Small limits, so that there are many groups.
 enum { GROUP_RECORDS = JOURNAL_GROUP_RECORDS_MAX / 4, GROUP_BYTES = 64 << 10 };
 
 static uint64_t duration(struct node *node)
@@ -54,7 +54,7 @@ void flush_persist(struct node *node, const struct paxos_output *output)
     start_next(node);
 }
 
-// Writes the group in flight to the journal, and what it says to a shadow.
+// Writes the group in flight to the journal, and applies its records to `shadow`.
 static enum error write_group(struct node *node, struct shadow *shadow)
 {
     const struct flush_group *group = &node->flush.group;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What guests ask for. Each command has a number of its own: as data, as the text of a token, as its label.
+// The requests of clients that act as users. Each command contains a unique number: as its data, as
+// the hash of a token, or as a label.
 #include "tests/sim/guest.h"
 
 #include <stdio.h>
@@ -43,7 +44,7 @@ static struct op access_op(struct world *world, const struct guest *guest, enum 
                                   .label_length = sizeof text->number}};
 }
 
-// He may write some of the znodes that guests write.
+// Creates or changes the user, with random grants for some of the znodes that these clients write.
 static void put_user(struct world *world, const struct guest *guest, struct operation *operation,
                      bool with_token)
 {
@@ -138,7 +139,8 @@ bool guest_begin(struct world *world, struct guest *guest, struct operation *ope
     return true;
 }
 
-// Whoever makes a token goes on with it. A user who is gone is noticed at the next write.
+// A client that has created a token uses it from then on. It notices that its user or token is gone
+// when a request fails.
 void guest_end(struct guest *guest, const struct operation *operation)
 {
     struct result result;

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// A client as a user with a token: is made by root, writes what he may and may not, makes tokens and deletes them, and
-// is thrown out while his writes are under way.
+// A client that acts as a user with a token. Root creates the user. The client sends permitted and
+// forbidden writes, and creates and deletes tokens. Its user may be deleted while writes are in
+// flight.
 #pragma once
 
 #include "tests/sim/workload.h"
 
 struct guest {
-    uint32_t number; // of the user, whom other clients are, too
-    uint64_t user;   // ids
-    uint64_t token;  // 0: he has none
-    uint64_t maker;  // the one that he had before, and that may have made it
+    uint32_t number; // number in the user's name; several clients share a user
+    uint64_t user;   // the user's id
+    uint64_t token;  // id of the current token; 0 if there is none
+    uint64_t maker;  // id of the previous token, which may have created the current one
 };
 
-// Whether the next request is about users; then the operation has its command.
+// Returns whether the client's next request is by or about its user. If so, stores the command in
+// `operation`.
 bool guest_begin(struct world *world, struct guest *guest, struct operation *operation);
-// The operation is over.
+// Updates the client with the result of a finished operation.
 void guest_end(struct guest *guest, const struct operation *operation);

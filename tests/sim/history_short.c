@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shipped history of changes, but as short as the seed says, in the place of storage/state/history.c: readers
-// fall off its end, and single changes are too large for it.
+// Compiles storage/state/history.c with limits from the seed. With small limits, readers fall off
+// the end of the history, and some values are too large for it.
 #include "storage/state/history.h"
 #include "tests/sim/world.h"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What holders of sessions ask for. A proof holds a number of its own, so no two sessions are alike.
+// The requests of clients with sessions. Each proof contains a unique number, so all sessions
+// differ.
 #include "tests/sim/holder.h"
 
 #include <stdio.h>
@@ -10,7 +11,7 @@
 enum {
     PATH_BYTES = 32,
     OPS_MAX = 2,
-    RENEWALS = 4, // within a timeout
+    RENEWALS = 4, // per timeout
 };
 
 struct text {
@@ -40,7 +41,7 @@ static struct op session_op(const struct holder *holder, enum op_type type)
     return (struct op){.type = (uint8_t)type, .session = {.id = holder->id}};
 }
 
-// ---- What is asked for ---------------------------------------------------------------------------
+// ---- Requests -----------------------------------------------------------------------------------
 
 static void encode_as(struct operation *operation, const struct command *command,
                       const struct op *ops)
@@ -66,7 +67,8 @@ static void encode(struct operation *operation, const struct holder *holder, boo
     encode_as(operation, &command, ops);
 }
 
-// With a key, which makes it unlike all others, and known in the end.
+// Adds an Idempotency-Key, which makes the command unique and lets the client retry until it knows
+// the outcome.
 static void encode_keyed(struct world *world, struct operation *operation,
                          const struct holder *holder, const struct op *ops, uint32_t count)
 {
@@ -109,7 +111,7 @@ static void bind_session(struct world *world, struct holder *holder, struct oper
     encode(operation, holder, true, &op, 1);
 }
 
-// The end of a connection: its last one, or one before that came late.
+// Reports the end of a connection: either the newest one, or belatedly the one before.
 static void hang_up(struct world *world, struct holder *holder, struct operation *operation)
 {
     struct op op = session_op(holder, OP_SESSION_UNBIND_CLOSE);
@@ -122,7 +124,7 @@ static void hang_up(struct world *world, struct holder *holder, struct operation
     encode(operation, holder, false, &op, 1);
 }
 
-// As the holder of a lock is given when he holds.
+// Sets the session's timeout, as a node does for a client that gets its lock.
 static void extend_session(struct world *world, struct holder *holder, struct operation *operation)
 {
     struct op op = session_op(holder, OP_SESSION_EXTEND);
@@ -159,7 +161,7 @@ static void make_ephemeral(struct world *world, struct holder *holder, struct op
     encode(operation, holder, true, ops, kind == 2 ? 2 : 1);
 }
 
-// Somebody else's, perhaps.
+// The ephemeral may belong to another session.
 static void delete_ephemeral(struct world *world, struct holder *holder,
                              struct operation *operation)
 {
@@ -205,7 +207,7 @@ bool holder_begin(struct world *world, struct holder *holder, struct operation *
     if (!choose_chance(&world->choices, world->swarm.sessions))
         return false;
     if (holder->id != 0 && choose_chance(&world->choices, world->swarm.lapses))
-        *holder = (struct holder){0}; // nobody will ever hear of it again
+        *holder = (struct holder){0}; // abandon the session, so that it expires
     operation->key = NO_KEY;
     operation->session = holder->id;
     if (holder->id == 0) {
@@ -218,7 +220,7 @@ bool holder_begin(struct world *world, struct holder *holder, struct operation *
     return true;
 }
 
-// ---- What comes of it ----------------------------------------------------------------------------
+// ---- Results ------------------------------------------------------------------------------------
 
 static void opened(struct world *world, struct holder *holder, const struct operation *operation)
 {

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// A client as the holder of a session: opens one, keeps it alive or lets it lapse, owns ephemerals, binds
-// it, closes it; and knows it ended when it is told so.
+// A client with a session. It opens the session, renews it or lets it expire, creates ephemerals,
+// binds it and closes it. It learns from a reply that the session has ended.
 #pragma once
 
 #include "storage/state/session.h"
 #include "tests/sim/workload.h"
 
 struct holder {
-    uint64_t id; // 0: there is no session
+    uint64_t id; // 0 if there is no session
     uint8_t proof[SESSION_PROOF_BYTES];
     uint32_t timeout_ms;
-    uint64_t renewed_ns; // when it last asked for something that keeps it alive
+    uint64_t renewed_ns; // time of the last request that keeps the session alive
     struct session_binding binding;
-    uint64_t bound;   // counter of its bindings
-    uint64_t hung_up; // the last of them whose end was told
+    uint64_t bound;   // counter of the newest binding
+    uint64_t hung_up; // counter of the newest binding whose end was reported
 };
 
-// Whether the next request is about a session; then the operation says what, with its command, if it is
-// none of the sort that only renews.
+// Returns whether the client's next request is about its session. If so, fills in `operation`, with
+// a command unless it is a renewal.
 bool holder_begin(struct world *world, struct holder *holder, struct operation *operation);
-// The operation is over.
+// Updates the client with the result of a finished operation.
 void holder_end(struct world *world, struct holder *holder, const struct operation *operation);
-// What a look at the session says, as a hash; 0 when it does not exist.
+// Returns a hash of the session's data in `view`, or 0 if the session does not exist.
 uint64_t holder_look(struct view *view, uint64_t session);

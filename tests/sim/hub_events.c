@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shipped hub, but for its thread: what that does in a circle is done once when it is asked for.
+// Compiles edge/hub.c without its thread. hub_round runs one iteration of that thread's loop.
 #include <pthread.h>
 
 #ifndef HUB_SOURCE

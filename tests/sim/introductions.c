@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nodes meet before they believe each other, as server/node_network.c sees to, and disks are exchanged for
-// blank or older ones: whoever has met the node before must refuse what comes back.
+// Nodes check each other's identity before they accept messages, as in server/node_network.c. After
+// a disk is replaced with an empty or older one, every peer that has met the node must refuse it.
 #include <inttypes.h>
 #include <string.h>
 
@@ -8,7 +8,8 @@
 #include "tests/sim/introductions.h"
 #include "tests/sim/oracle.h"
 
-// The other side asks for the disk that it knows, so who has another one hears nothing from it.
+// Returns whether the receiver has the incarnation that node `by` expects. Otherwise that node
+// sends it nothing.
 static bool is_sought(const struct node *receiver, uint16_t by)
 {
     const struct identity *identity = &receiver->world->nodes[by - 1].identity;
@@ -51,7 +52,7 @@ struct node_met introduction_of(const struct node *node)
     return who;
 }
 
-// ---- Exchanged disks ---------------------------------------------------------------------------
+// ---- Replaced disks ----------------------------------------------------------------------------
 
 void introduction_keep_copy(struct node *node)
 {
@@ -61,8 +62,8 @@ void introduction_keep_copy(struct node *node)
     node->older_disk = disk_fake_clone(node->disk);
 }
 
-// Nothing can find an older copy but those who have met a later run of it. Whoever is down may have died of
-// noting it.
+// Only a peer that has met a later run of the node can detect an older copy. A peer that is down
+// does not count, because it may have died while it recorded that run.
 static bool all_have_met(const struct node *node)
 {
     const struct world *world = node->world;
@@ -77,7 +78,8 @@ static bool all_have_met(const struct node *node)
     return true;
 }
 
-// What the old disk held counts as held: its loss is one of those that a quorum can bear.
+// Keeps the old disk's contents in `lost`. The oracles still count them, because a quorum tolerates
+// this loss.
 static void cast_out(struct node *node, struct disk *disk)
 {
     disk_fake_free(node->disk);
@@ -111,7 +113,7 @@ void introduction_exchange_disk(struct node *node)
         return;
     }
     disk_fake_crash(older, keep_all,
-                    NULL); // nothing of a copy that was put back is in a cache only
+                    NULL); // a restored copy is completely durable
     cast_out(node, older);
     shadow_read(&node->shadow, node->disk, &node->identity, node->world->swarm.segment_bytes, 0,
                 &failure);

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who believes whom, and the disks that are exchanged behind a node's back.
+// The identity check between peers, and the replacement of a node's disk without its knowledge.
 #pragma once
 
 #include "tests/sim/node.h"
 
-// The first packet of a run arrives. Fails the run when a node whose disk was exchanged is taken in, or
-// another refused.
+// Checks the sender when the first packet of one of its runs arrives, and returns whether the
+// receiver accepts it. Fails the run if a node with a replaced disk is accepted, or any other node
+// is refused.
 bool introduction_passes(struct node *receiver, const struct node_met *who, bool outcast);
 struct node_met introduction_of(const struct node *node);
-// The node is about to start: its disk may be copied, to be put back later.
+// Sometimes copies the node's disk, to restore it later. Call it before the node starts.
 void introduction_keep_copy(struct node *node);
-// The node is down: its disk becomes a blank or an older one. It takes part no more.
+// Replaces the disk of a stopped node with an empty one or an older copy. Its peers must refuse it
+// from then on.
 void introduction_exchange_disk(struct node *node);

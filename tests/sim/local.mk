@@ -1,5 +1,5 @@
-# The simulator: a cluster in one thread, the shipped driver and core in a world of choices. Its
-# machine.c and tables_memory.c stand before the members of the archives that they replace.
+# The simulator: runs a cluster in one thread, with the real driver and core, in an environment driven by random
+# choices. Its machine.c and tables_memory.c replace members of the archives, because they are linked first.
 check_PROGRAMS += tests/sim/sim
 tests_sim_sim_SOURCES = \
 	tests/sim/ambush.c tests/sim/ambush.h \

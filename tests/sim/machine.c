@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The machine under the code that is simulated, in the place of base/random.c, base/clock.c and
-// base/log.c: randomness is a choice, time is the world's, log lines are part of --log full.
+// Replaces base/random.c, base/clock.c and base/log.c. Random numbers come from the stream of
+// choices, time is simulated, and log lines are printed with --log full.
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "tests/sim/machine.h"
 #include "tests/sim/node.h"
 
-static uint8_t next_bytes; // what the next random bytes are, 0: chosen
+static uint8_t next_bytes; // value of the next random bytes; 0: choose them
 
 void machine_next_bytes(uint8_t value)
 {

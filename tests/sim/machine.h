@@ -2,5 +2,6 @@
 // The simulated machine: see machine.c.
 #pragma once
 
-// The next random bytes are all of this value: an incarnation that the other nodes know beforehand.
+// Makes the next call of random_bytes return only `value`, so that other nodes can know an
+// incarnation in advance.
 void machine_next_bytes(uint8_t value);

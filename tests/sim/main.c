@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The simulator as a program: which seeds to run, what to print. Without options it runs a few of
-// each mode, some of them twice to see that a seed always means the same run.
+// The simulator's command line. Without options it runs a few seeds in each mode. Some seeds run
+// twice, to check that runs are deterministic.
 #include <getopt.h>
 #include <inttypes.h>
 #include <signal.h>
@@ -20,20 +20,20 @@ enum { BRIEF_SEEDS = 30, TWICE_EVERY = 10 };
 
 struct options {
     uint64_t seed;
-    uint64_t count;   // 0: one if a seed is given, else a few
-    uint64_t seconds; // 0: no bound
-    size_t nodes;     // 0: drawn
+    uint64_t count;   // default: 1 with --seed, otherwise BRIEF_SEEDS
+    uint64_t seconds; // 0: no time limit
+    size_t nodes;     // 0: the seed decides
     int mode;         // -1: every mode
     bool log;
     bool strain;
     bool members;
     unsigned shrink_seconds; // 0: failures are not shrunk
-    const char *choices;     // file with choices to replay instead of drawing them
+    const char *choices;     // file with choices to replay
 };
 
 static uint64_t counters[COUNT_COUNT];
 static uint64_t effects[OP_LAST + 1];
-static char crash_line[256]; // printed by the handler, which may not format
+static char crash_line[256]; // formatted in advance for the signal handler
 
 static const char *const counter_names[COUNT_COUNT] = {
 #define COUNTER_NAME(NAME, name) #name,
@@ -44,7 +44,7 @@ static const char *const counter_names[COUNT_COUNT] = {
 static void on_crash(int signal_number)
 {
     (void)signal_number;
-    // The process has crashed already: an unsafe call can lose nothing but this report.
+    // The process has already crashed, so an unsafe call risks only this report.
     if (world_current != NULL)
         world_end(world_current); // NOLINT(bugprone-signal-handler)
     ssize_t written = write(STDOUT_FILENO, crash_line, strlen(crash_line));
@@ -136,7 +136,8 @@ static void run_all(const struct options *options)
     print_statistics(now_s() - start_s);
 }
 
-// What is never executed may differ between nodes, and nobody would know.
+// Fails if a type of operation never had an effect, because differences between nodes would go
+// unnoticed for it.
 static int check_effects(void)
 {
     int status = SIM_OK;

@@ -1,4 +1,4 @@
-# The simulator with the core and the driver counted line by line: see marks.py. Built on demand.
+# The simulator with line coverage for the core and the driver: see marks.py. Built on demand.
 EXTRA_PROGRAMS += tests/sim/marks
 MARKED = \
 	paxos/acceptor.c \

@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which lines of the core and the driver the simulator runs. Each line is a mark: one that is missed is
-either dead, or a case that the simulated world does not bring about. Seeds are always the same ones; they are
-run in rounds until no line is missed that is not expected below, with the reason.
+"""Checks that the simulator runs every line of the core and the driver.
 
-  marks.py BUILD [ROUNDS]   runs BUILD/tests/sim/marks, which counts lines (gcov); prints every line that is
-                            missed after the last round; fails if there is one
-"""
+A line that never runs is dead code, or a case that the simulator does not produce. A fixed series of seeds runs in
+rounds, until only the exempt lines listed below are missing.
+
+  marks.py BUILD [ROUNDS]   runs BUILD/tests/sim/marks, which counts lines with gcov; prints the lines that
+                            are missing after the last round, and fails if there are any"""
 import json
 import pathlib
 import subprocess
 import sys
 import time
 
-MODES = {'safety': 60, 'liveness': 60, 'power': 3, 'quiet': 3}  # seeds of a round
+MODES = {'safety': 60, 'liveness': 60, 'power': 3, 'quiet': 3}  # seeds per round
 ROUNDS = 30
-TOGETHER = 2  # processes
+TOGETHER = 2  # parallel processes
 
 PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
@@ -24,7 +24,7 @@ PARTS = {
     'server/sessions': ['renewals', 'session_clock', 'session_keeper', 'touch_frame'],
 }
 
-# What the simulator need not run, and why. Behind a line with such a text, that many lines are excused with it.
+# Exempt lines: (text in the line, number of following lines that are also exempt, reason and covering test).
 LINES = [
     ('UNREACHABLE()', 0, 'as it says'),
     ('PAXOS_HISTORY_DIFFERS', 1, 'only a faulty peer brings it about; test_core'),
@@ -88,7 +88,7 @@ FUNCTIONS = {
 
 
 def counts_of(build, part, name):
-    """(number, count) of every line with code in one source, and the lines of excused functions."""
+    """Returns the execution count of each code line in one source, and the lines of exempt functions."""
     notes = build / part / f'tests_sim_marks-{name}.gcno'
     out = subprocess.run(['gcov', '--json-format', '--stdout', str(notes)], cwd=build, check=True,
                          stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout
@@ -106,13 +106,13 @@ def counts_of(build, part, name):
 
 
 def excused_lines(text):
-    """Numbers of the lines that the texts above excuse."""
+    """Returns the numbers of the lines that LINES exempts."""
     return {number + 1 + behind for number, line in enumerate(text) for part, more, _ in LINES if part in line
             for behind in range(more + 1)}
 
 
 def look(build, root):
-    """How many lines there are, how many were run, and those that are missed without a reason."""
+    """Returns the number of lines, the number that ran, and the missed lines that are not exempt."""
     marks = hit = 0
     missed = []
     for part, names in PARTS.items():
@@ -129,7 +129,7 @@ def look(build, root):
 
 
 def run_round(build, number):
-    """Every mode, a few at a time. Seeds of a round follow those of the one before."""
+    """Runs all modes, TOGETHER at a time. Each round continues with the seeds after the previous one."""
     waiting = list(MODES.items())
     running = []
     while waiting or running:

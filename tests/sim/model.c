@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Znodes are interned by path and never forgotten; sessions stand in the order of their ids.
+// Znodes are interned by path and never freed. Sessions are sorted by id.
 #include "tests/sim/model.h"
 
 #include <inttypes.h>
@@ -25,10 +25,10 @@ struct model_node {
     size_t length;
     bool exists;
     uint64_t owner;
-    uint64_t order; // in which it was created
-    uint64_t next;  // sequential children have lower numbers
-    int64_t sum;    // of what was added to it
-    uint64_t kept;  // behind this zxid its changes are kept; 0: they are not
+    uint64_t order; // position in the order of creation
+    uint64_t next;  // lowest number for the next sequential child
+    int64_t sum;    // total of all increments
+    uint64_t kept;  // its history is kept after this zxid; 0: not kept
 };
 
 struct model {
@@ -45,20 +45,20 @@ struct model {
     struct model_change *changes;
     size_t change_count;
     size_t change_capacity;
-    size_t compared; // changes of them
+    size_t compared; // number of changes already compared
     size_t *ended;   // sessions that ended since the last comparison
     size_t ended_count;
     size_t ended_capacity;
-    uint32_t format; // the active one
-    uint64_t zxid;   // of the command under way
-    paxos_slot slot; // likewise
-    bool silent;     // it ends a session of which nothing was heard
+    uint32_t format; // the active format
+    uint64_t zxid;   // zxid of the current command
+    paxos_slot slot; // slot of the current command
+    bool silent;     // the current command expires a session
     struct access_model *access;
     struct tenant_model *tenants;
     struct erase_model erased;
 };
 
-// Makes room for one more.
+// Makes room for one more item.
 static void *grown(void *items, size_t count, size_t *capacity, size_t size)
 {
     if (count < *capacity)
@@ -103,7 +103,7 @@ void model_free(struct model *model)
 
 #define DIFFERS(model, ...) world_fail((model)->world, SIM_CORRECTNESS, "model", __VA_ARGS__)
 
-// ---- Znodes --------------------------------------------------------------------------------------
+// ---- Znodes -------------------------------------------------------------------------------------
 
 static size_t *place_of(const struct model *model, const char *path, size_t length)
 {
@@ -173,7 +173,7 @@ static void create(struct model *model, const char *path, size_t length, uint64_
     change(model, node, CHANGE_CREATED);
 }
 
-// Whoever comes later stands behind: a lock's holder never gets somebody in front of him.
+// Sequence numbers must increase, so that no later entry gets ahead of a lock's holder.
 static void check_number(struct model *model, const struct op_result *done)
 {
     struct model_node *parent =
@@ -185,7 +185,7 @@ static void check_number(struct model *model, const struct op_result *done)
     if (number < parent->next)
         DIFFERS(model, "%.*s was created at zxid %" PRIu64 ", behind number %" PRIu64,
                 (int)done->path_length, done->path, model->zxid, parent->next - 1);
-    // At the counter's end, format 18 repeats the number. Format 19 passes the children that exist.
+    // At the counter's maximum, format 18 repeats the number; format 19 skips existing children.
     for (size_t i = 0; number >= INT32_MAX && i < model->node_count; i++) {
         const struct model_node *node = &model->nodes[i];
         if (model->format >= FORMAT_19 && node->exists && node->order != model->created &&
@@ -212,7 +212,7 @@ static bool is_below(const struct model_node *node, const struct model_node *top
     return node != top && path_is_within(node->path, node->length, top->path, top->length);
 }
 
-// The first in the order of paths, a child of `top`; NULL when there is none.
+// Returns the first child of `top` in path order, or NULL if there is none.
 static struct model_node *first_below(const struct model *model, const struct model_node *top)
 {
     struct model_node *first = NULL;
@@ -226,7 +226,7 @@ static struct model_node *first_below(const struct model *model, const struct mo
     return first;
 }
 
-// Leaves first.
+// Removes `done->deleted` znodes, leaves first.
 static void remove_tree(struct model *model, const struct op *op, const struct op_result *done)
 {
     struct model_node *top = node_of(model, op->path, op->path_length);
@@ -275,7 +275,7 @@ static void put(struct model *model, const struct op *op, const struct op_result
         add(model, node_of(model, op->path, op->path_length), op, done);
 }
 
-// ---- Sessions ------------------------------------------------------------------------------------
+// ---- Sessions -----------------------------------------------------------------------------------
 
 static struct model_session *session_of(const struct model *model, uint64_t id)
 {
@@ -313,7 +313,7 @@ static struct model_node *first_of(const struct model *model, uint64_t session)
     return first;
 }
 
-// 35: with all that it owns, in one change.
+// A session and all its ephemerals must be deleted in one transaction.
 static void end_session(struct model *model, struct model_session *session,
                         const struct op_result *done)
 {
@@ -339,7 +339,7 @@ static bool same_binding(const struct session_binding *a, const struct session_b
     return a->node == b->node && a->boot == b->boot && a->counter == b->counter;
 }
 
-// Whether an end with a condition comes about.
+// Returns whether a conditional end of the session takes effect.
 static bool should_end(const struct op *op, const struct model_session *session,
                        const struct entry *entry)
 {
@@ -376,7 +376,7 @@ static void bind_session(struct model *model, const struct session_op *op)
     session->generation++;
 }
 
-// A place, and the session that owns it, if it has one.
+// Creates a lock entry, and its session if it is ephemeral.
 static void enter(struct model *model, const struct op *op, const struct op_result *done)
 {
     bool owned = op->kind == ZNODE_EPHEMERAL;
@@ -406,7 +406,7 @@ static void extend(struct model *model, const struct op *op, const struct op_res
     session->generation++;
 }
 
-// ---- Commands ------------------------------------------------------------------------------------
+// ---- Commands -----------------------------------------------------------------------------------
 
 static void execute_session_op(struct model *model, const struct entry *entry, const struct op *op,
                                const struct op_result *done)
@@ -479,13 +479,13 @@ static void execute_op(struct model *model, const struct entry *entry,
     default:
         if (op_subject(op->type) == ON_ACCESS)
             access_model_execute(model->access, entry, &command->who, op, done, model->zxid);
-        else if (op_subject(op->type) != ON_MEMBER) // members are none of the data
+        else if (op_subject(op->type) != ON_MEMBER) // the model ignores members
             execute_session_op(model, entry, op, done);
         break;
     }
 }
 
-// Whoever asks in the name of a session that does not exist is told so, and nobody else is.
+// A command in a session must fail with SESSION_EXPIRED exactly if the session does not exist.
 static void check_actor(const struct model *model, const struct entry *entry,
                         const struct command *command, const struct result *result)
 {
@@ -496,7 +496,7 @@ static void check_actor(const struct model *model, const struct entry *entry,
                 command->actor, told ? "does not exist" : "exists");
 }
 
-// No write is applied behind the end of a place that it names, and none is refused before.
+// A write must fail with LOCK_LOST exactly if one of the lock entries that it names has ended.
 static void check_fence(const struct model *model, const struct entry *entry,
                         const struct command *command, const struct result *result)
 {
@@ -510,7 +510,7 @@ static void check_fence(const struct model *model, const struct entry *entry,
                    all ? "refused" : "executed", all ? "exists" : "has ended");
 }
 
-// A name that exists stands in no sequential create's way.
+// A sequential create must never fail because its name exists.
 static void check_refusal(const struct model *model, struct command command,
                           const struct result *result)
 {
@@ -552,7 +552,7 @@ void model_execute(struct model *model, const struct entry *entry, const uint8_t
     }
 }
 
-// ---- Comparing -----------------------------------------------------------------------------------
+// ---- Comparing ----------------------------------------------------------------------------------
 
 static void compare_node(const struct model *model, struct view *view, const char *path)
 {
@@ -589,7 +589,7 @@ static void compare_ended(const struct model *model, struct view *view, uint64_t
 
 struct rows {
     struct model *model;
-    size_t at; // change that comes next
+    size_t at; // index of the next expected change
 };
 
 static bool compare_row(void *context, const struct change *row)
@@ -609,7 +609,8 @@ static bool compare_row(void *context, const struct change *row)
     return true;
 }
 
-// The rows above a position are the changes above it, all of them.
+// The history must contain exactly the model's changes from index `from` on, unless it starts
+// later.
 static void compare_history(struct model *model, struct view *view, size_t from)
 {
     struct rows rows = {.model = model, .at = from};
@@ -628,7 +629,7 @@ static void compare_history(struct model *model, struct view *view, size_t from)
 struct past_rows {
     const struct model *model;
     const struct model_node *top;
-    size_t at; // change that comes next, of whatever znode
+    size_t at; // index of the next expected change in the model
 };
 
 static void pass_others(struct past_rows *rows, uint64_t after)
@@ -643,7 +644,7 @@ static void pass_others(struct past_rows *rows, uint64_t after)
         rows->at++;
 }
 
-// Zxid of what the change replaced.
+// Returns the zxid of the previous change of the same znode.
 static uint64_t zxid_before(const struct model *model, size_t at)
 {
     const char *path = model->changes[at].path;
@@ -671,7 +672,7 @@ static bool compare_past_row(void *context, const struct past_change *row)
     return true;
 }
 
-// The znode whose history has its changes; NULL when they are not kept.
+// Returns the znode whose kept history includes `node`, or NULL if there is none.
 static const struct model_node *keeper_of(const struct model *model, const struct model_node *node)
 {
     for (size_t length = node->length; length > 1;
@@ -683,7 +684,7 @@ static const struct model_node *keeper_of(const struct model *model, const struc
     return NULL;
 }
 
-// The oldest changes go where there are too many, and the history then begins behind them.
+// A full history drops its oldest changes, so compare only those after `history.from`.
 static void compare_past(const struct model *model, const struct model_node *node,
                          struct view *view)
 {
@@ -747,7 +748,7 @@ static bool count_session(void *context, const struct session_info *info)
 static void compare_counts(const struct model *model, const struct counted *nodes,
                            const struct counted *sessions)
 {
-    enum { INITIAL_NODES = 4 }; // that every state begins with
+    enum { INITIAL_NODES = 4 }; // znodes of an empty state
     size_t exist = 0, owned = 0, live = 0;
 
     for (size_t i = 0; i < model->node_count; i++) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Everybody who ever was stands in the order in which he came. Guests write znodes below "/" (guest.c), so a grant covers one by
-// its whole path or as "/".
+// Users and tokens are kept in the order of creation, even after they end. Users write only
+// children of "/" (guest.c), so a grant covers a znode if it names its exact path or "/".
 #include "tests/sim/model_access.h"
 
 #include <inttypes.h>
@@ -16,10 +16,10 @@ enum { GRANTS = 2, PATH_BYTES = 16 };
 struct model_user {
     uint64_t id;
     char name[USER_NAME_MAX + 1];
-    uint64_t ended; // zxid; 0: he exists
+    uint64_t ended; // zxid of the deletion; 0 while the user exists
 };
 
-// What somebody could do from that zxid on.
+// A user's grants from `zxid` on.
 struct model_grants {
     uint64_t user;
     uint64_t zxid;
@@ -35,7 +35,7 @@ struct model_token {
     uint64_t user;
     uint64_t maker;
     uint64_t due_us; // 0: never
-    uint64_t ended;  // zxid; 0: it is good
+    uint64_t ended;  // zxid of its end; 0 while it is valid
 };
 
 struct access_model {
@@ -44,7 +44,7 @@ struct access_model {
     size_t user_count;
     struct model_token *tokens;
     size_t token_count;
-    struct model_grants *grants; // by zxid
+    struct model_grants *grants; // sorted by zxid
     size_t grants_count;
 };
 
@@ -95,7 +95,7 @@ static struct model_token *token_of(const struct access_model *model, uint64_t i
     return NULL;
 }
 
-// ---- Who may -------------------------------------------------------------------------------------
+// ---- Permissions --------------------------------------------------------------------------------
 
 static const struct model_grants *grants_of(const struct access_model *model, uint64_t user,
                                             uint64_t zxid)
@@ -184,7 +184,7 @@ void access_model_check(const struct access_model *model, struct command command
         check_write(model, user, &op, result);
 }
 
-// ---- What changes --------------------------------------------------------------------------------
+// ---- Changes ------------------------------------------------------------------------------------
 
 static void put_grants(struct access_model *model, const struct access_op *op, uint64_t user,
                        uint64_t zxid)
@@ -224,7 +224,8 @@ static void add_token(struct access_model *model, const struct entry *entry, con
 
     if (op->ttl_ms != 0)
         token.due_us = entry->log_time_us + op->ttl_ms * 1000;
-    // What a user makes depends on the token that he used, unless he has `admin` on /.
+    // A token that a user creates depends on the token used for the request, unless that one is
+    // independent and the user has `admin` on /.
     if (who->kind == WHO_USER) {
         const struct model_token *maker = token_of(model, who->token);
         bool admin =
@@ -297,7 +298,7 @@ void access_model_execute(struct access_model *model, const struct entry *entry,
     }
 }
 
-// ---- Comparing -----------------------------------------------------------------------------------
+// ---- Comparing ----------------------------------------------------------------------------------
 
 struct counted {
     size_t users;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each stored change is compared with the list of all erasures. model.c checks that no change is missing.
+// Each stored change is compared with the list of all erasures. model.c checks that no change is
+// missing.
 #include "tests/sim/model_erase.h"
 
 #include <inttypes.h>

@@ -6,10 +6,11 @@
 #include "tests/sim/world.h"
 
 struct erase_model {
-    struct buffer erasures; // all that were executed
+    struct buffer erasures; // all executed erasures, as struct noted_erasure
     size_t compared;        // length of `erasures` at the last comparison
 };
 
 void erase_model_note(struct erase_model *model, const struct op *op, uint64_t zxid);
-// After an erasure, fails the run if a history has something that was erased, or lacks another value.
+// After an erasure, fails the run if a history still has erased data, or lacks a value that was not
+// erased.
 void erase_model_compare(struct erase_model *model, struct world *world, struct view *view);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// There are so few paths that each has a place, in the order of paths: what is below a znode stands right behind it. A command that
-// fails is taken back by putting back a copy of everything.
+// There are so few paths that each has a fixed index, in path order, so the descendants of a znode
+// directly follow it. A failed command is rolled back by restoring a copy of everything.
 #include "tests/sim/model_tenant.h"
 
 #include <inttypes.h>
@@ -35,13 +35,13 @@ struct tenant_quota {
     uint64_t max_nodes;
     uint64_t max_bytes;
     bool counting;
-    size_t counted; // up to this place
+    size_t counted; // index of the last znode counted
 };
 
 struct tenancy {
     struct tenant_znode znodes[TENANT_ZNODES];
-    struct tenant_quota quotas[TENANT_ZNODES]; // by the place of their top
-    char kept[PASTS_MAX][KEPT_BYTES];          // tops of histories, empty: none; whoever keeps them
+    struct tenant_quota quotas[TENANT_ZNODES]; // by index of the subtree's root
+    char kept[PASTS_MAX][KEPT_BYTES]; // roots of the kept histories of all clients; "" if unused
 };
 
 struct tenant_model {
@@ -50,7 +50,7 @@ struct tenant_model {
     struct tenancy now;
 };
 
-// An operation, and what it must answer.
+// One operation and its expected result.
 struct trial {
     struct tenant_model *model;
     struct tenancy *now;
@@ -59,8 +59,8 @@ struct trial {
     const struct who *who;
     uint64_t zxid;
     const struct op *op;
-    size_t at;     // place of its path
-    bool deferred; // quotas judge only the end of the command
+    size_t at;     // index of its path
+    bool deferred; // quotas are checked only at the end of the command
     struct op_result result;
 };
 
@@ -81,7 +81,7 @@ void tenant_model_free(struct tenant_model *model)
     free(model);
 }
 
-// ---- Places --------------------------------------------------------------------------------------
+// ---- Path indexes -------------------------------------------------------------------------------
 
 static size_t place_of(const struct tenant_model *model, const char *path, size_t length)
 {
@@ -100,7 +100,7 @@ static size_t parent_of(const struct tenant_model *model, size_t at)
     return place_of(model, path, path_parent_length(path, strlen(path)));
 }
 
-// The first place behind all that is below.
+// Returns the first index after the subtree of `at`.
 static size_t end_of(const struct tenant_model *model, size_t at)
 {
     const char *top = model->paths[at];
@@ -123,7 +123,8 @@ static size_t first_below(const struct trial *trial, size_t at)
     return ROOT;
 }
 
-// What a znode counts for the limit of a transaction. No name here has more than 1,000 bytes.
+// Returns how much a znode counts towards the limit of a transaction. No name here has more than
+// 1,000 bytes.
 static uint32_t weight_of(const struct tenant_model *model, size_t at)
 {
     return strlen(strrchr(model->paths[at], '/') + 1) > 500 ? 2 : 1;
@@ -138,7 +139,7 @@ static bool is_too_long(const struct trial *trial)
     return false;
 }
 
-// ---- Who may -------------------------------------------------------------------------------------
+// ---- Permissions --------------------------------------------------------------------------------
 
 static bool is_meant(const struct who *who, const struct acl_entry *entry)
 {
@@ -170,7 +171,7 @@ static void set_list(struct tenant_znode *znode, struct acl acl)
         memcpy(znode->list, acl.data, acl.length);
 }
 
-// ---- Quotas --------------------------------------------------------------------------------------
+// ---- Quotas -------------------------------------------------------------------------------------
 
 static size_t quota_over(const struct trial *trial, size_t at)
 {
@@ -208,8 +209,8 @@ static enum error grow(const struct trial *trial, size_t at, uint64_t more_nodes
                : ERROR_OK;
 }
 
-// One bit for the znodes and one for the bytes of each subtree: they are above both the limit and
-// what they were before the command.
+// Returns two bits per subtree, one for znodes and one for bytes. A bit is set if the amount is
+// above both the limit and its value before the command.
 static uint64_t excess(const struct tenant_model *model, const struct tenancy *before)
 {
     uint64_t bits = 0, nodes, bytes, nodes_before, bytes_before;
@@ -283,7 +284,7 @@ static enum error count_quota(struct trial *trial)
     return ERROR_OK;
 }
 
-// ---- Znodes --------------------------------------------------------------------------------------
+// ---- Znodes -------------------------------------------------------------------------------------
 
 static void begin_life(const struct trial *trial, struct tenant_znode *znode)
 {
@@ -393,7 +394,7 @@ static enum error set_list_of(struct trial *trial)
     return ERROR_OK;
 }
 
-// ---- Deletes -------------------------------------------------------------------------------------
+// ---- Deletes ------------------------------------------------------------------------------------
 
 static void remove_znode(struct trial *trial, size_t at)
 {
@@ -436,7 +437,8 @@ static bool may_empty(const struct trial *trial, size_t at)
     return first_below(trial, at) == ROOT || may(trial, at, PERMISSION_DELETE);
 }
 
-// All or nothing: level by level it is looked for a znode that may not be emptied, as long as there are not too many.
+// The check for an all-or-nothing delete: searches level by level for a znode whose children may
+// not be deleted, until the limit is exceeded.
 static enum error check_subtree(const struct trial *trial)
 {
     size_t end = end_of(trial->model, trial->at);
@@ -456,7 +458,7 @@ static enum error check_subtree(const struct trial *trial)
     return all > trial->op->limit ? ERROR_TOO_MANY_NODES : ERROR_OK;
 }
 
-// Leaves first, until there are enough or one may not go.
+// Deletes leaves first, until the limit is reached or a permission is missing.
 static enum error delete_tree(struct trial *trial)
 {
     enum error error = check_doomed(trial);
@@ -499,7 +501,7 @@ static enum error reap(struct trial *trial)
     return ERROR_OK;
 }
 
-// ---- Kept histories ------------------------------------------------------------------------------
+// ---- Kept histories -----------------------------------------------------------------------------
 
 static bool is_kept(const char *kept, const struct op *op)
 {
@@ -541,7 +543,7 @@ static enum error forget(struct trial *trial)
     return ERROR_HISTORY_GONE;
 }
 
-// ---- Commands ------------------------------------------------------------------------------------
+// ---- Commands -----------------------------------------------------------------------------------
 
 static enum error execute(struct trial *trial)
 {
@@ -597,7 +599,7 @@ static void check_done(const struct trial *trial, const struct op_result *done)
                 trial->result.flags & flags);
 }
 
-// `number`: of the operation that must fail, or UINT32_MAX.
+// `number` is the index of the operation that must fail, or UINT32_MAX.
 static void check_error(const struct trial *trial, const struct result *result, uint32_t number,
                         enum error error)
 {
@@ -611,8 +613,8 @@ static void check_error(const struct trial *trial, const struct result *result, 
                 error_entry(error)->slug, (int)number);
 }
 
-// The first operation from which one excess lasted to the end, or UINT32_MAX. `after` has the
-// excess after each operation.
+// Returns the first operation whose excess lasts to the end of the command, or UINT32_MAX. `after`
+// has the excess after each operation.
 static uint32_t first_to_exceed(const uint64_t *after, uint32_t count)
 {
     uint64_t lasting = UINT64_MAX;
@@ -652,7 +654,7 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
         trial.at = place_of(model, op.path, op.path_length);
         trial.result = (struct op_result){0};
         if (trial.at == ROOT && !is_on_history(&op))
-            return; // not theirs
+            return; // not in the tenants' subtrees
         error = execute(&trial);
         failed = error != ERROR_OK ? i : UINT32_MAX;
         after[i] = excess(model, &before);
@@ -669,7 +671,7 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
         model->now = before;
 }
 
-// ---- Comparing -----------------------------------------------------------------------------------
+// ---- Comparing ----------------------------------------------------------------------------------
 
 static void compare_znode(const struct tenant_model *model, struct view *view, size_t at)
 {
@@ -693,7 +695,7 @@ static void compare_znode(const struct tenant_model *model, struct view *view, s
 
 struct quotas {
     const struct tenant_model *model;
-    size_t at; // place that comes next
+    size_t at; // index of the next expected quota
 };
 
 static void pass_without(struct quotas *quotas)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The subtrees of tenants once more, as plainly as possible: the part of the model that says what each of their commands must
-// answer, by access lists, quotas, kept histories, versions and times to live.
+// The part of the model for the tenants' subtrees. It predicts the result of each of their commands
+// from access lists, quotas, kept histories, versions and TTLs.
 #pragma once
 
 #include "storage/state/command.h"
@@ -11,9 +11,9 @@ struct tenant_model;
 
 struct tenant_model *tenant_model_new(struct world *world);
 void tenant_model_free(struct tenant_model *model);
-// A command was executed, for the first time. Fails the run if it is one of theirs, or about a kept history, and the result is not
-// what it should be.
+// Applies a command at its first execution, if it concerns the tenants' subtrees or a kept history.
+// Fails the run if `result` differs from the prediction.
 void tenant_model_execute(struct tenant_model *model, const struct entry *entry, uint32_t format,
                           struct command command, const struct result *result);
-// Fails the run if the state has other znodes, lists or quotas there than it should.
+// Fails the run if the znodes, access lists or quotas of these subtrees differ from the model.
 void tenant_model_compare(const struct tenant_model *model, struct view *view);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Packets carry the runs of both ends: a connection belongs to two processes, so what was sent by or
-// to a dead run is dropped as soon as the transport can know. As in paxos/net, a node sends over three
-// connections that it dialled: they end, queue and fail one by one.
+// A connection belongs to two processes, so each packet carries the run numbers of both ends. A
+// packet from or to an earlier run is dropped as soon as a real transport could know. As in
+// paxos/net, a node sends over three connections that it dialled, which end, queue and fail
+// independently.
 #include "tests/sim/network.h"
 
 #include <stdlib.h>
@@ -17,26 +18,26 @@
 #include "tests/sim/uplink.h"
 
 struct packet {
-    uint16_t from; // index
+    uint16_t from; // node index
     uint16_t to;
     uint32_t from_run;
     uint32_t to_run;
     enum peer_channel channel;
-    uint32_t connection; // number of the connection that it was sent over
+    uint32_t connection; // number of the connection that carries it
     struct node_met who;
     struct release_hello release;
-    bool outcast; // the sender is one
-    bool arrived; // waited at the receiver already: no cut link stops it
+    bool outcast; // the sender's disk was replaced
+    bool arrived; // a replay of a delivered packet: it passes cut links
     size_t length;
     uint8_t bytes[];
 };
 
 enum {
-    REMEMBERED = 2, // packets of a link and type
+    REMEMBERED = 2, // packets per link and message type
     TYPES = MESSAGE_TYPE_COUNT,
 };
 
-// The last packets of each type that came over a link.
+// The last packets of each type that arrived over a link, for replays.
 struct memory {
     struct packet *packets[TYPES][REMEMBERED];
 };
@@ -44,14 +45,13 @@ struct memory {
 struct network {
     struct memory memories[NODES_MAX][NODES_MAX]; // [receiver][sender]
     struct uplinks *uplinks;
-    uint8_t cut[NODES_MAX][NODES_MAX];                         // set of channels
-    uint32_t connections[NODES_MAX][NODES_MAX][PEER_CHANNELS]; // made so far
-    uint32_t known_run[NODES_MAX][NODES_MAX]; // [receiver][sender]: newest run heard of
-    uint64_t last_ns[NODES_MAX][NODES_MAX][PEER_CHANNELS]; // when the last packet arrives
-    uint64_t stall_ns[NODES_MAX][NODES_MAX];               // nothing arrives before
-    uint64_t repeat_ns[NODES_MAX]
-                      [NODES_MAX];      // when the next packet arrives once more; 0: it does not
-    bool instead[NODES_MAX][NODES_MAX]; // ... and not before
+    uint8_t cut[NODES_MAX][NODES_MAX];                         // bit set of the cut channels
+    uint32_t connections[NODES_MAX][NODES_MAX][PEER_CHANNELS]; // number of the current connection
+    uint32_t known_run[NODES_MAX][NODES_MAX];              // [receiver][sender]: newest run seen
+    uint64_t last_ns[NODES_MAX][NODES_MAX][PEER_CHANNELS]; // arrival time of the last packet
+    uint64_t stall_ns[NODES_MAX][NODES_MAX];               // no packet arrives before this time
+    uint64_t repeat_ns[NODES_MAX][NODES_MAX]; // when to repeat the next packet; 0: never
+    bool instead[NODES_MAX][NODES_MAX];       // deliver it only then
 };
 
 void network_make(struct world *world)
@@ -80,7 +80,7 @@ static uint64_t delay_of(struct world *world)
 
     delay_ns += choose_delay(&world->choices, world->swarm.delay_ns);
     if ((world->mode == MODE_QUIET || world->healing) && delay_ns > longest_ns)
-        delay_ns = longest_ns; // nothing that a heartbeat could take for a failure
+        delay_ns = longest_ns; // so that no delay looks like a failure
     return delay_ns;
 }
 
@@ -89,7 +89,7 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-// When it arrives: in order, as on one connection, unless this network reorders.
+// Returns the arrival time. Packets of a connection stay in order unless the seed reorders them.
 static uint64_t arrival_ns(struct world *world, const struct packet *packet, uint64_t left_ns)
 {
     struct network *network = world->network;
@@ -119,7 +119,7 @@ static void dispatch(struct world *world, const struct packet *packet, uint64_t 
             .kind = EVENT_DELIVER, .node = packet->to, .run = packet->to_run, .data = copy});
 }
 
-// The same packet again: soon, much later, or when somebody asked for it.
+// Duplicates the packet if network_repeat asked for it, or by chance: soon or much later.
 static void repeat(struct world *world, const struct packet *packet)
 {
     uint64_t *repeat_ns = &world->network->repeat_ns[packet->from][packet->to];
@@ -210,7 +210,7 @@ static void remember(struct network *network, const struct packet *packet)
     struct packet **places = network->memories[packet->to][packet->from].packets[type_of(packet)];
 
     if (packet->arrived)
-        return; // it is one of them
+        return; // a replay, so it is already stored
     free(places[REMEMBERED - 1]);
     for (size_t i = REMEMBERED - 1; i > 0; i--)
         places[i] = places[i - 1];
@@ -218,7 +218,7 @@ static void remember(struct network *network, const struct packet *packet)
     places[0]->arrived = true;
 }
 
-// One of what a node got from another comes to it again, of this type or else of another.
+// Delivers a stored packet from `from` to `to` again, preferably one of `type`.
 static void replay(struct world *world, uint16_t to, uint16_t from, uint32_t type, uint64_t mean_ns)
 {
     const struct packet *packet = NULL;
@@ -243,7 +243,8 @@ void network_replay(struct world *world, uint16_t index)
                choose(&world->choices, TYPES), 5 * MILLISECOND_NS);
 }
 
-// What a peer said before comes again just after it has promised, say: it may be out of date now.
+// Replays an older, possibly outdated message of a peer right after its PROMISE, NACK or
+// PREPARE_REQUEST.
 static void overtake(struct world *world, const struct packet *packet)
 {
     static const uint8_t states[] = {MESSAGE_HEARTBEAT_REPLY, MESSAGE_ACCEPTED,
@@ -306,7 +307,7 @@ static void tell_down(struct world *world, uint16_t who, uint16_t about)
                 .kind = EVENT_PEER_DOWN, .node = who, .run = node->run, .a = (uint64_t)about + 1});
 }
 
-// It is dialled again.
+// Reports to a node that its connection to peer `about` is established again.
 static void tell_up(struct world *world, uint16_t who, uint16_t about)
 {
     enum { REDIALS = 4 };

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The network: directed links that delay, lose, repeat, overtake and damage, and that can be cut.
+// The simulated network: directed links that delay, lose, duplicate, reorder and corrupt packets,
+// and that can be cut.
 #pragma once
 
 #include "paxos/net/peers.h"
@@ -11,34 +12,39 @@ struct uplinks;
 void network_make(struct world *world);
 void network_free(struct world *world);
 
-// Between the nodes with these ids.
+// Sends a packet. `from` and `to` are node ids; the functions below take node indexes.
 void network_send(struct world *world, uint16_t from, uint16_t to, enum peer_channel channel,
                   const void *data, size_t length);
-// The last byte of the packet, which is freed, has left its sender at that time.
+// Schedules the delivery of a packet whose last byte left the sender at `left_ns`. Frees the
+// packet.
 void network_depart(struct world *world, struct packet *packet, uint64_t left_ns);
 struct uplinks *network_uplinks(const struct world *world);
-// Nodes by index. A cut link loses everything, also what is under way.
-// The process has started: it has met nobody yet.
+// Call when the node's process starts: it has met no peer yet, and the peers reconnect.
 void network_node_up(struct world *world, uint16_t index);
 void network_cut(struct world *world, uint16_t from, uint16_t to, bool cut);
-// Only these channels (a set) are cut: heartbeats may pass where nothing else does.
+// Cuts only `channels` (a bit set), so that heartbeats can pass while other traffic does not. A cut
+// channel also loses the packets in flight.
 void network_mute(struct world *world, uint16_t from, uint16_t to, uint8_t channels);
-// Whether heartbeats do.
+// Returns whether heartbeats pass.
 bool network_passes(const struct world *world, uint16_t from, uint16_t to);
-// Nothing is cut any more. `ended`: the connections had been given up meanwhile, in silence, and are new.
+// Repairs the link. With `ended`, its cut connections have timed out without notice and are
+// replaced.
 void network_heal(struct world *world, uint16_t from, uint16_t to, bool ended);
-// What is sent from now on arrives at that time or later, in order.
+// Delays all packets sent from now on until at least `until_ns`.
 void network_stall(struct world *world, uint16_t from, uint16_t to, uint64_t until_ns);
-// The next packet arrives once more at that time, or only then, overtaken by others.
+// Delivers the next packet a second time at `at_ns`. With `instead` it arrives only then, so later
+// packets overtake it.
 void network_repeat(struct world *world, uint16_t from, uint16_t to, uint64_t at_ns, bool instead);
-// A connection ends: what waits and what is under way is lost; it is dialled again. `told`: it was reset or
-// closed, so that both ends take the other for gone if it is the control connection.
+// Ends a connection and dials it again. Queued packets and those in flight are lost. With
+// `notified` it was reset or closed, so if it is the control connection, both ends consider the
+// peer down.
 void network_end(struct world *world, uint16_t from, uint16_t to, enum peer_channel channel,
                  bool told);
-// All connections between two nodes are reset.
+// Resets all connections between two nodes.
 void network_reset(struct world *world, uint16_t a, uint16_t b);
-// The process is gone. `told`: the others' connections are closed by its machine.
+// Call when the node's process ends. With `notified`, its machine closes the connections, so the
+// peers notice.
 void network_node_down(struct world *world, uint16_t index, bool told);
-// Some of the packets that this node got lately come to it once more.
+// Delivers some packets again that this node received recently.
 void network_replay(struct world *world, uint16_t index);
 void network_deliver(struct world *world, struct event *event);

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Life and death of a simulated node, its clock, and the ports that the shipped driver is plugged
-// into.
+// Starting and stopping a simulated node, its clock, and the ports of its driver.
 #include "tests/sim/node.h"
 
 #include <inttypes.h>
@@ -28,7 +27,7 @@
 
 enum { CLOCK_ONE = 1 << 20 };
 
-#define TICK_NS       (50 * MILLISECOND_NS) // as the core loop's
+#define TICK_NS       (50 * MILLISECOND_NS) // as in the daemon's core loop
 #define WALL_START_MS ((uint64_t)1700000000000)
 
 // ---- Clock -------------------------------------------------------------------------------------
@@ -72,7 +71,7 @@ static void set_clock(struct node *node)
         node->rate = choose_between(choices, CLOCK_ONE * 9 / 10, CLOCK_ONE * 11 / 10);
 }
 
-// ---- What the core says ------------------------------------------------------------------------
+// ---- The core's status -------------------------------------------------------------------------
 
 static void log_change(struct node *node, const struct paxos_status *before)
 {
@@ -86,7 +85,8 @@ static void log_change(struct node *node, const struct paxos_status *before)
                   status->serving ? ", serves" : "");
 }
 
-// What changed, also in the middle of a step.
+// Reads the core's status, and passes newly decided slots to the oracles. May run in the middle of
+// a step.
 static void look(struct node *node)
 {
     struct paxos_status before = node->status;
@@ -241,14 +241,15 @@ void node_on_turn(struct world *world, struct event *event)
     attendance_turn(node);
     struct replica_time now = node_time(node);
     replica_run(node->replica, now);
-    // The core loop sleeps through fewer submissions than are awaited, so their wait needs an end.
+    // The core loop does not wake for fewer submissions than replica_awaited, so that wait must
+    // have a deadline.
     uint64_t end_ns = replica_round_end_ns(node->replica);
     ASSERT((replica_awaited(node->replica) > 0) == (end_ns != UINT64_MAX));
     ASSERT(end_ns > now.monotonic_ns);
     node_stepped(node);
 }
 
-// As the core loop does.
+// Adjusts the rate of proposals to the links, as the daemon's core loop does.
 static void keep_pace(struct node *node)
 {
     struct world *world = node->world;
@@ -329,7 +330,8 @@ static enum error boot_identity(struct node *node, struct failure *failure)
     return error;
 }
 
-// Genesis: every node has the same members, the incarnation of each being its number.
+// Creates the cluster. All nodes get the same members, and each incarnation repeats its node's
+// number.
 static enum error found(struct node *node, struct failure *failure)
 {
     static const uint8_t cluster[16] = "simulated";
@@ -415,7 +417,7 @@ static void close_storage(struct node *node)
     node->state = NULL;
 }
 
-// Whether the start is to be interrupted by a failing disk, as a crash in the middle would.
+// Sometimes makes the disk fail during the start, which simulates a crash. Returns whether it did.
 static bool disturb_start(struct node *node)
 {
     struct world *world = node->world;
@@ -518,7 +520,8 @@ void node_on_start(struct world *world, struct event *event)
 
     if (node->up || node->halted)
         return;
-    // An older copy that is started more often than others remember runs of it cannot be recognised.
+    // Peers remember a limited number of runs, so they cannot detect an older copy that starts too
+    // often.
     if (node->outcast && ++node->outcast_starts >= PAXOS_RUNS_KEPT / 2) {
         node->halted = true;
         return;
@@ -535,7 +538,7 @@ void node_restart_later(struct node *node, uint64_t delay_ns)
 
 // ---- End ---------------------------------------------------------------------------------------
 
-// Whoever waits for an answer gets none: see `dying`.
+// Pending requests get no reply: see `dying`.
 static void end_process(struct node *node)
 {
     node->dying = true;
@@ -630,7 +633,7 @@ void node_resume(struct node *node)
         return;
     if (node->up)
         attendance_resume(node, node->paused_until_ns - now_ns);
-    node->paused_until_ns = now_ns; // takers ask whether it stood still
+    node->paused_until_ns = now_ns; // lock clients check whether the node was paused
 }
 
 // ---- All nodes ---------------------------------------------------------------------------------

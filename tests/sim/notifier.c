@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// As server/node.c plugs the api into a node, as far as watches and locks need it. Whoever leaves a lock is reported once:
-// if that fails his timeout runs.
+// Connects the API to a node as server/node.c does, as far as watches and locks need it. The
+// disconnect of a lock client is proposed only once. If that fails, its entry expires by its
+// timeout.
 #include "tests/sim/notifier.h"
 
 #include <stdlib.h>
@@ -15,18 +16,18 @@
 
 enum { BARRIER_MIN_MS = 2000 };
 
-#define PATIENCE_NS (2 * SECOND_NS) // of a command
+#define PATIENCE_NS (2 * SECOND_NS) // timeout of a command
 
 struct notifier {
     struct service service;
     struct lobby lobby;
     struct turn turn;
-    uint64_t round;  // number of the event that is valid
-    uint64_t due_ns; // its time
-    bool scheduled;  // it is not an empty one
+    uint64_t round;  // number of the valid event
+    uint64_t due_ns; // time of that event
+    bool scheduled;  // that event has work to do, and is not just a timer
 };
 
-// ---- The backend ---------------------------------------------------------------------------------
+// ---- The backend --------------------------------------------------------------------------------
 
 static bool read_at_once(void *context)
 {
@@ -119,7 +120,7 @@ static void depart(void *context, uint64_t session, const struct session_binding
     notifier_submit(context, submission);
 }
 
-// ---- The client's host, which always answers -----------------------------------------------------
+// ---- The client's connection, which is always alive ---------------------------------------------
 
 static void set_patience(struct request *request, uint32_t milliseconds)
 {
@@ -140,7 +141,7 @@ static bool has_room(struct request *request)
     return true;
 }
 
-// ---- Rounds --------------------------------------------------------------------------------------
+// ---- Rounds -------------------------------------------------------------------------------------
 
 static void schedule(struct node *node, uint64_t delay_ns)
 {
@@ -191,9 +192,10 @@ void notifier_on_run(struct world *world, struct event *event)
         schedule(node, (uint64_t)timeout_ms * MILLISECOND_NS);
 }
 
-// ---- Life ----------------------------------------------------------------------------------------
+// ---- Start and stop -----------------------------------------------------------------------------
 
-// As clients have it while all heals: where everything is slow a barrier takes longer than some wait for their writes.
+// The timeout of a read barrier is at least that of the clients during healing. In a slow cluster,
+// a barrier takes longer than the shortest client timeouts.
 static uint64_t barrier_ms(const struct world *world)
 {
     uint64_t patience_ms = world->swarm.patience_ns / MILLISECOND_NS;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What must be true, checked from outside while the cluster runs. Each failure names its oracle:
-// agreement, digest, durability, vote, amnesia, one-leader, completeness, phase-1, promise, acknowledged, refused, unknown-once,
-// real-time, read-content, freshness, silence, early-expiry, model, history, ...
+// The oracles: checks that observe the cluster from outside. Each failure names its oracle, and
+// README.md lists the main ones.
 #pragma once
 
 #include "base/blob.h"
@@ -15,68 +14,74 @@ void oracle_free(struct world *world);
 
 // ---- oracle_log.c: one value per slot, one state per slot --------------------------------------
 
-// A node takes this entry for decided: invariants 6, 8.
+// Checks an entry that the node considers decided: all nodes agree, and a quorum has it on disk.
 void oracle_decided(struct node *node, const struct entry *entry);
-// It is about to execute it: that it was decided, and that its own disk holds it.
+// Checks an entry that the node is about to execute: it is decided, and on the node's own disk.
 void oracle_executing(struct node *node, const struct entry *entry);
-// It has executed it; results is a hash of what the commands answered: invariant 21.
+// Checks that all nodes have the same state and results after `slot`. `results` is a hash of the
+// results of its commands.
 void oracle_executed(struct node *node, paxos_slot slot, const struct state_position *position,
                      uint64_t results);
-// Some of its commands had been executed before: somebody sent them again.
+// Reports that `slot` contains commands that were already executed. Fails the run if the cluster
+// was quiet.
 void oracle_skipped(struct node *node, paxos_slot slot);
-// A state thatcame from recovery or a checkpoint stands at this position.
+// Checks the position of a state that came from recovery or from a checkpoint.
 void oracle_position(struct node *node, const struct state_position *position);
-// Whether its log goes on with something else than what was decided.
+// Returns whether the node's first undecided entry differs from the one that was decided.
 bool oracle_contradicts(const struct node *node);
-// Highest slot that was decided anywhere, and its entry. Requires 1 <= slot <= that.
+// Returns the highest slot decided on any node. The next two functions require 1 <= slot <= that.
 paxos_slot oracle_last(const struct world *world);
 const struct entry *oracle_entry(const struct world *world, paxos_slot slot);
 struct hash128 oracle_digest(const struct world *world, paxos_slot slot, bool *known);
 
-// ---- oracle_disk.c: what disks and votes say ---------------------------------------------------
+// ---- oracle_disk.c: disks and votes ------------------------------------------------------------
 
-// The node has recovered: the disk says what it must. Invariants 12, 14.
+// Checks after recovery that the disk has everything that was flushed or promised.
 void oracle_recovered(struct node *node);
-// A message leaves: what it claims is true of the disk. Invariant 13.
+// Checks that everything an outgoing message claims is on the sender's disk.
 void oracle_sent(struct node *node, const struct paxos_message *message);
 
-// ---- oracle_election.c: who may lead -----------------------------------------------------------
+// ---- oracle_election.c: elections --------------------------------------------------------------
 
-// Bytes that a node is given.
+// Records the promises among the frames that a node receives.
 void oracle_delivered(struct node *node, const uint8_t *data, size_t length);
-// After a step: invariants 2, 3, 4, 9.
+// Checks the node's voters after a step and, if it leads, its election and its log.
 void oracle_stepped(struct node *node);
 
-// ---- oracle_link.c: what the links are used for --------------------------------------------------
+// ---- oracle_link.c: repeated entries ------------------------------------------------------------
 
-// A message leaves.
+// Checks in mode quiet that an outgoing message does not repeat large entries.
 void oracle_sent_entries(struct node *node, const struct paxos_message *message);
 
-// ---- oracle_history.c: what clients were told --------------------------------------------------
+// ---- oracle_history.c: replies to clients ------------------------------------------------------
 
-// All clients are done: replays the decided log on a fresh state and compares. Invariants 31, 34.
+// Executes the decided log on an empty state, and compares the replies with it. Call it after all
+// clients have finished.
 void oracle_check_history(struct world *world);
 
 // ---- oracle_session.c: how sessions end --------------------------------------------------------
 
-// A node proposes this by itself.
+// Records a command that a node proposes outside the workload.
 void oracle_proposed(struct world *world, const struct blob *command);
 bool oracle_was_proposed(const struct world *world, uint64_t command_hash);
-// All clients are done: this session was ended at this slot because it was silent.
+// Checks that a session that expired at `slot` did not expire early. Call it after all clients have
+// finished.
 void oracle_expired(struct world *world, uint64_t session, uint32_t timeout_ms, paxos_slot slot);
 
-// Likewise: it ended there, in silence or not.
+// Records that a session ended at `slot`; `silent` if it expired. Call it after all clients have
+// finished.
 void oracle_ended(struct world *world, uint64_t session, paxos_slot slot, bool silent);
 
-// ---- oracle_watch.c: what watchers were told ---------------------------------------------------
+// ---- oracle_watch.c: events sent to watchers ---------------------------------------------------
 
 struct model;
-// starts: by zxid up to last_zxid, how far the history reached back in the state that stood there;
-// UINT64_MAX where none did.
+// Checks the events of all watchers. For each zxid up to `last_zxid`, `starts` has the start of the
+// history in the state at that zxid, or UINT64_MAX if no state had that zxid.
 void oracle_check_watchers(struct world *world, const struct model *model, const uint64_t *starts,
                            uint64_t last_zxid);
 
 // ---- oracle_register.c -------------------------------------------------------------------------
 
-// All clients are done: what they saw of each znode has an order that real time allows.
+// Checks that the operations on each znode are linearizable. Call it after all clients have
+// finished.
 void oracle_check_registers(struct world *world);

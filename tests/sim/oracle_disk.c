@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Nothing leaves a node that its disk does not say, and no crash takes back what left.
+// Checks that a node's messages claim only what is on its disk, and that no crash loses it.
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -49,8 +49,9 @@ static void vote_fails(struct node *node, const struct paxos_message *message, c
                node->shadow.log_ballot.round, node->shadow.log_ballot.node, node->shadow.last);
 }
 
-// The claim may have been overtaken by a later SYNC only if another ballot was promised since; or by a
-// LEARN or a checkpoint in the same flush: something else is decided, so nobody will adopt what it names.
+// The disk may differ from the claim in two cases. A later SYNC may have replaced the log, if
+// another ballot was promised since. Or a LEARN or a checkpoint in the same flush replaced it: then
+// another value is decided, so no candidate will adopt the claimed log.
 static void check_promise(struct node *node, const struct paxos_message *message)
 {
     const struct shadow *shadow = &node->shadow;
@@ -67,7 +68,8 @@ static void check_promise(struct node *node, const struct paxos_message *message
         node->sent_promise = message->ballot;
 }
 
-// What lies below the base is gone from the disk; it was decided, and the decided log says what it was.
+// Slots below the base are no longer on the disk. They are decided, so compare with the decided
+// log.
 static bool was_decided(struct world *world, const struct paxos_message *message)
 {
     return message->last == 0 || message->last > oracle_last(world) ||

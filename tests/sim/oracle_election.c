@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may lead, and with which log: phase 1 as seen from outside, from the promises that a candidate was
-// given and the log that it then leads with.
+// Checks phase 1 from outside: compares the promises that a candidate received with the log that it
+// then leads with.
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -10,7 +10,7 @@
 #include "tests/sim/epochs.h"
 #include "tests/sim/oracle_internal.h"
 
-#define QUIET_NS (2 * SECOND_NS) // until then a quiet cluster has found its leader
+#define QUIET_NS (2 * SECOND_NS) // a quiet cluster has a leader by then
 
 // ---- Phase 1 -----------------------------------------------------------------------------------
 
@@ -21,7 +21,8 @@ static int compare_claims(const struct claim *a, const struct claim *b)
     return order != 0 ? order : (a->last > b->last) - (a->last < b->last);
 }
 
-// The same voter may state more than one, all true; the lowest asks for the least.
+// A voter may send several claims, all true. Keep the lowest, which demands the least of the
+// leader.
 static void keep_claim(struct node *node, const struct paxos_message *promise)
 {
     struct campaign *campaign = &node->world->oracle->campaigns[node->index];
@@ -52,8 +53,8 @@ void oracle_delivered(struct node *node, const uint8_t *data, size_t length)
     paxos_message_release(&message);
 }
 
-// Where the log that it adopted ends: before the first entry of its ballot, if there was room for one.
-// Below may be a checkpoint that was not executed yet, in place of entries.
+// Returns the end of the log that the leader adopted: before the first entry of its own ballot, if
+// it had room for one. Lower slots may have no entries, only a checkpoint that is not loaded yet.
 static struct claim adopted(const struct node *node)
 {
     struct claim claim = {.last = node->status.last};
@@ -71,7 +72,7 @@ static struct claim adopted(const struct node *node)
     return claim;
 }
 
-// 3: the log is the best claim of a quorum of voters, itself among them.
+// The adopted log must be the best claim in a quorum of voters, counting the leader's own.
 static void check_adopted(struct node *node, paxos_slot own_last)
 {
     struct world *world = node->world;
@@ -124,7 +125,8 @@ static struct leader *find_leader(struct oracle *oracle, struct ballot ballot)
     return NULL;
 }
 
-// 9: a new leader of the highest ballot of its epoch has everything that was decided below it, up to the end of that.
+// A new leader with the highest ballot of its epoch must have every slot decided so far, up to the
+// end of that epoch.
 static void check_complete(struct node *node)
 {
     const struct oracle *oracle = node->world->oracle;
@@ -143,7 +145,7 @@ static void check_complete(struct node *node)
                    node->id, status->ballot.round, status->ballot.node, status->last, decided);
 }
 
-// 4: who leads has durable promises of a quorum of his epoch's voters, and votes itself.
+// A leader must be a voter, and have durable promises from a quorum of its epoch's voters.
 static void check_elected(struct node *node)
 {
     struct world *world = node->world;
@@ -161,7 +163,8 @@ static void check_elected(struct node *node)
                    node->id, ballot.round, ballot.node, promises, voters);
 }
 
-// What a leader says was decided at the beginning of a round is all that was, wherever.
+// When a leader reports the last decided slot as of some time, no later slot may have been decided
+// before that time on any node.
 static void check_confirmed(struct node *node)
 {
     const struct paxos_status *status = &node->status;

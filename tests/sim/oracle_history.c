@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// When all is over: the decided log is executed once more, on a fresh state, one slot at a time, and
-// what clients were told is compared with what it did.
+// At the end of a run, executes the decided log again on an empty state, one slot at a time, and
+// compares the results with the replies that clients received.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,10 +16,10 @@
 #include "tests/sim/oracle_internal.h"
 #include "tests/sim/workload.h"
 
-// What executing the log did to one operation.
+// How often the log executed one operation.
 struct effect {
-    unsigned executed; // first executions; replays of a keyed outcome are not counted
-    unsigned matched;  // executions whose result is the one that the client got
+    unsigned executed; // executions, without replays of a stored outcome
+    unsigned matched;  // executions with the result that the client received
     uint64_t zxid;
 };
 
@@ -36,16 +36,16 @@ struct replay {
     struct effect *effects; // by operation
     size_t *by_hash;        // open addressing: operation + 1, 0 = free
     size_t by_hash_size;
-    const struct entry *entry; // that is executed
-    struct listed *commands;   // of it
+    const struct entry *entry; // the entry being executed
+    struct listed *commands;   // its commands
     size_t command_count;
     size_t command_capacity;
-    size_t at; // command whose result comes next
+    size_t at; // index of the command whose result comes next
     struct model *model;
-    uint64_t *starts; // of the history, by zxid
+    uint64_t *starts; // start of the history, by zxid
     size_t start_capacity;
-    uint64_t zxid; // of the last change
-    size_t *reads; // operations that looked, by slot
+    uint64_t zxid; // zxid of the last change
+    size_t *reads; // indexes of the successful reads, sorted by slot
     size_t read_count;
     size_t next_read;
 };
@@ -77,7 +77,7 @@ static size_t find_operation(const struct replay *replay, uint64_t hash)
             return found;
         at = (at + 1) % replay->by_hash_size;
     }
-    // 7: every decided command was submitted by a client exactly as it is, or is the end of a session.
+    // Every decided command was sent unchanged by a client, or proposed by a node.
     if (oracle_was_proposed(replay->world, hash))
         return replay->history->count;
     world_fail(replay->world, SIM_CORRECTNESS, "validity",
@@ -152,7 +152,7 @@ static bool same_answer(const struct operation *operation, const struct result *
            told.failed_op == result->failed_op && told.op_count == result->op_count;
 }
 
-// What is asked again may have been refused before.
+// A failed execution of a keyed command does not count, because a retry may execute it again.
 static void note_effect(const struct replay *replay, size_t found, const struct result *result)
 {
     if (found == replay->history->count)
@@ -193,7 +193,7 @@ static uint64_t content_of(struct view *view, const struct operation *operation)
                                            : workload_look(view, operation->key, &value);
 }
 
-// Reads that looked at the state behind this slot saw what is there now.
+// Checks that the reads that were served at `slot` saw the same data as the replayed state has.
 static void check_reads(struct replay *replay, paxos_slot slot)
 {
     struct view *view;
@@ -243,7 +243,7 @@ static void note_start(struct replay *replay)
     view_close(view);
 }
 
-// Once the founders are entered, whoever votes is a member.
+// Once the initial members are registered, every voter must be a member.
 static void check_voters(const struct replay *replay)
 {
     struct members members;

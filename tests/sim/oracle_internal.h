@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the oracles remember of a run.
+// The data that the oracles collect during a run.
 #pragma once
 
 #include "base/map.h"
 #include "tests/sim/oracle.h"
 
 struct decided_slot {
-    struct entry entry;   // with a reference to its value
-    struct ballot ballot; // lowest in which a leader counted its votes; round 0: none yet
+    struct entry entry;   // holds a reference to its value
+    struct ballot ballot; // lowest ballot in which a leader decided it; round 0: none yet
     bool executed;
-    uint64_t decided_ns;   // when it was, as far as anybody knew
+    uint64_t decided_ns;   // when the first node knew that it was decided
     bool quiet;            // the cluster was quiet then
-    struct hash128 digest; // of the state behind it
-    uint64_t position;     // hash of where the state stands then
-    uint64_t results;      // hash of what its commands answered
+    struct hash128 digest; // digest of the state after this slot
+    uint64_t position;     // hash of that state's position
+    uint64_t results;      // hash of the results of its commands
 };
 
 // Which run of a node led in a ballot.
@@ -27,13 +27,13 @@ struct leader {
 struct claim {
     struct ballot log_ballot;
     paxos_slot last;
-    struct hash128 hash; // there
+    struct hash128 hash; // hash of the log at `last`
 };
 
-// The promises that a candidate was given.
+// The promises that a candidate has received.
 struct campaign {
     struct ballot ballot;
-    uint32_t from; // set of indexes
+    uint32_t from; // bit set of the senders' indexes
     struct claim claims[NODES_MAX];
 };
 
@@ -53,14 +53,16 @@ struct oracle {
     struct leader *leaders;
     size_t leader_count;
     size_t leader_capacity;
-    struct map proposed; // hashes of the commands that nodes proposed by themselves
+    struct map proposed; // hashes of the commands proposed outside the workload
 };
 
-// What a node's disk has done its part with: one that was exchanged, before.
+// Returns the disk contents that count towards a quorum. If the disk was replaced, these are the
+// old disk's.
 static inline const struct shadow *oracle_disk(const struct node *node)
 {
     return node->outcast ? &node->lost : &node->shadow;
 }
 
-// Whether nothing may go wrong any more: mode quiet, once a leader is found and the members are settled.
+// Returns whether the cluster must be stable: in mode quiet, after it has had time to elect a
+// leader for the current voters.
 bool oracle_is_quiet(const struct world *world);

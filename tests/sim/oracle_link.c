@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where nothing is lost, nothing needs to be sent twice: on a full link it would be congestion that is answered
-// by sending more.
+// Checks that a leader does not resend entries when nothing is lost. On a saturated link, resending
+// would only add to the congestion.
 #include "tests/sim/oracle_internal.h"
 
-enum { REPEATED_MAX = 1 << 20 }; // what is small costs nothing
+enum { REPEATED_MAX = 1 << 20 }; // bytes; small repeats are harmless
 
 void oracle_sent_entries(struct node *node, const struct paxos_message *message)
 {
     struct sent *sent = &node->world->oracle->sent[node->index][message->to - 1];
-    uint64_t met_ns = node->world->swarm.away_ns + SECOND_NS; // no connection is new behind that
+    uint64_t met_ns = node->world->swarm.away_ns + SECOND_NS; // all connections exist by then
 
     if (node->world->mode != MODE_QUIET || message->entry_count == 0 ||
         (message->type != MESSAGE_ACCEPT && message->type != MESSAGE_ACCEPT_SYNC))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The log as the whole cluster agreed on it: a slot gets its value when the first node knows it
-// decided, and keeps it for ever, over every restart.
+// The decided log of the whole cluster. A slot gets its value when the first node considers it
+// decided, and must keep it for ever, across all restarts.
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -47,8 +47,9 @@ static void add(struct world *world, const struct entry *entry)
     world_note(world, &entry->hash, sizeof entry->hash);
 }
 
-// 8: at the instant of the decision a quorum of its epoch's voters' disks holds the entry; when a leader counts
-// the votes, in the leader's ballot or, where a later leader has adopted it, in a higher one or in a later epoch.
+// When a slot is decided, a quorum of its epoch's voters must have the entry on disk. If a leader
+// decides it, those logs must be of the leader's ballot, or of a higher ballot or later epoch that
+// adopted the entry.
 static void check_durable(struct node *node, const struct entry *entry)
 {
     struct world *world = node->world;
@@ -70,8 +71,9 @@ static void check_durable(struct node *node, const struct entry *entry)
                    node->id, entry->slot, holders, leads ? " in its ballot" : "", voters);
 }
 
-// 5: who knows what was decided in a ballot has promised that ballot: else it could let a stale
-// candidate win that knows less. The leader of a later epoch may hear of it when it leads, and has not decided it.
+// A node that knows a decision must have promised the ballot that made it. Otherwise it could help
+// elect a stale candidate that knows less. A leader of a later epoch may learn of the decision
+// while it leads, so its ballot does not count.
 static void check_promised(struct node *node, struct decided_slot *decided)
 {
     const struct paxos_status *status = &node->status;
@@ -128,7 +130,7 @@ void oracle_decided(struct node *node, const struct entry *entry)
     check_promised(node, known);
 }
 
-// Everything that is not in the digest: counts, and how far back the history reaches.
+// Hashes what the digest omits: the counters, and the start of the history.
 static uint64_t position_hash(const struct state_position *position)
 {
     struct buffer encoded = {0};

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Linearizability once more, without believing a zxid: each znode is a register whose values are all
-// different, and the search of Wing and Gong looks for an order of its operations that real time
-// allows. A write whose outcome is unknown may come at any time after it was asked for, or never.
+// A second check of linearizability that does not rely on zxids. Each znode is a register with
+// unique values, and the algorithm of Wing and Gong searches for an order of its operations that
+// agrees with real time. A write with an unknown outcome may take effect at any time after it was
+// sent, or never.
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,20 +12,20 @@
 #include "tests/sim/workload.h"
 
 enum {
-    WIDTH = 64,           // operations beyond the first open one that are looked at
-    STATES_MAX = 1 << 18, // after which the search is given up: nothing is claimed then
+    WIDTH = 64,           // operations considered, from the first unordered one on
+    STATES_MAX = 1 << 18, // the search stops after so many states, without a verdict
 };
 
-// Everything that happened to one znode.
+// All operations on one znode.
 struct events {
-    const struct operation **known; // answered, by the time of asking
+    const struct operation **known; // answered operations, sorted by start time
     size_t known_count;
     const struct operation **unknown;
     size_t unknown_count;
 };
 
-// Where a search stands: known[0, first) are done, and of those behind it `done`; of the unknown
-// writes `used`.
+// A state of the search. Already ordered are known[0, first), the later ones in the bit set `done`,
+// and the unknown writes in the bit set `used`.
 struct stand {
     uint64_t first;
     uint64_t done;
@@ -34,7 +35,7 @@ struct stand {
 
 struct search {
     const struct events *events;
-    uint64_t *seen; // hashes of stands, open addressing
+    uint64_t *seen; // hashes of visited states, open addressing
     size_t seen_count;
     bool gave_up;
 };
@@ -59,7 +60,7 @@ static bool is_done(const struct stand *stand, size_t index)
     return index < stand->first || (stand->done >> (index - stand->first) & 1) != 0;
 }
 
-// Nothing may come before an operation that was already over when it was asked for.
+// Returns the earliest end among the unordered operations. One that started later cannot come next.
 static uint64_t earliest_end(const struct events *events, const struct stand *stand)
 {
     uint64_t end_ns = UINT64_MAX;
@@ -95,7 +96,7 @@ static bool try_known(struct search *search, const struct stand *stand, uint64_t
         if (operation->invoked_ns > end_ns)
             break;
         if (i >= stand->first + WIDTH) {
-            search->gave_up = true; // one operation was open during more than can be looked at
+            search->gave_up = true; // one operation overlaps more than WIDTH others
             return true;
         }
         if (is_done(stand, i) || (operation->read && operation->value != stand->value))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// No session ends early: whoever was told that its session is alive has its whole timeout from the moment
-// at which it asked, by the fastest clock that a node may have.
+// Checks that no session expires early. After a reply that confirms a session, it must last for its
+// whole timeout from the time of the request, measured by the fastest possible node clock.
 #include <inttypes.h>
 
 #include "base/memory.h"
@@ -8,8 +8,8 @@
 #include "tests/sim/taker.h"
 #include "tests/sim/workload.h"
 
-#define SETTLED_NS (2 * SECOND_NS)        // until then a quiet cluster has found its leader
-#define KNOWN_NS   (300 * MILLISECOND_NS) // a tick, and a message
+#define SETTLED_NS (2 * SECOND_NS)        // a quiet cluster has a leader by then
+#define KNOWN_NS   (300 * MILLISECOND_NS) // time for one tick and one message
 
 static uint64_t hash_of(const struct blob *command)
 {
@@ -26,7 +26,7 @@ bool oracle_was_proposed(const struct world *world, uint64_t command_hash)
     return map_get(&world->oracle->proposed, command_hash | 1) != NULL;
 }
 
-// Whether its answer said that the session lives on.
+// Returns whether the reply confirmed that the session is alive.
 static bool promises_time(const struct operation *operation)
 {
     if (operation->status != OPERATION_OK)
@@ -37,8 +37,9 @@ static bool promises_time(const struct operation *operation)
                      operation->changed;
 }
 
-// Where nothing fails, a request that has the session's credential keeps it alive, too, once it was answered
-// and has had the time to become known. A node that is slow may have to learn of the session first.
+// In mode quiet, any answered request with the session's credential also keeps it alive, once the
+// leader has had time to hear of it. The time counts from the reply, because a slow node may have
+// to learn of the session first.
 static bool keeps_alive(const struct world *world, const struct operation *operation,
                         uint64_t at_ns)
 {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What watchers were told, held against the changes of the model: everything that they watch and may read, in order,
-// once, whole, up to each id that they were given; and a reset only where the history, as it was at that
-// zxid, does not reach back, or where they may see other things than before.
+// Compares the events that watchers received with the model's changes. Up to each event id, a
+// watcher must have every change that it watches and may read: in order, once, and in whole
+// transactions. A reset is allowed only if the history at that zxid was too short, or the watcher's
+// grants were set again.
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,16 +21,16 @@ struct checking {
     const struct access_model *access;
     const struct model_change *changes;
     size_t change_count;
-    const uint64_t *starts; // of the history, by zxid
+    const uint64_t *starts; // start of the history, by zxid
     uint64_t last_zxid;
-    size_t at;         // change that comes next
-    uint64_t position; // everything up to there was told
-    struct who who;    // was told what is looked at
-    uint64_t as_of;    // and in which state it was decided what he may
-    uint64_t rights;   // zxid of the access rights that decided what was told up to the position
+    size_t at;         // index of the next expected change
+    uint64_t position; // the watcher has all changes up to this zxid
+    struct who who;    // the requester that received the current group
+    uint64_t as_of;    // zxid of the state in which its permissions were checked
+    uint64_t rights;   // zxid of the permissions that applied up to `position`
 };
 
-// Where a watched znode stands while a snapshot is put together.
+// One znode in a copy of the watched data.
 struct seen {
     const char *path;
     uint64_t mzxid;
@@ -45,7 +46,7 @@ struct picture {
     world_fail((checking)->world, SIM_CORRECTNESS, oracle, "watcher %zu: " format,                 \
                (checking)->watcher, __VA_ARGS__)
 
-// ---- The filter ----------------------------------------------------------------------------------
+// ---- The filter ---------------------------------------------------------------------------------
 
 static bool covers(const struct told *told, const char *watched, const char *path, size_t length)
 {
@@ -83,7 +84,7 @@ static bool is_of_child(const struct checking *checking, const struct model_chan
            is_for_him(checking, change->path, path_parent_length(change->path, length));
 }
 
-// ---- Changes -------------------------------------------------------------------------------------
+// ---- Changes ------------------------------------------------------------------------------------
 
 static bool same_path(const struct told_event *event, const char *path, size_t length)
 {
@@ -107,7 +108,7 @@ static bool is_children_event(const struct told_event *event, const struct model
            same_path(event, change->path, path_parent_length(change->path, strlen(change->path)));
 }
 
-// What a change is told as is what comes next.
+// Checks that the events for `change` come next in [from, to). Returns the index after them.
 static size_t expect_change(const struct checking *checking, const struct model_change *change,
                             size_t from, size_t to)
 {
@@ -125,8 +126,9 @@ static size_t expect_change(const struct checking *checking, const struct model_
     return at;
 }
 
-// Events [from, to) are all that happened above the position, up to the last one's zxid. Whoever may see more than before
-// would miss what there was already.
+// Checks that the events [from, to) are exactly the changes after `position`, up to the last
+// event's zxid. The permissions must be unchanged, because a watcher that gains some would miss
+// existing znodes.
 static void check_changes(struct checking *checking, size_t from, size_t to)
 {
     const struct told_event *last = &checking->told.events[to - 1];
@@ -146,7 +148,7 @@ static void check_changes(struct checking *checking, size_t from, size_t to)
               checking->told.events[from].path, checking->told.events[from].zxid);
 }
 
-// ---- Snapshots -----------------------------------------------------------------------------------
+// ---- Snapshots ----------------------------------------------------------------------------------
 
 static struct seen *find(const struct picture *picture, const char *path)
 {
@@ -203,7 +205,7 @@ static bool is_initial(const char *path)
     return strcmp(path, "/") == 0 || strncmp(path, "/zookeeper", 10) == 0;
 }
 
-// What the reader knows at the closing bookmark is what there was at its zxid.
+// At the closing bookmark, the watcher's copy must equal the state at the bookmark's zxid.
 static void compare_pictures(const struct checking *checking, const struct picture *told,
                              const struct picture *real, uint64_t zxid)
 {
@@ -250,9 +252,9 @@ static void check_snapshot(struct checking *checking, size_t from, size_t to)
     free(real.all);
 }
 
-// ---- Groups --------------------------------------------------------------------------------------
+// ---- Groups -------------------------------------------------------------------------------------
 
-// A function of the zxid, whichever node was asked.
+// Checks that a reset was justified. That depends only on its zxid, not on the node that sent it.
 static void check_reset(const struct checking *checking, const struct told_event *reset)
 {
     bool other =
@@ -267,7 +269,8 @@ static void check_reset(const struct checking *checking, const struct told_event
               reset->zxid, checking->starts[reset->zxid], checking->position);
 }
 
-// Whatever it was that brought it to him: a change, or a look at what there is.
+// No event may name a znode that the user cannot read, whether it is a change or part of a
+// snapshot.
 static void check_secrets(const struct checking *checking, const struct told_event *event)
 {
     if (event->path[0] != '\0' && !is_initial(event->path) &&
@@ -279,7 +282,7 @@ static void check_secrets(const struct checking *checking, const struct told_eve
               event->path, event->zxid, event->who.user, event->as_of);
 }
 
-// Events with an id at the last one.
+// Checks a group: a series of events in which only the last has an id.
 static void check_group(struct checking *checking, size_t from, size_t to)
 {
     const struct told_event *events = checking->told.events;
@@ -303,7 +306,7 @@ static void check_group(struct checking *checking, size_t from, size_t to)
     }
     if (snapshot)
         check_snapshot(checking, from, to);
-    else if (from == 0) // where it began
+    else if (from == 0) // the start of the watch
         while (checking->at < checking->change_count &&
                checking->changes[checking->at].zxid <= last->zxid)
             checking->at++;
@@ -312,7 +315,7 @@ static void check_group(struct checking *checking, size_t from, size_t to)
     checking->position = last->zxid;
 }
 
-// Nothing is left that it should have been told of.
+// Checks that the watcher has missed no change after its last event.
 static void check_end(struct checking *checking)
 {
     if (checking->told.count == 0)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shipped kept histories, but as short as the seed says, in the place of storage/state/past.c: the oldest changes go.
+// Compiles storage/state/past.c with a limit from the seed, so that kept histories fill up and drop
+// their oldest changes.
 #include "storage/state/history.h"
 #include "tests/sim/world.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shipped quotas, but counted in as small steps as the seed says, in the place of storage/state/quota.c: the subtrees of a
-// run are small.
+// Compiles storage/state/quota.c with a step size from the seed, so that even the small subtrees of
+// a run are counted in several steps.
 #include "storage/state/quota.h"
 #include "tests/sim/world.h"
 

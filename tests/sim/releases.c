@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Both releases run the same code. The old one knows only the first format: it never switches, refuses peers that have, and ends
-// when it meets a later format. The new one has frozen the newest format. Its leader decides with the shipped rules, as in
-// server/node_upgrade.c. The seed alone chooses the story, so that the stream of choices is the same with and without it.
+// Both releases run the same code. The old one knows only the first format: it never switches,
+// refuses peers that have switched, and ends when it meets a later format. The new one has frozen
+// the newest format, and its leader switches by the daemon's rules, as in server/node_upgrade.c.
+//
+// The scenario depends only on the seed's number, so it consumes no choices.
 #include "tests/sim/releases.h"
 
 #include "base/assert.h"
@@ -10,11 +12,12 @@
 #include "tests/sim/network.h"
 
 enum {
-    STORIES =
-        5, // 0: all nodes are new; 1 to 3: after so many quarters of the faults; 4: one never is
+    // Scenario 0: all nodes are new; 1 to 3: all are upgraded after so many quarters of the fault
+    // phase; 4: some never are.
+    STORIES = 5,
     NEVER = 4,
     WAY_BACK_MS = 100,
-    RELAPSE_MS = 150, // of a node that goes back late
+    RELAPSE_MS = 150, // how long a late downgrade lasts
 };
 
 static uint64_t story_of(const struct world *world)
@@ -22,7 +25,8 @@ static uint64_t story_of(const struct world *world)
     return world->seed % STORIES;
 }
 
-// Otherwise the cluster waits for the timers and for all members.
+// Returns whether an operator requests the switch. Otherwise the cluster waits for the timers and
+// for all members.
 static bool operator_asks(const struct world *world)
 {
     return story_of(world) != NEVER && world->seed / STORIES % 4 != 0;
@@ -38,7 +42,7 @@ bool releases_knows(const struct node *node, uint32_t format)
     return format <= newest_of(node);
 }
 
-// An old node becomes a new one without a restart, because the other faults bring enough restarts.
+// An old node is upgraded without a restart, because the other faults cause enough restarts.
 void releases_start(struct node *node, uint32_t format)
 {
     const struct world *world = node->world;
@@ -49,7 +53,7 @@ void releases_start(struct node *node, uint32_t format)
 
     node->started_ns = world->now_ns;
     node->old_until_ns = 0;
-    if (format > FORMAT_FIRST) // the old release refuses to start
+    if (format > FORMAT_FIRST) // the old release would refuse to start
         return;
     if (world->now_ns < upgraded_ns && (dice < 3 || node->id == 1))
         node->old_until_ns = upgraded_ns;
@@ -57,7 +61,7 @@ void releases_start(struct node *node, uint32_t format)
         node->old_until_ns = world->now_ns + RELAPSE_MS * MILLISECOND_NS;
 }
 
-// ---- The switch ----------------------------------------------------------------------------------
+// ---- The switch ---------------------------------------------------------------------------------
 
 static void see_member(const struct node *leader, const struct node *other,
                        struct node_status *status)
@@ -149,7 +153,7 @@ void releases_executed(struct node *node, uint32_t before, uint32_t after)
         world_count(node->world, COUNT_OLD_ENTRIES);
 }
 
-// ---- Connections ---------------------------------------------------------------------------------
+// ---- Connections --------------------------------------------------------------------------------
 
 struct release_hello releases_hello(const struct node *node)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The records' meaning, said a second time and as plainly as possible.
+// A second, minimal implementation of the journal's records.
 #include "tests/sim/shadow.h"
 
 #include <stdlib.h>
@@ -51,7 +51,7 @@ static bool append(struct shadow *shadow, const struct entry *entry)
     return true;
 }
 
-// A cut below the base can only be taken on trust: the segments before are gone.
+// Truncates the log. Below the base the hash cannot be checked, because those segments are gone.
 static bool keep(struct shadow *shadow, const struct paxos_record *record)
 {
     if (record->slot < shadow->promised_last)
@@ -76,7 +76,7 @@ static void raise_promise(struct shadow *shadow, struct ballot ballot)
     shadow->gone_count = 0;
 }
 
-// 11: LEARN drops only what hangs on a value that is not the decided one.
+// A LEARN may drop entries only if the first of them differs from the decided value.
 static bool append_any(struct shadow *shadow, const struct entry *entry)
 {
     bool learns_what_it_drops = shadow->drops && hash128_equal(shadow->dropped, entry->hash);
@@ -85,7 +85,7 @@ static bool append_any(struct shadow *shadow, const struct entry *entry)
     return !learns_what_it_drops && append(shadow, entry);
 }
 
-// Remembers what the log has from `from` on, which is about to go.
+// Saves the entries from `from` on in `gone`, before they are removed.
 static void take_away(struct shadow *shadow, paxos_slot from)
 {
     if (from < shadow->base)
@@ -115,7 +115,7 @@ static bool learn(struct shadow *shadow, const struct paxos_record *record)
     return true;
 }
 
-// Never below what is known decided, nor where the log agrees with the checkpoint.
+// A checkpoint must not be installed if the log agrees with it at its slot.
 static bool install(struct shadow *shadow, const struct paxos_record *record)
 {
     if (record->slot >= shadow->base && record->slot <= shadow->last &&
@@ -131,7 +131,7 @@ static bool install(struct shadow *shadow, const struct paxos_record *record)
     return true;
 }
 
-// 11: nothing is dropped within a ballot.
+// A SYNC must not drop entries of a log that already has its ballot.
 static bool sync(struct shadow *shadow, const struct paxos_record *record)
 {
     if (ballot_compare(record->ballot, shadow->promised) < 0 ||
@@ -143,7 +143,7 @@ static bool sync(struct shadow *shadow, const struct paxos_record *record)
     return keep(shadow, record);
 }
 
-// What a ballot of the epoch before has synchronised counts no more.
+// The log's ballot from an earlier epoch does not count in the new one.
 static void enter_epoch(struct shadow *shadow, uint64_t epoch)
 {
     if (epoch <= shadow->epoch)

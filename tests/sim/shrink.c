@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Every attempt runs in a child process, since a failing run ends its process. A child hands its
-// choices over in shared memory.
+// Each attempt runs in a child process, because a failing run exits. The child returns its choices
+// in shared memory.
 #include "tests/sim/shrink.h"
 
 #include <inttypes.h>
@@ -17,7 +17,7 @@
 
 enum { CHOICES_MAX = 16 << 20 };
 
-// What a child leaves behind.
+// The choices that a child made.
 struct made {
     size_t count;
     uint32_t choices[CHOICES_MAX];
@@ -31,7 +31,8 @@ static void keep_choices(const struct choice_stream *choices)
     memcpy(made->choices, choices->made, made->count * sizeof *made->choices);
 }
 
-// Runs in a child and returns how it ended. Without choices, those that it draws are kept.
+// Runs the seed in a child and returns its exit status. If `choices` is NULL, stores the choices
+// drawn in `made`.
 static int attempt(const struct world_options *options, const uint32_t *choices, size_t count)
 {
     struct world_options world = *options;
@@ -81,8 +82,8 @@ static time_t now_s(void)
     return now.tv_sec;
 }
 
-// The shortest beginning that still fails (choices behind the end are zero), then zeros in ever
-// smaller parts.
+// Finds a short prefix that still fails (later choices are zero), then zeroes ever smaller parts of
+// it. Returns its length.
 static size_t reduce(const struct world_options *options, int expected, uint32_t *list,
                      size_t count, time_t until_s)
 {

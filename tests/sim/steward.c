@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The shipped steward decides on whoever leads, as in server/members/succession.c, whose thread would wait. He sees
-// how everybody fares, and his time runs faster, since a run is short. Members are wished otherwise for no reason.
+// Runs the daemon's voter rules on each leader, like server/members/succession.c but without its
+// thread. The rules see the true condition of every node, and their clock runs faster because a run
+// is short. Members get random preferred roles.
 #include "tests/sim/steward.h"
 
 #include <inttypes.h>
@@ -18,23 +19,23 @@
 #include "tests/sim/oracle.h"
 
 enum {
-    HASTE = 20,     // seconds of the steward's in one of the node's
-    LAG_SLOTS = 50, // who is further behind is not level
-    WISHES = 40,    // one look in so many brings one
+    HASTE = 20,     // speed of the rules' clock, relative to the node's
+    LAG_SLOTS = 50, // a node that lags by more is not caught up
+    WISHES = 40,    // one check in so many sets a preferred role
 };
 
 #define LOOK_NS          (20 * MILLISECOND_NS)
-#define RETRY_NS         (2 * MILLISECOND_NS) // when something was under way
-#define REPLACE_AFTER_NS (10 * SECOND_NS)     // of the steward's time
+#define RETRY_NS         (2 * MILLISECOND_NS) // after the driver has refused a change
+#define REPLACE_AFTER_NS (10 * SECOND_NS)     // on the rules' clock
 #define PATIENCE_NS      SECOND_NS
 
 struct stewardship {
     struct registrar *registrar;
     struct steward_watch watch;
-    struct ballot ballot; // in which it looks
+    struct ballot ballot; // the ballot that `watch` belongs to
 };
 
-// ---- Commands ------------------------------------------------------------------------------------
+// ---- Commands -----------------------------------------------------------------------------------
 
 static void port_submit(void *context, struct submission *submission)
 {
@@ -75,9 +76,10 @@ static void wish(struct node *node, uint16_t about, enum member_wish wish)
     port_submit(node, submission);
 }
 
-// ---- Members -------------------------------------------------------------------------------------
+// ---- Members ------------------------------------------------------------------------------------
 
-// Numbers above those of founders are given in order, and a node of the simulator has one already.
+// Admits the lowest node that was never a member. The cluster assigns numbers in order, and they
+// must match those that the simulated nodes already have.
 static void let_next_in(struct node *node, const struct members *members)
 {
     const struct world *world = node->world;
@@ -95,7 +97,8 @@ static void let_next_in(struct node *node, const struct members *members)
     registrar_join(node->stewardship->registrar, &joiner);
 }
 
-// Where nothing is to happen to anybody nobody leaves, since what he sends has no effect any more.
+// Sometimes sets the preferred role of a random member. In mode quiet no member leaves, because its
+// requests would then fail.
 static void wish_something(struct node *node, const struct members *members)
 {
     struct choice_stream *choices = choices_of(node->world);
@@ -108,7 +111,7 @@ static void wish_something(struct node *node, const struct members *members)
                                                                            : MEMBER_LEAVES + 1));
 }
 
-// Whoever has left needs his disk no more, and nobody else does.
+// The cluster must not depend on the disk of a node that has left.
 static void wipe_departed(struct world *world, const struct members *members)
 {
     for (size_t i = 0; i < world->swarm.nodes; i++) {
@@ -117,7 +120,7 @@ static void wipe_departed(struct world *world, const struct members *members)
     }
 }
 
-// ---- The steward ---------------------------------------------------------------------------------
+// ---- Voter changes ------------------------------------------------------------------------------
 
 static bool is_fit(const struct node *node, const struct node *other)
 {
@@ -145,7 +148,7 @@ static void see(struct node *node)
     steward_see(&own->watch, sights, count, node_time(node).monotonic_ns * HASTE);
 }
 
-// The cluster must go on if nothing else happens.
+// A majority of the new voters must be able to vote, so that the cluster can continue.
 static void check_next(struct node *node, const struct paxos_members *next)
 {
     size_t fit = 0;
@@ -191,7 +194,7 @@ void steward_executed(struct node *node)
         replica_retire(node->replica);
 }
 
-// Returns when to look again.
+// Applies the rules once. Returns the delay until the next check.
 static uint64_t look(struct node *node)
 {
     struct stewardship *own = node->stewardship;
@@ -234,7 +237,7 @@ void steward_on_look(struct world *world, struct event *event)
     world_schedule(world, next_ns, (struct event){.kind = EVENT_LOOK, .node = NOBODY});
 }
 
-// ---- Life ----------------------------------------------------------------------------------------
+// ---- Start and stop -----------------------------------------------------------------------------
 
 void stewardship_start(struct node *node)
 {

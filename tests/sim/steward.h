@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who belongs to the cluster by its replicated state, and who votes by that.
+// Members and voter changes by the daemon's rules, based on the replicated state.
 #pragma once
 
 #include "tests/sim/node.h"
 
-// In the runs that have a steward. The node is up; its driver is gone.
+// Starts and stops member registration, in seeds that use the voter rules. Call the first after the
+// driver is created, and the second after it is freed.
 void stewardship_start(struct node *node);
 void stewardship_stop(struct node *node);
-// The state is another one: a node that finds there that it has left answers its clients, as server/node_ports.c has it.
+// Call after the state has changed. If the node has left the cluster, its driver is retired and
+// answers the pending requests, as in server/node_apply.c.
 void steward_executed(struct node *node);
 void steward_on_look(struct world *world, struct event *event);

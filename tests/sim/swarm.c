@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a seed is made of: each draws its own limits and its own mix, some faults not at all, others often.
+// Swarm testing: each seed chooses its own limits and its own mix of faults, in which some faults
+// are absent and others frequent.
 #include <inttypes.h>
 #include <string.h>
 
@@ -23,7 +24,7 @@ _Static_assert((int)FAULT_COUNT <=
                    (int)(sizeof((struct swarm *)0)->fault_weights / sizeof(uint32_t)),
                "the swarm has a weight for every fault");
 
-// A chance that is 0 in two of three seeds.
+// Returns 0 in two seeds of three, otherwise a probability of up to `most` per million.
 static uint32_t sometimes(struct world *world, uint32_t most)
 {
     if (choose(&world->choices, 3) < 2)
@@ -45,7 +46,7 @@ static void draw_watching(struct world *world)
     swarm->history_data = choose(choices, 2) == 0 ? 64 << 10 : 60;
 }
 
-// Others vote from time to time: somebody must be there who does not yet.
+// Enables changes of the voters, and makes sure that at least one node does not vote yet.
 static void draw_changes(struct world *world)
 {
     static const uint64_t longest_ms[] = {100, 1000, 3000};
@@ -88,7 +89,7 @@ static void draw_limits(struct world *world, size_t nodes)
     swarm->round_us = choose(choices, 2) * choose_between(choices, 1, 20) * 500;
     swarm->segment_bytes = (2u << 20) << choose(choices, 2);
     if (world->mode == MODE_QUIET)
-        swarm->segment_bytes = 16u << 20; // nobody falls so far behind that a checkpoint is needed
+        swarm->segment_bytes = 16u << 20; // so that no node needs a checkpoint to catch up
     if (world->mode != MODE_QUIET && choose(choices, 2) == 0)
         swarm->entries_max = 1 + choose(choices, 40);
     swarm->think_ns =
@@ -121,7 +122,8 @@ static void add_fault(struct swarm *swarm, enum fault_kind kind, uint32_t times)
         swarm->fault_weights[kind] = times * fault_table[kind].weight;
 }
 
-// What costs time, or so much that little else happens: one seed of so many has it. With --strain each has one.
+// Conditions that make a run slow, or leave room for little else. One seed in `seeds` has each;
+// with --strain, every seed has one of the two.
 enum strain { STRAIN_DISKS, STRAIN_LINKS, STRAINS };
 
 static bool strained(struct world *world, enum strain strain, uint32_t seeds)
@@ -131,8 +133,9 @@ static bool strained(struct world *world, enum strain strain, uint32_t seeds)
     return world->strain ? world->seed % STRAINS == strain : drawn;
 }
 
-// One line for all that a node sends, wide enough for what the core expects of a link; what waits for it is
-// late. Reads wait only for what is decided already.
+// Gives each node one uplink for all its traffic except heartbeats, with at least the bandwidth
+// that the core expects. Requests get longer timeouts, because their data queues there. Reads wait
+// only for slots that are already decided.
 static void draw_uplink(struct world *world)
 {
     enum { NARROWEST = 6000, WIDEST = 16000, LINK_LEAST = 1500, ROUNDS = 3 };
@@ -143,13 +146,15 @@ static void draw_uplink(struct world *world)
         return;
     if (bytes_per_ms < LINK_LEAST * (swarm->nodes - 1))
         bytes_per_ms = LINK_LEAST * (swarm->nodes - 1);
-    uint64_t link_ns = MILLISECOND_NS * (swarm->nodes - 1) / bytes_per_ms; // for a byte to each
+    // To send one byte to each peer.
+    uint64_t link_ns = MILLISECOND_NS * (swarm->nodes - 1) / bytes_per_ms;
     swarm->uplink_bytes_per_ms = bytes_per_ms;
     swarm->strain_ns += ROUNDS * swarm->clients * WORKLOAD_LARGE_MAX * link_ns;
     swarm->read_strain_ns += PAXOS_WINDOW_BYTES_MAX * link_ns;
 }
 
-// Values so large that bytes are the limit before entries are. They cost time, so few seeds have them.
+// Enables values so large that byte limits are reached before entry limits. Few seeds have them,
+// because they are slow.
 static void draw_large(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
@@ -162,38 +167,38 @@ static void draw_large(struct world *world)
         draw_uplink(world);
 }
 
-// Somebody who was away lacks what the lines carry in some seconds, and they go on carrying all that they can.
+// The last node starts several seconds late, and must catch up while the links stay saturated.
 static void draw_return(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
 
     swarm->away_ns = choose_between(&world->choices, 3, 8) * SECOND_NS;
-    swarm->change_ns = 0;       // the others are the quorum
-    swarm->read_strain_ns *= 2; // as much again is on its way to it
+    swarm->change_ns = 0;       // the other nodes must remain a quorum
+    swarm->read_strain_ns *= 2; // catch-up data doubles the backlog
 }
 
-// Clients that want all that the lines carry.
+// Makes the clients saturate the uplinks.
 static void draw_full_links(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
 
-    // A single voter waits for nobody: no link keeps up with it.
+    // A single voter waits for no peer, so no link could keep up with it.
     if (!strained(world, STRAIN_LINKS, 60) || swarm->voters == 1)
         return;
     swarm->large = 1000000;
-    swarm->checkpoints = 0; // as in any quiet cluster: nobody needs one
+    swarm->checkpoints = 0; // no node needs one in a quiet cluster
     swarm->clients = choose_between(&world->choices, 8, 20);
     swarm->sessions = 100000;
     swarm->faults_ns += 6 * SECOND_NS;
     swarm->think_ns = MILLISECOND_NS;
     swarm->heartbeat_us = choose_between(&world->choices, 50, 200) * 1000;
     draw_uplink(world);
-    // In larger clusters the line of the leader is too full with what it has to send to the others.
+    // The other nodes must form a quorum without the late one.
     if (swarm->nodes > 2 && choose(&world->choices, 2) == 1)
         draw_return(world);
 }
 
-// All disks need that long for every flush, for good.
+// Makes every flush on every disk slow, for the whole run.
 static void draw_slow_disks(struct world *world)
 {
     enum { HEARTBEATS_MAX = 30, FLUSHES = 10 };
@@ -209,7 +214,7 @@ static void draw_slow_disks(struct world *world)
     swarm->read_strain_ns += FLUSHES * swarm->flush_least_ns;
 }
 
-// Bursts of commands, mostly with all the room there is.
+// Enables bursts of commands, usually with the largest window.
 static void draw_floods(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
@@ -219,14 +224,15 @@ static void draw_floods(struct world *world)
         swarm->window = PAXOS_WINDOW;
 }
 
-// In a quorum of three one promise may be better than those before and behind it.
+// Four voters need a quorum of three, in which the best promise can be neither the first nor the
+// last.
 static void add_voters(struct swarm *swarm)
 {
     swarm->nodes += 4 - swarm->voters;
     swarm->voters = 4;
 }
 
-// There is always something under way, and nobody waits long for what is stuck.
+// Keeps requests in flight at all times: many clients, short pauses and short timeouts.
 static void hurry(struct world *world, uint64_t think_ns)
 {
     world->swarm.clients = choose_between(&world->choices, 6, 12);
@@ -234,7 +240,7 @@ static void hurry(struct world *world, uint64_t think_ns)
     world->swarm.patience_ns = choose_between(&world->choices, 50, 300) * MILLISECOND_NS;
 }
 
-// Leaders that stand still, or do not know that they lead no more, and holders that rely on what they said.
+// Leaders are paused or deposed without noticing, while clients rely on their renewals.
 static void draw_sessions(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
@@ -257,7 +263,7 @@ static void draw_sessions(struct world *world)
     swarm->loss = swarm->corruption = 0;
 }
 
-// Followers that fall behind further than the journal reaches, on disks that are stuck or full.
+// Followers lag beyond the start of the journal, on disks that hang or are full.
 static void draw_checkpoints(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
@@ -277,7 +283,7 @@ static void draw_checkpoints(struct world *world)
     swarm->think_ns = choose_between(&world->choices, 1, 5) * MILLISECOND_NS;
 }
 
-// Epochs that end while somebody dies, is cut off or does not hear of it, and followers that missed some.
+// Epochs end while nodes die, are cut off or miss the message, so followers miss whole epochs.
 static void draw_members(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
@@ -292,14 +298,14 @@ static void draw_members(struct world *world)
     swarm->heartbeat_us = choose_between(&world->choices, 10, 60) * 1000;
 }
 
-// What takes several faults at once is rare when each is drawn by itself: some seeds have a theme.
+// Combinations of faults are rare if each is chosen independently, so some seeds have a theme.
 static void draw_theme(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
 
     swarm->theme = (uint8_t)(choose(&world->choices, THEME_COUNT + 1) % THEME_COUNT);
     switch (swarm->theme) {
-    case THEME_ELECTIONS: // campaigns at the wrong moment, and old messages in them
+    case THEME_ELECTIONS: // badly timed campaigns, with replays of old messages
         add_fault(swarm, FAULT_TRANSFER, 10);
         swarm->fault_interval_ns = choose_between(&world->choices, 10, 100) * MILLISECOND_NS;
         add_fault(swarm, FAULT_AMBUSH, 1);
@@ -311,7 +317,7 @@ static void draw_theme(struct world *world)
         swarm->flush_ns = choose_between(&world->choices, 1, 30) * MILLISECOND_NS;
         swarm->heartbeat_us = choose_between(&world->choices, 20, 300) * 1000;
         break;
-    case THEME_READS: // reads at leaders that are none any more
+    case THEME_READS: // reads at deposed leaders
         add_fault(swarm, FAULT_DEPOSE, 4);
         add_fault(swarm, FAULT_STALL, 2);
         add_fault(swarm, FAULT_REPLAY, 4);
@@ -319,7 +325,7 @@ static void draw_theme(struct world *world)
         swarm->replays = 1000000;
         hurry(world, 5 * MILLISECOND_NS);
         break;
-    case THEME_LEARNING: // followers far behind, with other entries, on slow disks
+    case THEME_LEARNING: // lagging followers with conflicting entries and slow disks
         swarm->teaching = 1000000;
         add_fault(swarm, FAULT_DEPOSE, 2);
         add_fault(swarm, FAULT_DISK_STUCK, 4);
@@ -354,7 +360,7 @@ static void draw_faults(struct world *world)
     swarm->corruption = sometimes(world, 20000);
     swarm->slow_flush = sometimes(world, 50000);
     swarm->fault_interval_ns = choose_between(choices, 30, 1000) * MILLISECOND_NS;
-    if (choose(choices, 4) == 3) // a storm
+    if (choose(choices, 4) == 3) // very frequent faults
         swarm->fault_interval_ns /= 20;
     for (unsigned i = 0; i < FAULT_COUNT; i++) {
         if (choose(choices, 2) == 1)
@@ -367,8 +373,9 @@ static void draw_faults(struct world *world)
     draw_large(world);
 }
 
-// Who takes a lock is given seconds: not where each write needs one. Where execution is slow a node shows for a while
-// who was the next to hold, though his place has ended, too.
+// Adds lock clients, unless the seed is strained, because their timeouts are only seconds. Half of
+// these seeds execute slowly, so that a node may still show the next entry in the queue after it
+// has ended.
 static void draw_locks(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
@@ -382,7 +389,8 @@ static void draw_locks(struct world *world)
     swarm->notify_ns = 100 * MICROSECOND_NS;
 }
 
-// They are busy, histories are short, and quotas are counted in so many steps that much happens between them.
+// Tenants send many requests. Kept histories are short, and quotas are counted in small steps, so
+// that other commands run between the steps.
 static void draw_tenants(struct world *world)
 {
     static const uint32_t lengths[] = {PAST_CHANGES_MAX, 1, 5, 20};
@@ -404,7 +412,7 @@ void swarm_draw(struct world *world, size_t nodes)
     if (world->mode == MODE_QUIET) {
         world->swarm.faults_ns += 2 * SECOND_NS;
         world->swarm.patience_ns += 2 * SECOND_NS;
-        // Who fell behind is brought up to date before anybody loses patience.
+        // A lagging node must catch up before requests time out.
         if (world->swarm.bulk_ns > 10 * MILLISECOND_NS)
             world->swarm.bulk_ns = 10 * MILLISECOND_NS;
         draw_full_links(world);
@@ -417,7 +425,7 @@ void swarm_draw(struct world *world, size_t nodes)
         world->swarm.steward = choose(&world->choices, 4) == 3;
     if (world->mode == MODE_POWER)
         world->swarm.power_interval_ns = choose_between(&world->choices, 3, 200) * MILLISECOND_NS;
-    // No choice of its own: what all other seeds do stays as it was.
+    // These depend on the seed's number and consume no choice, so they do not affect other seeds.
     if ((world->mode == MODE_SAFETY || world->mode == MODE_LIVENESS) && world->seed % 8 == 7) {
         world->swarm.guests = 300000;
         world->swarm.watchers += 2;

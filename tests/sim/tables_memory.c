@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tables of the state as sorted arrays in memory, in the place of storage/state/tables.c: a restart of
-// a simulated node costs no files. One thread and no snapshots: a reader must not be held across a
-// write. Digest and undo are those of storage/state/undo.c, as with LMDB.
+// Replaces storage/state/tables.c with sorted arrays in memory, so that restarting a simulated node
+// needs no files. There is one thread and no snapshot isolation, so a reader must not stay open
+// across a write. Digest and undo come from storage/state/undo.c, as with LMDB.
 #include "storage/state/tables.h"
 
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "storage/state/undo.h"
 
-// A row owns one block: key, then value.
+// A row owns one block, with the key followed by the value.
 struct stored {
     uint8_t *block;
     size_t key_length;
@@ -28,12 +28,12 @@ struct tables {
     struct sorted sorted[TABLE_COUNT];
 };
 
-// What a transaction remembers beside the header's fields.
+// The fields of a transaction that struct transaction does not have.
 struct MDB_txn {
-    size_t at[TABLE_COUNT]; // row that the cursor of a table stands on
-    bool undo_all;          // the changes are remembered for transaction_abort
-    struct buffer undo;     // in the form of transaction.undo
-    struct hash128 digest;  // at the beginning
+    size_t at[TABLE_COUNT]; // cursor position in each table
+    bool undo_all;          // record all changes, for transaction_abort
+    struct buffer undo;     // same format as transaction.undo
+    struct hash128 digest;  // at the start of the transaction
     uint64_t bytes;
 };
 
@@ -60,7 +60,7 @@ static int compare(struct bytes a, struct bytes b)
     return (a.length > b.length) - (a.length < b.length);
 }
 
-// The first row whose key is >= key.
+// Returns the index of the first row whose key is >= `key`.
 static size_t position(const struct sorted *sorted, struct bytes key)
 {
     size_t low = 0, high = sorted->count;
@@ -117,7 +117,7 @@ static void clear(struct sorted *sorted)
     sorted->count = 0;
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Opening and closing -----------------------------------------------------------------------
 
 enum error tables_open(const char *directory, uint64_t map_bytes, struct tables **tables,
                        struct failure *failure)

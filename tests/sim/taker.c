@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The stream is read as a shell reads it: a line is a token.
+// A client reads its stream as a shell script would: the first complete line means that it holds
+// the lock.
 #include "tests/sim/taker.h"
 
 #include <inttypes.h>
@@ -16,36 +17,36 @@ enum {
     PIECE_BYTES = 4096,
     TIMEOUT_LEAST_MS = 1000,
     TIMEOUT_MOST_MS = 2000,
-    LONG_MS = PLACE_WAITING_MS + 1000, // that is given only once it holds
+    LONG_MS = PLACE_WAITING_MS + 1000, // a timeout that applies only once it holds the lock
 };
 
 #define READ_NS (200 * MICROSECOND_NS) // mean time between two reads
-#define HOLD_NS (50 * MILLISECOND_NS)  // mean time for which most hold
+#define HOLD_NS (50 * MILLISECOND_NS)  // mean time that most clients hold the lock
 #define LINE    "/lock"
 
 struct taker {
     struct world *world;
     uint16_t index;
-    struct node *node;      // NULL: there is no connection
-    uint64_t connection;    // number of it
-    struct request request; // that the stream answers
-    struct stream *stream;  // NULL: the place is not taken yet
-    uint64_t token;         // of the place
-    uint64_t before;        // of the one before
-    size_t held;            // 1 + index among those that were told, 0: it does not hold
-    uint64_t leave_ns;      // when it has enough
+    struct node *node;      // NULL if not connected
+    uint64_t connection;    // number of the current connection
+    struct request request; // the request that the stream answers
+    struct stream *stream;  // NULL until the lock entry exists
+    uint64_t token;         // token of the current entry
+    uint64_t before;        // token of the previous entry
+    size_t held;            // 1 + index of its grant; 0: it does not hold the lock
+    uint64_t leave_ns;      // when it disconnects
     bool asleep;
-    bool done; // it has held since faults were over
+    bool done; // it has held the lock since the faults ended
 };
 
-// Somebody who was told a token.
+// One grant of the lock to a client.
 struct held {
     uint64_t token;
     uint64_t told_ns;
-    uint64_t over_ns;  // his connection was; 0: never
-    uint64_t ended_ns; // in the log; 0: never
-    bool silent;       // ended so
-    bool stood_still;  // his node did, since he was told
+    uint64_t over_ns;  // when its connection ended; 0: never
+    uint64_t ended_ns; // when the end of its entry was decided; 0: never
+    bool silent;       // the entry expired
+    bool stood_still;  // its node was paused after the grant
 };
 
 struct takers {
@@ -54,7 +55,7 @@ struct takers {
     struct held *held;
     size_t held_count;
     size_t held_capacity;
-    uint64_t streams; // so far
+    uint64_t streams; // number of streams opened so far
 };
 
 static void look_at(struct taker *taker, uint64_t delay_ns)
@@ -70,7 +71,7 @@ static void later(struct taker *taker, uint64_t mean_ns)
     look_at(taker, choose_delay(&taker->world->choices, mean_ns));
 }
 
-// ---- Connections ---------------------------------------------------------------------------------
+// ---- Connections --------------------------------------------------------------------------------
 
 static void detach(struct taker *taker)
 {
@@ -112,7 +113,7 @@ static struct node *choose_node(struct world *world)
     return node;
 }
 
-// ---- Taking a place ------------------------------------------------------------------------------
+// ---- Entering the queue -------------------------------------------------------------------------
 
 struct entering {
     struct submission submission;
@@ -121,7 +122,7 @@ struct entering {
     struct place_settings settings;
 };
 
-// Whoever has left meanwhile has a place for as long as its timeout.
+// If the client has disconnected in the meantime, its entry remains until it expires.
 static void entered(struct submission *submission, enum error error, struct blob *result)
 {
     struct entering *entering = CONTAINER_OF(submission, struct entering, submission);
@@ -205,7 +206,7 @@ static void attach(struct taker *taker)
     enter(taker);
 }
 
-// ---- Holding -------------------------------------------------------------------------------------
+// ---- Holding ------------------------------------------------------------------------------------
 
 static void told(struct taker *taker)
 {
@@ -236,7 +237,7 @@ static void forget(struct submission *submission, enum error error, struct blob 
     free(submission);
 }
 
-// With the token, or the one before, whose place is over.
+// Writes with the current token, or with the previous one, whose entry the client has left.
 static void write(struct taker *taker)
 {
     struct submission *submission = memory_zalloc(sizeof *submission);
@@ -283,8 +284,9 @@ static void read_some(struct taker *taker)
         later(taker, READ_NS);
 }
 
-// Most say so when they leave: their host closes the connection. In the end all do, or the line might never move: who is
-// gone without a word blocks it for almost as long as others wait.
+// Most clients close their connection, and the others vanish without notice. During healing all
+// close it. Otherwise the queue might never advance, because an abandoned entry blocks it for
+// almost as long as the others wait.
 static void leave(struct taker *taker)
 {
     if (taker->stream != NULL && (taker->world->healing || choose(&taker->world->choices, 4) != 3))
@@ -309,7 +311,7 @@ void takers_on_event(struct world *world, struct event *event)
         read_some(taker);
 }
 
-// ---- All -----------------------------------------------------------------------------------------
+// ---- All lock clients ---------------------------------------------------------------------------
 
 void takers_make(struct world *world)
 {
@@ -359,7 +361,7 @@ bool takers_settled(const struct world *world)
     return true;
 }
 
-// ---- What was promised ---------------------------------------------------------------------------
+// ---- Checks -------------------------------------------------------------------------------------
 
 void takers_ended(struct world *world, uint64_t session, uint64_t at_ns, bool silent)
 {

@@ -1,24 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients that take a lock, as the shipped api serves them: each stands in the line at some node, holds for a while,
-// writes with its token, also when it holds no more, and leaves, or dies without a word.
+// Clients that take a lock through the daemon's API code. Each waits in the queue at some node and
+// holds the lock for a while. It writes with its token, even after the entry has ended. Then it
+// releases the lock, or dies without notice.
 #pragma once
 
 #include "tests/sim/node.h"
 
 void takers_make(struct world *world);
 void takers_free(struct world *world);
-// The process of a node ends: its streams with it.
+// Ends the streams of a node whose process ends.
 void takers_node_down(struct node *node);
-// Faults are over: everybody is to hold once more, and then goes.
+// Call when the faults end. Each client then takes the lock once more and stops.
 void takers_heal(struct world *world);
-// Whether everybody has.
+// Returns whether all clients have held the lock since the faults ended, and have disconnected.
 bool takers_settled(const struct world *world);
 void takers_on_event(struct world *world, struct event *event);
 
-// When all is over: the session with that id, a place perhaps, ended in the log at that time, in silence or not.
+// Records that the end of a session, possibly that of a lock entry, was decided at `at_ns`;
+// `silent` if it expired. Called during the final checks.
 void takers_ended(struct world *world, uint64_t session, uint64_t at_ns, bool silent);
-// All ends are known. Fails the run unless
-// - exclusion: nobody was told a token before the holder before him had ended in the log, and tokens grow (order),
-// - held: nobody was told one whose place had ended,
-// - cut: a place that ended in silence had lost its connection before, unless its node stood still.
+// Call after all ends are recorded. Checks these oracles:
+// - exclusion: no client got a token before the end of the previous holder's entry was decided.
+// - order: tokens increase.
+// - held: no client got the token of an entry that had ended.
+// - cut: an entry that expired had lost its connection before, unless its node was paused.
 void takers_check(struct world *world);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What tenants ask for. Each command has a key of its own, which makes it unlike all others, and known in the end.
+// The requests of tenants. Each command has its own Idempotency-Key, which makes it unique and lets
+// the client retry until it knows the outcome.
 #include "tests/sim/tenant.h"
 
 #include <stdio.h>
@@ -12,7 +13,7 @@
 
 enum {
     DATA_USUAL = 60,
-    DATA_MAX_BYTES = 2500, // more than a row holds
+    DATA_MAX_BYTES = 2500, // more than fits into one row
     LIMIT_NONE = 1000,
     TTL_MAX = 400,
 };
@@ -26,8 +27,8 @@ struct text {
 #define TEN(text) text text text text text text text text text text
 #define B500      TEN(TEN("bbbbb"))
 
-// Of siblings one is the beginning of the other, and '!' stands before '/' among bytes, but behind it in the order of paths.
-// The second subtree has two names that need format 19, and that share their first 500 bytes.
+// Some names are prefixes of their siblings, and '!' sorts before '/' as a byte but after it in
+// path order. The second subtree has two names that need format 19 and share their first 500 bytes.
 void tenant_path(size_t place, char path[TENANT_PATH_BYTES])
 {
     static const char *const tops[TENANT_TOPS] = {"/t", "/t!"};
@@ -43,7 +44,7 @@ void tenant_path(size_t place, char path[TENANT_PATH_BYTES])
              grandchild > 0 ? names[place / TENANT_SUBTREE][grandchild - 1] : "");
 }
 
-// ---- Operations ----------------------------------------------------------------------------------
+// ---- Operations ---------------------------------------------------------------------------------
 
 static struct op on_place(size_t place, enum op_type type, struct text *text)
 {
@@ -59,7 +60,7 @@ static struct op on_path(struct world *world, enum op_type type, struct text *te
     return on_place(choose(&world->choices, TENANT_ZNODES), type, text);
 }
 
-// A top or its first child: what is about a subtree meets others of its sort there.
+// Uses the root of a subtree or its first child, so that operations on subtrees often collide.
 static struct op on_subtree(struct world *world, enum op_type type, struct text *text)
 {
     size_t top = TENANT_SUBTREE * choose(&world->choices, TENANT_TOPS);
@@ -76,7 +77,7 @@ static void add_data(struct world *world, struct op *op, struct text *text)
     op->data = op->data_length > 0 ? text->data : NULL;
 }
 
-// Half of the lists are empty, which gives everything to everybody.
+// Half of the lists are empty, which gives all permissions to all clients.
 static struct acl make_list(struct world *world, struct text *text)
 {
     static const struct {
@@ -120,7 +121,7 @@ static struct op make_create(struct world *world, struct text *text)
     return op;
 }
 
-// What may stand beside others.
+// Returns an operation that may also be part of a multi.
 static struct op make_change(struct world *world, struct text *text)
 {
     uint32_t kind = choose(&world->choices, 16);
@@ -208,7 +209,8 @@ static bool take_due(void *context, const struct due_item *item)
     return false;
 }
 
-// What some node takes for due, or will soon: by the time that this is executed it may be something else.
+// Reaps a znode that has expired on a random node, or soon will. It may have changed by the time
+// the command is executed.
 static struct op make_reap(struct world *world, struct text *text)
 {
     struct node *node = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
@@ -235,7 +237,8 @@ static struct op on_line(enum op_type type, struct text *text)
         .type = (uint8_t)type, .path = text->path, .path_length = sizeof line - 1, .version = -1};
 }
 
-// A place of any sort, which nobody renews: it ends with its session, or when its own time is over.
+// Creates a lock entry of a random kind. It is never renewed, so it ends with its session or its
+// TTL.
 static struct op make_place(struct world *world, struct text *text)
 {
     struct op op = on_line(OP_ENTER, text);
@@ -297,9 +300,10 @@ static struct op make_alone(struct world *world, struct text *text)
                        .member = {.address = "new:2281", .address_length = strlen("new:2281")}};
 }
 
-// ---- Commands ------------------------------------------------------------------------------------
+// ---- Commands -----------------------------------------------------------------------------------
 
-// Root needs no list's leave. The other two show who they are, one of them also by where he is.
+// Root bypasses access lists. The other two identities have a digest, and one also has an IP
+// address.
 static struct who asker(struct world *world, uint32_t client, uint8_t digest[6])
 {
     struct who who = {.kind = WHO_OPEN, .digests = digest, .digests_length = 6};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connections take turns, a piece of a packet at a time. What is small and finds the line nearly free leaves
-// without an event of its own: most seeds never queue anything.
+// Connections send in round-robin order, one piece of a packet at a time. A small packet on a
+// nearly idle uplink leaves without an event of its own, so it is never queued.
 #include "tests/sim/uplink.h"
 
 #include <stdlib.h>
@@ -34,10 +34,10 @@ struct lane {
 
 struct uplink {
     struct lane lanes[LANES];
-    size_t turn;      // the lane whose piece is leaving
-    size_t piece;     // its length; 0: the connection has ended meanwhile
-    bool busy;        // an event tells when the piece has left
-    uint64_t free_ns; // when what left without an event has left
+    size_t turn;      // index of the lane that is sending a piece
+    size_t piece;     // length of that piece; 0 if its connection has ended
+    bool busy;        // an event is scheduled for the end of that piece
+    uint64_t free_ns; // when everything sent so far has left
 };
 
 struct uplinks {
@@ -83,7 +83,7 @@ void uplinks_free(struct uplinks *uplinks)
     free(uplinks);
 }
 
-// The next piece of the next connection that has something.
+// Starts sending a piece from the next connection that has data.
 static void go_on(struct world *world, uint16_t from)
 {
     struct uplink *uplink = &network_uplinks(world)->of[from];

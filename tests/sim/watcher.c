@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What has come behind the last id is forgotten when a stream ends: it comes again. So is the rest of a
-// line that was cut off.
+// When a stream ends, the watcher drops any incomplete line and the events after the last id,
+// because the next stream repeats them.
 #include "tests/sim/watcher.h"
 
 #include <inttypes.h>
@@ -18,7 +18,7 @@
 enum { PIECE_BYTES = 1 << 16, PATHS_MAX = 2 };
 
 #define READ_NS (200 * MICROSECOND_NS) // mean time between two reads
-#define STAY_NS SECOND_NS              // mean time that a stream is followed
+#define STAY_NS SECOND_NS              // mean time that a watcher stays on one stream
 
 struct watcher {
     struct world *world;
@@ -29,22 +29,22 @@ struct watcher {
     bool initial;
     bool with_data;
     // The connection.
-    struct node *node; // NULL: there is none
+    struct node *node; // NULL if not connected
     struct stream *stream;
-    struct request request; // that it answers
-    uint64_t connection;    // number of it
-    uint64_t leave_ns;      // when it has enough
-    bool greeted;           // it was told something
+    struct request request; // the request that the stream answers
+    uint64_t connection;    // number of the current connection
+    uint64_t leave_ns;      // when it disconnects
+    bool greeted;           // it has received an event on this connection
     bool asleep;
-    size_t unread;      // bytes of the piece that the node wrote last
-    uint64_t as_of;     // zxid of the state that it had then
-    struct buffer line; // that is not complete yet
-    // What it knows.
+    size_t unread;      // unread bytes of the piece that the node wrote last
+    uint64_t as_of;     // zxid of the node's state when it wrote that piece
+    struct buffer line; // the incomplete line
+    // The events received.
     bool has_id;
     uint64_t last_id;
     struct told_event *events;
-    size_t count; // behind the last id, too
-    size_t sure;  // up to the last id
+    size_t count; // number of events, including those after the last id
+    size_t sure;  // number of events up to the last id
     size_t capacity;
 };
 
@@ -66,7 +66,7 @@ static void later(struct watcher *watcher, uint64_t mean_ns)
     look_at(watcher, choose_delay(&watcher->world->choices, mean_ns));
 }
 
-// ---- Lines ---------------------------------------------------------------------------------------
+// ---- Lines --------------------------------------------------------------------------------------
 
 static _Noreturn void malformed(const struct watcher *watcher, const char *line)
 {
@@ -187,7 +187,7 @@ static void take_bytes(struct watcher *watcher, const char *bytes, size_t length
     buffer_append(&watcher->line, bytes, length);
 }
 
-// ---- Connections ---------------------------------------------------------------------------------
+// ---- Connections --------------------------------------------------------------------------------
 
 static void detach(struct watcher *watcher)
 {
@@ -228,7 +228,7 @@ static struct node *choose_node(struct world *world)
     return node;
 }
 
-// As the browser's, or as the parameter `since`.
+// Passes the last id in Last-Event-ID, as a browser does, or in the parameter `since`.
 static void say_where(const struct watcher *watcher, struct request *request, char id[EVENT_ID_MAX])
 {
     uint32_t tag = request->service->cluster_tag;
@@ -245,7 +245,7 @@ static void say_where(const struct watcher *watcher, struct request *request, ch
     world_count(watcher->world, COUNT_RESUMES);
 }
 
-// As the api finds out who asks, and whether he may.
+// Looks up the requester and checks its permissions, as the API does.
 static bool is_let_in(struct request *request, const struct who *who)
 {
     struct asker *asker = &request->asker;
@@ -255,7 +255,7 @@ static bool is_let_in(struct request *request, const struct who *who)
 
     ASSERT(live_acquire(live, &view) == ERROR_OK);
     asker->found = asker->made = true;
-    asker->changes = 1; // since the request was made: it has not been decided yet
+    asker->changes = 1; // makes access_renew check the permissions
     asker->as_of = view_position(view.view)->access_zxid;
     bool known = view_principal(view.view, who, &asker->principal) == ERROR_OK;
     bool may = known && access_renew(request, view.view, &problem) == ERROR_OK;
@@ -277,7 +277,7 @@ static void prepare(const struct watcher *watcher, struct request *request)
     buffer_append(&request->query.paths, watcher->paths.data, watcher->paths.length);
 }
 
-// Once faults are over nobody becomes another one any more, so that there is an end.
+// After the faults end, watchers no longer connect as users, so that the run can finish.
 static struct who choose_who(struct world *world)
 {
     return world->swarm.guests == 0 || world->healing ? (struct who){.kind = WHO_OPEN}
@@ -306,7 +306,7 @@ static void attach(struct watcher *watcher)
     }
     say_where(watcher, request, id);
     watch_get(request);
-    request->headers.value[HEADER_LAST_EVENT_ID] = NULL; // it lies here
+    request->headers.value[HEADER_LAST_EVENT_ID] = NULL; // it points to the stack
     ASSERT(request->reply.status == 200);
     watcher->node = node;
     watcher->stream = request->reply.stream;
@@ -319,7 +319,7 @@ static void attach(struct watcher *watcher)
     look_at(watcher, watcher->leave_ns - world->now_ns);
 }
 
-// A new piece is written once the last one was read.
+// The node writes a new piece only after the previous one was read.
 static ssize_t read_piece(struct watcher *watcher, char *piece, uint32_t room)
 {
     struct live *live = watcher->request.service->live;
@@ -387,7 +387,7 @@ void watchers_on_event(struct world *world, struct event *event)
         read_some(watcher);
 }
 
-// ---- All -----------------------------------------------------------------------------------------
+// ---- All watchers -------------------------------------------------------------------------------
 
 static void add_path(struct watcher *watcher, const char *prefix)
 {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients that watch: each follows a stream of some node, as the shipped api serves it, and goes on
-// elsewhere with the last id that it has when the stream ends or when it has enough of it. Where clients are users it asks as
-// one of them, each time perhaps as another.
+// Clients that watch through the daemon's API code. Each follows a stream on some node. When the
+// stream ends, or after a random time, it resumes on a random node with its last event id. In seeds
+// with users, each connection may belong to a different user.
 #pragma once
 
 #include "tests/sim/model.h"
 #include "tests/sim/node.h"
 
-// C(NAME, name): what an event of a stream says.
+// C(NAME, name): the kinds of events in a stream.
 #define TOLD_KINDS(C)                                                                              \
     C(CREATED, created)                                                                            \
     C(CHANGED, changed)                                                                            \
@@ -30,31 +30,31 @@ enum { WATCHED_PATH_BYTES = 1100 };
 struct told_event {
     enum told_kind kind;
     uint64_t zxid;
-    uint64_t mzxid; // of the stat; 0: it has none
-    bool has_id;    // everything up to zxid was told
-    bool of_access; // RESET: what he may see is another thing now
-    struct who who; // was told
-    uint64_t as_of; // zxid of the state that the node had when it wrote this
+    uint64_t mzxid; // from the event's stat; 0 if it has none
+    bool has_id;    // the stream is complete up to `zxid`
+    bool of_access; // for RESET: the reason is a change of permissions
+    struct who who; // the requester that received it
+    uint64_t as_of; // zxid of the node's state when it wrote the event
     char path[WATCHED_PATH_BYTES];
 };
 
-// What a watcher was told, as far as an id stands behind it.
+// The events that a watcher received, up to the last one with an id.
 struct told {
-    const char *paths; // what it watches, a NUL behind each
+    const char *paths; // the watched paths, each followed by a NUL
     size_t path_count;
     bool recursive;
-    bool snapshot; // it began with one
+    bool snapshot; // the watch began with a snapshot
     const struct told_event *events;
     size_t count;
 };
 
 void watchers_make(struct world *world);
 void watchers_free(struct world *world);
-// The process of a node ends: its streams with it.
+// Ends the streams of a node whose process ends.
 void watchers_node_down(struct node *node);
-// Faults are over.
+// Call when the faults end. Watchers then move to healed nodes and stay there.
 void watchers_heal(struct world *world);
-// Whether each is connected to a node of the core and has nothing more to read.
+// Returns whether every watcher is connected to a healed node and has nothing more to read.
 bool watchers_settled(const struct world *world);
 size_t watchers_count(const struct world *world);
 struct told watchers_told(const struct world *world, size_t index);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What clients ask for. Each command holds a number of its own in its data, so that no two are alike
-// and the log tells which of them came through, how often and when.
+// The requests of ordinary clients. Each command has a unique number in its data, so the log shows
+// which commands were decided, how often and when.
 #include "tests/sim/workload.h"
 
 #include <inttypes.h>
@@ -27,15 +27,16 @@ enum {
     SPARES = PAXOS_WINDOW + 200,
 };
 
-#define FLOOD_NS (40 * MICROSECOND_NS) // between its commands, so that each gets a slot of its own
+// Between the commands of a burst, so that each gets its own slot.
+#define FLOOD_NS (40 * MICROSECOND_NS)
 
-// Clients beyond the swarm's are spare ones: each sends one request when it is needed.
+// The clients after the first swarm.clients are spares: each sends a single request on demand.
 struct client {
     uint32_t index;
     bool busy;
     bool spare;
-    size_t operation; // while busy
-    struct node *at;  // who is to get the request; NULL: anybody
+    size_t operation; // index of its operation, while it is busy
+    struct node *at;  // the node for the request; NULL: a random one
     struct holder holder;
     struct guest guest;
 };
@@ -79,7 +80,7 @@ uint64_t workload_number(struct world *world)
 struct text {
     char path[PATH_BYTES];
     uint8_t data[8 + FILLER_MAX];
-    uint8_t *large; // owned; NULL: `data` is enough
+    uint8_t *large; // owned; NULL if `data` is large enough
 };
 
 static struct op make_op(struct text *text, enum op_type type, const char *prefix, uint32_t number)
@@ -92,7 +93,7 @@ static struct op make_op(struct text *text, enum op_type type, const char *prefi
                        .version = -1};
 }
 
-// The data begins with a number that no other data has.
+// The data begins with a unique number.
 static struct op with_data(struct world *world, struct op op, struct text *text)
 {
     size_t length = 8 + choose(&world->choices, world->swarm.floods > 0 ? 1 : FILLER_MAX);
@@ -109,7 +110,7 @@ static struct op with_data(struct world *world, struct op op, struct text *text)
     return op;
 }
 
-// A name that a sequential create may come to later, or has made.
+// Uses a name that a sequential create may generate later, or already has.
 static void take_name(const struct world *world, struct op *op, struct text *text)
 {
     uint32_t number = (uint32_t)(world->workload->numbers / 4 % 1000);
@@ -120,14 +121,15 @@ static void take_name(const struct world *world, struct op *op, struct text *tex
     op->flags = OP_PARENTS;
 }
 
-// What a register held is kept from now on; there are fewer registers than there can be histories. Such a command stands alone and has no data; its key is what no other has.
+// Starts a kept history for a register. There are fewer registers than the limit on histories. This
+// command has one operation and no data, so only its key makes it unique.
 static struct op keep_history(struct operation *operation, struct text *text)
 {
     operation->keyed = true;
     return make_op(text, OP_HISTORY_KEEP, "k", operation->key);
 }
 
-// A number to which all add, whoever else adds at the same time.
+// Increments a counter that all clients share.
 static struct op add_one(struct text *text)
 {
     struct op op = make_op(text, OP_PUT, "sum", 0);
@@ -207,7 +209,7 @@ static struct blob *make_command(struct world *world, struct operation *operatio
     return blob;
 }
 
-// ---- Answers -----------------------------------------------------------------------------------
+// ---- Replies -----------------------------------------------------------------------------------
 
 static void told(struct world *world, struct operation *operation)
 {
@@ -248,7 +250,7 @@ static void finish(struct world *world, struct client *client, enum operation_st
         client_later(world, client, world->swarm.think_ns);
 }
 
-// An answer that leaves it open what happened: a keyed request is asked again until it is known.
+// Handles a reply with an unknown outcome. A keyed request is retried until its outcome is known.
 static void finish_unknown(struct world *world, struct client *client, enum error error)
 {
     struct operation *operation = operation_of(world, client);
@@ -275,7 +277,7 @@ static void finish_refused(struct world *world, struct client *client, enum erro
     finish(world, client, OPERATION_REFUSED, error);
 }
 
-// Members are none of the data that clients follow.
+// Changes of members do not count, because they are not part of the data that clients see.
 static bool has_changed(const struct result *result)
 {
     struct result ops = *result;
@@ -398,7 +400,8 @@ static void renew(struct request *request)
     attendance_renew(request->node, &request->renewal);
 }
 
-// The node did not know the session: it does now, or the session does not exist.
+// Continues a renewal of an unknown session after the barrier: the node now knows the session, or
+// it does not exist.
 static void on_known(struct read_wait *read, enum error error)
 {
     struct request *request = CONTAINER_OF(read, struct request, read);
@@ -472,7 +475,8 @@ static void begin(struct world *world, struct client *client)
         make_write(world, operation);
 }
 
-// Each of the core as often as any other: a leader outside may reach only one of them.
+// During healing, chooses evenly among the healed nodes, because a leader that is not healed may
+// reach only one of them.
 static struct node *choose_node(struct world *world)
 {
     uint32_t all = ((1u << world->swarm.nodes) - 1) & ~world->away;
@@ -484,7 +488,7 @@ static struct node *choose_node(struct world *world)
     return &world->nodes[__builtin_ctz(from)];
 }
 
-// What is sent to a node that is paused waits in its socket, or times out.
+// A request to a paused node either waits in its socket (returns true) or times out.
 static bool wait_for_node(struct world *world, struct client *client, struct node *node)
 {
     if (client->at != NULL || choose(&world->choices, 2) == 0)
@@ -495,7 +499,7 @@ static bool wait_for_node(struct world *world, struct client *client, struct nod
     return true;
 }
 
-// As api/resources/session.c does with a renewal: where the session is not known, a barrier comes first.
+// As in api/resources/session.c, the renewal of an unknown session first waits at a read barrier.
 static void submit_read(struct request *request, bool renewal, bool known)
 {
     request->read.complete = renewal && !known ? on_known : on_read;
@@ -505,7 +509,7 @@ static void submit_read(struct request *request, bool renewal, bool known)
         replica_read(request->node->replica, &request->read);
 }
 
-// When faults are over what is slow counts, in the end.
+// After the faults end, the timeout is at least 2 seconds, so that even slow requests succeed.
 static uint64_t patience_ns(const struct world *world, bool read)
 {
     uint64_t patience_ns = world->swarm.patience_ns;
@@ -579,7 +583,8 @@ static struct client *idle_spare(struct world *world)
     return NULL;
 }
 
-// A write was just answered: others read the same znode elsewhere and must see it.
+// After a write is answered, other clients read the same znode on random or deposed nodes, and must
+// see the write.
 static void probe(struct world *world, uint32_t key)
 {
     enum { PROBES = 3 };
@@ -600,7 +605,7 @@ static void probe(struct world *world, uint32_t key)
     }
 }
 
-// A leader, mostly alone with what it is asked to do then.
+// Chooses a leader for the burst and usually isolates it, so that the commands pile up there.
 static void start_flood(struct world *world, struct event *event)
 {
     struct node *node = faults_leader(world);
@@ -633,7 +638,7 @@ void workload_on_flood(struct world *world, struct event *event)
             (struct event){.kind = EVENT_FLOOD, .node = NOBODY, .a = event->a, .b = event->b - 1});
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Start and stop ----------------------------------------------------------------------------
 
 void workload_make(struct world *world)
 {

@@ -1,56 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients: each sends one request at a time to some node and remembers what it was told.
+// The clients. Each sends one request at a time to some node, and records the reply.
 #pragma once
 
 #include "edge/submission.h"
 #include "tests/sim/node.h"
 
-enum { WORKLOAD_LARGE_MAX = 1 << 20 }; // bytes of a value
+enum { WORKLOAD_LARGE_MAX = 1 << 20 }; // maximum size of a value, in bytes
 
 enum operation_status {
     OPERATION_PENDING,
     OPERATION_OK,      // answered with a result
     OPERATION_REFUSED, // certainly never applied
-    OPERATION_UNKNOWN, // applied or not, now or later
+    OPERATION_UNKNOWN, // may have been applied, or may be later
 };
 
-// What a request is about.
+// The kinds of requests.
 enum operation_asks {
     ASKS_WRITE,
     ASKS_READ,
-    // Of sessions:
+    // Requests about sessions:
     ASKS_OPEN,
-    ASKS_RENEWAL, // a read of the session, once the leader has heard of it
+    ASKS_RENEWAL, // reads the session after the leader has renewed it
     ASKS_BIND,
     ASKS_CLOSE,
-    ASKS_GUEST, // of users, and by them
+    ASKS_GUEST, // a request by or about a user
 };
 
 enum { NO_KEY = UINT32_MAX };
 
-// A request and what came of it. A keyed one may have been submitted several times.
+// A request and its outcome. One with an Idempotency-Key may have been submitted several times.
 struct operation {
     enum operation_asks asks;
     bool read;
     bool keyed;
-    uint32_t key;          // znode that is read or written, or NO_KEY
-    uint64_t session;      // whose credential it has; the new one once it is opened; 0: none
+    uint32_t key;          // number of the znode that is read or written, or NO_KEY
+    uint64_t session;      // the session that it uses or has opened; 0: none
     struct blob *command;  // NULL for reads
     uint64_t command_hash; // unique
     uint64_t invoked_ns;
     uint64_t completed_ns;
-    uint64_t floor_zxid; // highest zxid that anybody had been told before it was invoked
+    uint64_t floor_zxid; // highest zxid in any reply before it was invoked
     enum operation_status status;
     enum error error;
     unsigned unknown_attempts;
     struct blob *result; // OK
-    uint64_t zxid;       // OK: of the change or of the state that was looked at
+    uint64_t zxid;       // OK: zxid of the change, or of the state that was read
     bool changed;        // OK: the state was changed
-    bool gone;           // OK: and the session does not exist any more
-    // Reads: what was seen, and where.
+    bool gone;           // OK: the session no longer exists
+    // For reads: the slot of the state, and what was read.
     paxos_slot slot;
     uint64_t content; // hash of data and stat
-    // The znode as a register: the number that a read saw or a write leaves there, 0 = no znode.
+    // For the register check: the number that a read saw or a write stores; 0: no znode.
     uint64_t value;
     bool writes;
 };
@@ -59,26 +59,27 @@ struct history {
     struct operation *operations;
     size_t count;
     size_t capacity;
-    uint64_t told_zxid; // highest zxid in any answer so far
-    uint64_t reads;     // answered so far
+    uint64_t told_zxid; // highest zxid in any reply so far
+    uint64_t reads;     // number of reads answered so far
 };
 
 void workload_make(struct world *world);
 void workload_free(struct world *world);
-// Whom some client is at the moment: a user with his token, or nobody in particular.
+// Returns the current user and token of a random client, or WHO_OPEN if that client has no token.
 struct who workload_somebody(struct world *world);
-// No new requests from now on; keyed ones are still finished.
+// Stops new requests. Those with an Idempotency-Key are still retried until they finish.
 void workload_finish(struct world *world);
-// Whether a request is still under way.
+// Returns whether any request is still in flight.
 bool workload_busy(const struct world *world);
 const struct history *workload_history(const struct world *world);
 void workload_on_client(struct world *world, struct event *event);
 void workload_on_flood(struct world *world, struct event *event);
 
-// A number that nothing else has.
+// Returns a number that is unique in this run.
 uint64_t workload_number(struct world *world);
-// Gives the command an Idempotency-Key of its own.
+// Gives the command a unique Idempotency-Key.
 void workload_key(struct world *world, struct command *command, uint8_t key[8]);
 
-// What a read of this znode sees, as a hash; 0 when it does not exist. *value gets its number.
+// Returns a hash of the znode's data and stat, or 0 if it does not exist. Stores the number in its
+// data in `*value`.
 uint64_t workload_look(struct view *view, uint32_t key, uint64_t *value);

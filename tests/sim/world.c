@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The event loop of a simulated cluster, its phases, and how a failed run is told.
+// The event loop of a simulated cluster, the phases of a run, and the report of a failure.
 #include "tests/sim/world.h"
 
 #include <inttypes.h>
@@ -23,14 +23,14 @@
 #include "tests/sim/watcher.h"
 #include "tests/sim/workload.h"
 
-#define CONVERGE_NS (60 * SECOND_NS)      // all must be done so long after that
-#define LOOK_NS     (20 * MILLISECOND_NS) // how often convergence is looked at
-#define LEVEL_NS    SECOND_NS             // who is no further behind is level, where lines are free
+#define CONVERGE_NS (60 * SECOND_NS)      // time limit for converging after the faults
+#define LOOK_NS     (20 * MILLISECOND_NS) // interval between checks for convergence
+#define LEVEL_NS    SECOND_NS             // a node that lags no more is caught up, on idle links
 
 enum {
-    REGISTERS_EVERY = 8,     // seeds: the search for an order is slow
-    INSTANT_EVENTS = 100000, // of one moment: whoever causes more does not let time pass
-    SECOND_EVENTS = 1000000, // of a second: whoever causes more goes in circles
+    REGISTERS_EVERY = 8,     // check registers in one seed of so many: the search is slow
+    INSTANT_EVENTS = 100000, // more events at one instant mean that time is stuck
+    SECOND_EVENTS = 1000000, // more events in one second mean an endless loop
 };
 
 struct world *world_current;
@@ -228,7 +228,8 @@ static void run_until(struct world *world, uint64_t until_ns)
 
 // ---- Phases ------------------------------------------------------------------------------------
 
-// Whether a node that serves still has sessions, which nobody renews any more.
+// Returns whether the node is a serving leader that still has sessions. No client renews them at
+// this point.
 static bool has_sessions(const struct node *node)
 {
     struct view *view;
@@ -241,7 +242,7 @@ static bool has_sessions(const struct node *node)
     return has;
 }
 
-// Why the cluster has not converged yet; NULL when it has.
+// Returns why the cluster has not converged yet, or NULL if it has.
 static const char *pending(const struct world *world)
 {
     bool served = false, sessions = false;
@@ -270,16 +271,17 @@ static const char *pending(const struct world *world)
     return watchers_settled(world) ? NULL : "a watcher was not told everything";
 }
 
-// A leader that only a part of the core hears may keep the others from electing one that all hear,
-// and they do not learn what it decides: then the core must serve, but not converge.
+// A leader that reaches only some healed nodes may prevent the election of one that reaches all,
+// and the others then miss its decisions. So with partial healing the cluster must serve requests,
+// but need not converge. Afterwards everything is healed.
 static void serve_in_part(struct world *world)
 {
-    enum { TRIES = 6 }; // until somebody asks who reaches the leader, where each takes long
+    enum { TRIES = 6 }; // slow attempts until a client picks a node that reaches the leader
     uint64_t until_ns = world->now_ns + CONVERGE_NS + TRIES * world->swarm.strain_ns;
     const struct history *history = workload_history(world);
     uint64_t zxid = history->told_zxid;
     uint64_t reads =
-        history->reads + world->swarm.clients; // what was answered before may arrive now
+        history->reads + world->swarm.clients; // replies from before the healing may still arrive
 
     while (world->only_reads ? history->reads <= reads : history->told_zxid <= zxid) {
         if (world->now_ns >= until_ns)
@@ -290,7 +292,8 @@ static void serve_in_part(struct world *world)
     faults_end(world, false);
 }
 
-// Full lines hold a few values, and what is decided is told behind them.
+// Returns the lag that counts as caught up. On a saturated link, decisions queue behind a few large
+// values.
 static uint64_t level_ns(const struct world *world)
 {
     enum { VALUES = 3 };
@@ -300,7 +303,8 @@ static uint64_t level_ns(const struct world *world)
     return LEVEL_NS + (bytes_per_ms > 0 ? bytes / bytes_per_ms * MILLISECOND_NS : 0);
 }
 
-// Time for a whole checkpoint. Large values make many pieces of it, and each takes a few errands.
+// Returns the time to transfer a checkpoint. With large values it has many pieces, and each needs a
+// few tasks.
 static uint64_t delivery_ns(const struct world *world)
 {
     enum { ERRANDS = 400 };
@@ -308,7 +312,8 @@ static uint64_t delivery_ns(const struct world *world)
     return ERRANDS * world->swarm.bulk_ns;
 }
 
-// Whoever was away is level again while clients go on: it knows what they had written a moment ago.
+// Waits until the node that started late has caught up while the clients continue: it must execute
+// a newly decided slot within level_ns.
 static void catch_up(struct world *world)
 {
     const struct node *node = &world->nodes[world->swarm.nodes - 1];

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A simulated cluster: one thread, virtual time, one stream of choices. An event is a moment at
-// which something happens to one node or to the world; everything that takes time is a later event.
+// A simulated cluster: one thread, virtual time, and one stream of choices. An event happens at one
+// instant, to one node or to the whole world. Anything that takes time is scheduled as a later
+// event.
 #pragma once
 
 #include <stdbool.h>
@@ -12,7 +13,7 @@
 
 enum {
     NODES_MAX = PAXOS_VOTERS_MAX + 2,
-    NOBODY = UINT16_MAX, // as the node of an event: it belongs to the world
+    NOBODY = UINT16_MAX, // the node of an event that belongs to no node
 };
 
 #define MICROSECOND_NS ((uint64_t)1000)
@@ -21,15 +22,17 @@ enum {
 
 enum sim_exit {
     SIM_OK = 0,
-    SIM_CRASH = 10,       // an assertion of the code under test, or a signal
-    SIM_CORRECTNESS = 11, // an oracle found a broken promise
-    SIM_LIVENESS = 12,    // nothing was wrong, but nothing happened either
+    SIM_CRASH = 10,       // a failed assertion or a signal
+    SIM_CORRECTNESS = 11, // an oracle found a violation
+    SIM_LIVENESS = 12,    // the cluster made no progress
     SIM_USAGE = 64,
 };
 
-// M(NAME, name): safety: faults, then everything is healed. liveness: a random quorum is healed, the
-// rest stays as broken as it is. power: power loss of the whole cluster over and over. quiet: no
-// faults at all.
+// M(NAME, name): the modes.
+// - safety: faults, then everything is healed.
+// - liveness: faults, then a random quorum is healed and the rest stays broken.
+// - power: the whole cluster loses power repeatedly.
+// - quiet: no faults.
 #define SIM_MODES(M)                                                                               \
     M(SAFETY, safety)                                                                              \
     M(LIVENESS, liveness)                                                                          \
@@ -47,33 +50,33 @@ const char *sim_mode_name(enum sim_mode mode);
 // E(NAME, name, handler)
 #define SIM_EVENTS(E)                                                                              \
     E(DELIVER, deliver, network_deliver)       /* data: struct packet */                           \
-    E(UPLINK, uplink, uplink_on_free)          /* a: index of the node whose line it is */         \
+    E(UPLINK, uplink, uplink_on_free)          /* a: index of the sending node */                  \
     E(PEER_DOWN, peer_down, node_on_peer_down) /* a: node id */                                    \
     E(PEER_UP, peer_up, node_on_peer_up)       /* a: node id */                                    \
-    E(TURN, turn, node_on_turn)                /* the core loop takes what is waiting */           \
+    E(TURN, turn, node_on_turn)                /* an iteration of the core loop */                 \
     E(TICK, tick, node_on_tick)                /* a: number of the timer */                        \
     E(AFTER_TICK, after_tick, attendance_on_after_tick)                                            \
     E(NOTIFY, notify, notifier_on_run)          /* a: number of the round */                       \
-    E(FLUSH_END, flush_end, flush_on_end)       /* the journal's write and flush are over */       \
+    E(FLUSH_END, flush_end, flush_on_end)       /* the journal's write and flush have ended */     \
     E(PERSISTED, persisted, flush_on_persisted) /* a: persist sequence */                          \
-    E(APPLY, apply, apply_on_run)               /* the apply thread executes a run */              \
+    E(APPLY, apply, apply_on_run)               /* the apply thread runs a transaction */          \
     E(APPLIED, applied, apply_on_applied)       /* a: slot */                                      \
-    E(BULK, bulk, bulk_on_check)                /* the bulk thread looks around */                 \
-    E(ERRAND, errand, courier_on_errand)        /* the courier does the next */                    \
+    E(BULK, bulk, bulk_on_check)                /* the bulk thread's periodic work */              \
+    E(ERRAND, errand, courier_on_errand)        /* the catch-up thread runs a task */              \
     E(INSTALL, install, courier_on_install)     /* data: struct paxos_install */                   \
-    E(STOP, stop, node_on_stop)                 /* it has ended in order */                        \
-    E(START, start, node_on_start)              /* the process is started again */                 \
+    E(STOP, stop, node_on_stop)                 /* an orderly shutdown has ended */                \
+    E(START, start, node_on_start)              /* the process starts */                           \
     E(CLIENT, client, workload_on_client)       /* a: client */                                    \
-    E(CHANGE, change, epochs_on_change)         /* other voters; a: tries left */                  \
-    E(LOOK, look, steward_on_look)              /* the steward looks around */                     \
+    E(CHANGE, change, epochs_on_change)         /* change the voters; a: tries left */             \
+    E(LOOK, look, steward_on_look)              /* leaders apply the voter rules */                \
     E(FAULT, fault, faults_on_due)              /* the next fault */                               \
     E(POWER, power, faults_on_power)            /* power mode: the next power loss */              \
-    E(HEAL, heal, faults_on_heal)               /* links heal by themselves */                     \
+    E(HEAL, heal, faults_on_heal)               /* links heal, or the full disk of node id a */    \
     E(AMBUSH, ambush, ambush_on_spring)         /* a: action, b: sender's index, receiver's id */  \
-    E(CALM, calm, ambush_on_calm)               /* the last blow was struck */                     \
+    E(CALM, calm, ambush_on_calm)               /* the final trigger has fired */                  \
     E(WATCH, watch, watchers_on_event)          /* a: watcher, b: its connection */                \
-    E(TAKE, take, takers_on_event)              /* a: taker, b: its connection */                  \
-    E(FLOOD, flood, workload_on_flood)          /* a: node index, b: commands left, 0: it begins */
+    E(TAKE, take, takers_on_event)              /* a: lock client, b: its connection */            \
+    E(FLOOD, flood, workload_on_flood)          /* a: node index, b: commands left, 0: start */
 
 enum event_kind {
 #define EVENT_ENUM(NAME, name, handler) EVENT_##NAME,
@@ -84,10 +87,10 @@ enum event_kind {
 
 struct event {
     uint64_t at_ns;
-    uint64_t order; // events of one moment happen in the order in which they were made
+    uint64_t order; // events at the same time run in the order of scheduling
     enum event_kind kind;
     uint16_t node; // index, or NOBODY
-    uint32_t run;  // of the node; the event dies with it. 0: of no run
+    uint32_t run;  // the event is dropped if this run of the node has ended; 0: never
     uint64_t a;
     uint64_t b;
     void *data; // owned by the event, freed with free(); NULL if there is none
@@ -100,7 +103,7 @@ struct event_queue {
     uint64_t order;
 };
 
-// A(NAME, name): what an ambush does when its message is about to leave.
+// A(NAME, name): the actions of a trigger when its message is about to be sent.
 #define SIM_AMBUSHES(A)                                                                            \
     A(LOSE, lose)                                                                                  \
     A(STALL, stall)                                                                                \
@@ -136,12 +139,12 @@ const char *ambush_name(enum ambush_action action);
 enum { AMBUSHES_MAX = 8 };
 
 struct ambush {
-    uint8_t type;   // of the message, 0: not laid
+    uint8_t type;   // the message type; 0: not set
     uint8_t action; // enum ambush_action
-    uint32_t skip;  // messages that pass before
+    uint32_t skip;  // matching messages to let pass first
 };
 
-// T(NAME, name): what the faults of some seeds have in common.
+// T(NAME, name): themes. A theme is a combination of faults that some seeds concentrate on.
 #define SIM_THEMES(T)                                                                              \
     T(NONE, none)                                                                                  \
     T(ELECTIONS, elections)                                                                        \
@@ -158,68 +161,68 @@ enum sim_theme {
         THEME_COUNT
 };
 
-// What a seed is made of: limits and how much of each fault. Chances per million.
+// The parameters of a seed: its limits and its mix of faults. Probabilities are per million.
 struct swarm {
     size_t nodes;
-    size_t voters; // of the first epoch: the first of the nodes
+    size_t voters; // the first so many nodes vote in epoch 1
     size_t clients;
     size_t keys;
     uint8_t theme;      // enum sim_theme
-    uint64_t faults_ns; // until faults end
-    uint64_t change_ns; // mean time between changes of the voters; 0: there are none
-    bool steward;       // ... who are chosen by the shipped rules, from the members of the state
-    uint64_t away_ns;   // the last node is there only after that; 0: from the beginning
+    uint64_t faults_ns; // duration of the fault phase
+    uint64_t change_ns; // mean time between changes of the voters; 0: none
+    bool steward;       // the daemon's rules choose the voters, instead of chance
+    uint64_t away_ns;   // the last node starts only after this time
     uint32_t window;
     uint32_t retain;
     uint64_t heartbeat_us;
     uint64_t retransmit_us;
-    uint64_t round_us;    // see replica_run; 0: as many slots at a time as the window has
-    uint32_t exchanges;   // of disks, among damages: chance in a million
-    uint64_t entries_max; // behind a checkpoint; 0: no limit
+    uint64_t round_us;    // see replica_run; 0: as many slots in flight as the window allows
+    uint32_t exchanges;   // probability that damage replaces the whole disk
+    uint64_t entries_max; // lag at which a peer gets a checkpoint; 0: no limit
     uint32_t segment_bytes;
-    uint64_t think_ns;    // mean pause of a client
-    uint64_t patience_ns; // deadline of a request
-    uint64_t delay_ns;    // mean of a message, on top of delay_least_ns
+    uint64_t think_ns;    // mean pause between a client's requests
+    uint64_t patience_ns; // timeout of a request
+    uint64_t delay_ns;    // mean delay of a message, added to delay_least_ns
     uint64_t delay_least_ns;
-    uint64_t uplink_bytes_per_ms; // what a node can send, heartbeats beside it; 0: no limit
+    uint64_t uplink_bytes_per_ms; // a node's bandwidth, without heartbeats; 0: no limit
     uint32_t loss;
     uint32_t duplicates;
-    uint32_t late_duplicates; // of the duplicates: much later
+    uint32_t late_duplicates; // probability that a duplicate arrives much later
     uint32_t corruption;
-    bool reorders;           // packets overtake each other; else a link is first in, first out
-    uint64_t flush_ns;       // mean duration of a flush, on top of flush_least_ns
-    uint64_t flush_least_ns; // of every disk, for good
-    uint64_t strain_ns;      // slow links and disks: how much longer than usual an answer may take
-    uint64_t read_strain_ns; // likewise, for reads
+    bool reorders;           // packets may overtake each other
+    uint64_t flush_ns;       // mean duration of a flush, added to flush_least_ns
+    uint64_t flush_least_ns; // minimum duration of every flush
+    uint64_t strain_ns;      // extra time for a reply, because of slow links and disks
+    uint64_t read_strain_ns; // the same for reads
     uint32_t slow_flush;
     uint64_t apply_ns;
-    uint64_t bulk_ns;      // mean delay of what the bulk thread sends
-    uint32_t sessions;     // chance that a client's next request is about its session
-    uint32_t timeout_ms;   // longest of a session
-    uint32_t lapses;       // chance that a holder forgets its session then
-    bool outlasts;         // the run ends when all sessions have
-    uint32_t guests;       // chance that a client's next request is one of a user, or about him
-    uint32_t tenants;      // likewise, of a tenant
-    uint32_t past_changes; // of a kept history
-    uint32_t quota_step;   // znodes that are counted at once
+    uint64_t bulk_ns;      // mean delay before a task of the catch-up thread
+    uint32_t sessions;     // probability that a request is about the client's session
+    uint32_t timeout_ms;   // longest session timeout
+    uint32_t lapses;       // probability that the client then abandons its session
+    bool outlasts;         // the run ends only after all sessions have expired
+    uint32_t guests;       // probability that a request is by or about a user
+    uint32_t tenants;      // probability that a request is a tenant's
+    uint32_t past_changes; // maximum number of changes in a kept history
+    uint32_t quota_step;   // znodes that a quota counts in one step
     size_t watchers;
-    size_t takers;          // of a lock
-    uint64_t history_zxids; // what is kept for them: see storage/state/history.h
+    size_t takers;          // number of lock clients
+    uint64_t history_zxids; // limits of the history: see storage/state/history.h
     uint64_t history_bytes;
     uint64_t history_data;
-    uint64_t notify_ns;         // mean time until a change is looked at
-    uint32_t probes;            // chance that a write's answer is followed by reads elsewhere
-    uint32_t replays;           // chance that whoever campaigns is given old packets again
-    uint32_t teaching;          // chance at each look of the bulk thread
-    uint32_t floods;            // bursts of commands at one node
-    uint32_t large;             // chance that a value is a large one
-    struct ambush last_blow;    // ends the faults
-    uint64_t work_ns;           // clients go on so long after faults ended
-    uint64_t reserve;           // bytes of a disk below which it counts as full
-    uint32_t checkpoints;       // chance at each look of the bulk thread
-    uint64_t fault_interval_ns; // mean; 0: no faults
+    uint64_t notify_ns;         // mean time until the hub handles a change
+    uint32_t probes;            // probability that other clients read right after a write
+    uint32_t replays;           // probability of replaying old packets during an election
+    uint32_t teaching;          // probability of sending unrequested entries, per EVENT_BULK
+    uint32_t floods;            // number of bursts of commands at one node
+    uint32_t large;             // probability that a value is large
+    struct ambush last_blow;    // the trigger that ends the fault phase
+    uint64_t work_ns;           // how long clients continue after the fault phase
+    uint64_t reserve;           // a disk with fewer free bytes counts as full
+    uint32_t checkpoints;       // probability of a checkpoint, per EVENT_BULK
+    uint64_t fault_interval_ns; // mean time between faults; 0: no faults
     uint32_t fault_weights[20]; // by enum fault_kind
-    uint64_t power_interval_ns; // power mode
+    uint64_t power_interval_ns; // mode power: mean time between power losses
 };
 
 struct node;
@@ -230,7 +233,7 @@ struct takers;
 struct oracle;
 struct epochs;
 
-// N(NAME, name): counted over all seeds.
+// N(NAME, name): statistics, summed over all seeds.
 #define SIM_COUNTERS(N)                                                                            \
     N(SEEDS, seeds)                                                                                \
     N(EVENTS, events)                                                                              \
@@ -310,11 +313,11 @@ struct world {
     uint64_t seed;
     struct swarm swarm;
     uint64_t now_ns;
-    uint32_t instant_events; // so far at now_ns
-    uint64_t second;         // in which the last event happened
-    uint32_t second_events;  // so far in it
+    uint32_t instant_events; // events so far at now_ns
+    uint64_t second;         // the second of the last event
+    uint32_t second_events;  // events so far in that second
     struct event_queue queue;
-    struct node *nodes; // swarm.nodes of them
+    struct node *nodes; // array of swarm.nodes
     struct network *network;
     struct workload *workload;
     struct watchers *watchers;
@@ -322,56 +325,56 @@ struct world {
     struct oracle *oracle;
     struct epochs *epochs;
     struct ambush ambushes[AMBUSHES_MAX];
-    bool calm;          // the last blow was struck
-    bool healing;       // faults are over
+    bool calm;          // the final trigger has fired
+    bool healing;       // the fault phase has ended
     bool switches;      // a leader has decided to switch the format
-    bool in_part;       // only the core is healed
-    bool whole_core;    // ... and has no link to the rest, so all of it must converge
-    bool only_reads;    // ... nobody writes any more, which must go well too
-    uint32_t core;      // set of node indexes that must make progress once healing
-    uint32_t away;      // ... that no client asks: not there yet, or not level
-    uint64_t *counters; // COUNT_COUNT, of all runs
-    uint64_t *effects;  // by type of operation: how many had one, in all runs
-    uint64_t digest;    // of everything that happened
+    bool in_part;       // only the nodes in `core` are healed
+    bool whole_core;    // the healed nodes reach no broken node, so all must converge
+    bool only_reads;    // clients only read, which must also succeed
+    uint32_t core;      // bit set of the healed nodes, which must make progress
+    uint32_t away;      // bit set of nodes that clients avoid: not started or not caught up
+    uint64_t *counters; // COUNT_COUNT totals over all runs
+    uint64_t *effects;  // by operation type: how many had an effect, over all runs
+    uint64_t digest;    // hash of everything that happened
     bool log;           // print every event
     bool strain;        // see world_options
-    bool members;       // likewise
+    bool members;       // see world_options
     void (*made)(const struct choice_stream *choices); // see world_options
 };
 
-// Runs one seed from its beginning to the last check. Ends the process when an oracle complains.
-// With a list of choices, replays that instead of drawing. Returns the digest of the run.
+// Options for world_run, which runs one seed up to the last check and returns the digest of the
+// run. It ends the process if an oracle fails.
 struct world_options {
     uint64_t seed;
     enum sim_mode mode;
-    size_t nodes; // 0: drawn
+    size_t nodes; // 0: the seed decides
     bool log;
-    bool strain;             // links that are full or disks that are slow, which few seeds have
-    bool members;            // others vote from time to time, which only half of the seeds have
-    const uint32_t *choices; // NULL: drawn from the seed
+    bool strain;             // force saturated links or slow disks
+    bool members;            // force changes of the voters
+    const uint32_t *choices; // choices to replay; NULL: draw them from the seed
     size_t choice_count;
     uint64_t *counters;
-    uint64_t *effects; // OP_LAST + 1
-    // If set, is shown the choices that were made, also when the run fails.
+    uint64_t *effects; // array of OP_LAST + 1
+    // If set, receives the choices at the end of the run, even if the run fails.
     void (*made)(const struct choice_stream *choices);
 };
 uint64_t world_run(const struct world_options *options);
 
-// The run under way, for what has no other way to it: machine.c and the crash handler.
+// The current run, for code that gets no pointer to it, such as machine.c and the crash handler.
 extern struct world *world_current;
 
 void world_schedule(struct world *world, uint64_t delay_ns, struct event event);
-// Mixes something that happened into the digest.
+// Adds data to the run's digest.
 void world_note(struct world *world, const void *data, size_t length);
 void world_count(struct world *world, enum sim_counter counter);
 
-// Prints one line: mode, seed, oracle, simulated time, the reason and how to see it again; ends the
-// process.
+// Prints one line with mode, seed, oracle, simulated time, reason and the command that repeats the
+// run. Then ends the process.
 _Noreturn void world_fail(struct world *world, enum sim_exit status, const char *oracle,
                           const char *format, ...) __attribute__((format(printf, 4, 5)));
-// Shows the choices of the run to whoever asked for them: it is over.
+// Passes the choices to the callback `made`, if there is one. Call it when the run ends.
 void world_end(struct world *world);
-// A line of --log full.
+// Prints a line if --log full is set.
 void world_log(struct world *world, const struct node *node, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
