@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Certificates made while a test runs."""
+"""Creates certificates for tests with certtool."""
 import subprocess
 
 AUTHORITY = 'cn = "authority"\nca\ncert_signing_key\nexpiration_days = 2\n'
@@ -11,7 +11,7 @@ def certtool(directory, *arguments):
 
 
 def make_authority(directory):
-    """Makes the directory, and in it authority.pem with its key."""
+    """Creates the directory, and in it authority.pem and its key."""
     directory.mkdir()
     (directory / 'authority.cfg').write_text(AUTHORITY)
     certtool(directory, '--generate-privkey', '--ecc', '--outfile', 'authority.key')
@@ -20,7 +20,7 @@ def make_authority(directory):
 
 
 def make_client(directory, name, subject, purpose='tls_www_client', days=2):
-    """Makes NAME.pem, with which a client says who he is, and NAME.key."""
+    """Creates the client certificate NAME.pem and its key NAME.key."""
     (directory / f'{name}.cfg').write_text(f'dn = "{subject}"\n{purpose}\nsigning_key\nexpiration_days = {days}\n')
     sign(directory, name)
 
@@ -33,6 +33,6 @@ def sign(directory, name):
 
 
 def make_certificate(directory, address, name='node', days=2):
-    """Makes NAME.pem for that address, which descends from the authority, and NAME.key."""
+    """Creates the node certificate NAME.pem for `address`, signed by the authority, and its key NAME.key."""
     (directory / f'{name}.cfg').write_text(NODE.format(address, days))
     sign(directory, name)

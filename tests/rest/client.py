@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A small HTTP client for tests. It holds every reply against the contract before a test sees it."""
+"""A small HTTP client for tests. It checks every reply against the API contract before a test sees it."""
 import http.client
 import json
 import socket
@@ -9,11 +9,11 @@ import urllib.parse
 import contract
 from pace import patience
 
-TIMEOUT_S = 20  # on a quiet machine, as all times that callers name
+TIMEOUT_S = 20  # for an idle machine, like all timeouts that callers pass
 
 
 class Headers:
-    """Header fields of a reply, names without regard to case."""
+    """The header fields of a reply. Names are case-insensitive."""
 
     def __init__(self, pairs):
         self.pairs = [(name.lower(), value) for name, value in pairs]
@@ -62,7 +62,7 @@ class Response:
 
 
 def target(path, query=None):
-    """The request target of a znode: path as str or bytes, flags as True."""
+    """Returns the request target of a znode. `path` is str or bytes; a flag in `query` has the value True."""
     quoted = urllib.parse.quote(path, safe='/')
     return '/v1/znodes' + ('/' if quoted == '/' else quoted) + query_string(query)
 
@@ -76,14 +76,14 @@ def query_string(query):
 
 
 def connection_to(host, port, timeout_s, tls=None, source=''):
-    """A connection in clear, or with a context of ssl."""
+    """Returns an HTTP connection, or an HTTPS connection if `tls` is an SSL context."""
     if tls is None:
         return http.client.HTTPConnection(host, port, timeout=timeout_s, source_address=(source, 0))
     return http.client.HTTPSConnection(host, port, timeout=timeout_s, context=tls)
 
 
 class Client:
-    """One keep-alive connection, opened again when the server closed it. Not for several threads."""
+    """One keep-alive connection, which is reopened if the server has closed it. Not thread-safe."""
 
     def __init__(self, port, host='127.0.0.1', check=True, timeout_s=TIMEOUT_S, tls=None, token=None, source=''):
         self.port, self.host, self.check, self.timeout_s = port, host, check, patience(timeout_s)
@@ -97,8 +97,8 @@ class Client:
             self._connection = None
 
     def request(self, method, url, body=None, headers=None, check=None):
-        """Sends one request. Without a body no Content-Length is sent. Bodies that are an iterator
-        of bytes are sent in chunks."""
+        """Sends one request. A request without a body has no Content-Length. A body that is an iterator of bytes is
+        sent in chunks."""
         reused = self._connection is not None
         try:
             response = self._exchange(method, url, body, {**self.credential, **(headers or {})})
@@ -151,14 +151,14 @@ class Client:
         return self.request('POST', '/v1/multi', body, headers)
 
     def stat(self, path):
-        """The stat of a znode; None if there is none."""
+        """Returns the stat of a znode, or None if the znode does not exist."""
         response = self.get(path, view='stat')
         if response.status == 404:
             return None
         return expect(response, 200).json['stat']
 
     def data(self, path):
-        """The bytes of a znode; None if there is none."""
+        """Returns the data of a znode, or None if the znode does not exist."""
         response = self.get(path, raw=True)
         return None if response.status == 404 else expect(response, 200).body
 
@@ -171,7 +171,7 @@ def as_bytes(data):
 
 
 def expect(response, status, slug=None):
-    """Returns the response if it has the status and, for problems, the slug."""
+    """Asserts that the response has this status and, if given, this problem slug. Returns the response."""
     if response.status != status:
         raise AssertionError(f'expected {status}: {response}')
     if slug is not None and response.slug != slug:
@@ -220,7 +220,8 @@ class Wire:
         return line
 
     def response(self, method='GET', interim=False):
-        """Reads one reply; None if the server closed instead. Skips 1xx unless interim."""
+        """Reads one reply. Returns None if the server closed the connection instead. Skips 1xx replies unless
+        `interim` is set."""
         if not self.buffer and not self._more():
             return None
         status = int(self._line().split(b' ')[1])
@@ -249,7 +250,7 @@ class Wire:
         return self._take(len(self.buffer))
 
     def closed(self, deadline_s=TIMEOUT_S):
-        """Whether the server closes the connection within the deadline, sending nothing more."""
+        """Returns whether the server closes the connection within the deadline, without sending more data."""
         self.socket.settimeout(patience(deadline_s))
         try:
             return not self.buffer and not self._more()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A closed node, its users, and clients that show their tokens. Whatever token was shown must stand in no reply, but for
-the cookie of a login, and in no line of the log."""
+"""Helpers for a closed node (one that requires tokens): its users, and clients that send their tokens. They also
+check that a token that was sent appears neither in the log nor in a reply, except in the cookie of a login."""
 import base64
 import json
 import subprocess
@@ -10,7 +10,7 @@ from daemon import binary, environment
 
 
 def root_token(server):
-    """What `curlewd token` prints."""
+    """Returns the root token, as `curlewd token` prints it."""
     return subprocess.run([binary(), 'token', '--data-dir', str(server.directory)], check=True, text=True,
                           capture_output=True, env=environment()).stdout.strip()
 
@@ -42,7 +42,7 @@ class Asker(Client):
 
 
 class Closed:
-    """A closed daemon that was started, and its users."""
+    """A running daemon that requires tokens, and its users."""
 
     def __init__(self, server):
         self.server = server
@@ -57,13 +57,13 @@ class Closed:
         return made
 
     def user(self, name, grants):
-        """Makes or replaces a user; a client with his token if he is new."""
+        """Creates or replaces a user. Returns a client with the user's token if the user is new, otherwise None."""
         reply = self.root.request('PUT', f'/v1/users/{name}', json.dumps({'grants': grants}).encode())
         assert reply.status in (200, 201), reply
         return self.asker(reply.json['token']) if 'token' in reply.json else None
 
     def who_may(self, grants):
-        """A client who has these grants, the same one each time."""
+        """Returns a client with these grants. The same grants always give the same client."""
         key = json.dumps(grants, sort_keys=True)
         if key not in self.users:
             self.users[key] = self.user(f'u{len(self.users)}', grants)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures: one daemon for most tests of a file, where each works below a path of its own, and a factory
-for daemons with other options."""
+"""Fixtures: one daemon that most tests of a file share, each test below its own path, and a factory for daemons with
+other options."""
 import itertools
 import pathlib
 import re
@@ -18,8 +18,9 @@ numbers = itertools.count(1)
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    """A daemon with default limits, shared by the tests of a file: what one leaves behind, a session that
-    ends later say, is not seen by others. Only containers go sooner than after a minute."""
+    """A daemon with default limits, shared by the tests of one file. Their leftovers, such as a session that expires
+    later, therefore do not affect other files. Only the retention of empty containers is shorter than its default of
+    a minute."""
     server = Daemon(module_path / 'data',
                     '--allowed-host', ALLOWED_HOST, '--cors-origin', ALLOWED_ORIGIN,
                     '--container-retention', '300ms').start()
@@ -37,7 +38,7 @@ def api(daemon):
 
 @pytest.fixture
 def top(api, request):
-    """The path of a fresh znode of this test."""
+    """The path of a new znode that belongs to this test."""
     name = re.sub(r'[^A-Za-z0-9_]+', '-', request.node.name)[:80]
     path = f'/{name}-{next(numbers)}'
     expect(api.put(path), 201)
@@ -60,7 +61,7 @@ def wire(daemon):
 
 @pytest.fixture
 def start(tmp_path):
-    """Starts daemons with options of their own; each must end well."""
+    """Starts daemons with their own options. Each must exit cleanly at the end of the test."""
     started = []
 
     def run(*options, directory=None, **more):

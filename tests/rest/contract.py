@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""openapi/openapi.yaml as a checker: which operation a request is, whether a reply is one that the
-document promises. In tests the schemas are closed: an undocumented member is a failure."""
+"""Checks replies against openapi/openapi.yaml: finds the operation of a request, and verifies that the document
+allows the reply. The tests treat all schemas as closed, so an undocumented member is a failure."""
 import copy
 import functools
 import json
@@ -32,7 +32,7 @@ def resolve(node):
 
 
 def operations():
-    """(path template, METHOD, operation) of everything that is documented."""
+    """Yields (path template, METHOD, operation) for every documented operation."""
     for template, item in document()['paths'].items():
         for method, operation in item.items():
             if method in METHODS:
@@ -40,7 +40,7 @@ def operations():
 
 
 def template_of(url):
-    """The documented path of a request target; None if there is none."""
+    """Returns the documented path template of a request target, or None if there is none."""
     path = urllib.parse.urlsplit(url).path
     if path in ('/v1/znodes', '/v1/znodes/'):
         return '/v1/znodes'
@@ -89,7 +89,7 @@ def operation_of(method, url):
 
 
 def allowed(template):
-    """The methods that Allow must name."""
+    """Returns the methods that the Allow header must list."""
     methods = {m.upper() for m in document()['paths'][template] if m in METHODS} | {'OPTIONS'}
     return methods | ({'HEAD'} if 'GET' in methods else set())
 
@@ -114,7 +114,7 @@ def _schemas():
 
 @functools.lru_cache(None)
 def validator(name):
-    """The closed schema of that name."""
+    """Returns a validator for the closed schema with this name."""
     schema = {**_schemas(), '$ref': f'#/components/schemas/{name}'}
     return jsonschema.Draft202012Validator(schema)
 
@@ -127,7 +127,7 @@ def validate(name, instance):
 
 
 def reply_schema(method, url, media):
-    """The name of the schema that describes the reply of a successful request."""
+    """Returns the name of the schema for the reply to a successful request."""
     operation = operation_of(method, url)
     if operation is None:
         return None
@@ -146,7 +146,7 @@ def reply_schema(method, url, media):
 
 
 def check(method, url, response):
-    """Raises unless the reply is one that the document promises for this request."""
+    """Raises AssertionError unless the document allows this reply to this request."""
     try:
         _check_position(response)
         _check_status(method, url, response)
@@ -176,7 +176,7 @@ def _check_status(method, url, response):
 
 @functools.lru_cache(None)
 def _header_validator(schema):
-    """Made once for each schema (a JSON text): jsonschema.validate checks the schema itself each time."""
+    """Cached per schema (a JSON text), because jsonschema.validate would check the schema itself on every call."""
     return jsonschema.Draft202012Validator(json.loads(schema))
 
 
@@ -220,7 +220,9 @@ def _check_body(method, url, response):
 
 
 def _check_line_end(method, url, response):
-    """Who takes a place reads a line, so a problem is none; nor is what is said before the request is read."""
+    """A problem ends with a newline, except in the reply to a POST on a lock or group: such a client reads one line,
+    and must not take the problem for its token. Replies that close the connection are not checked, because they may
+    be sent before the request is read."""
     place = method == 'POST' and url.startswith(('/v1/locks/', '/v1/groups/'))
     if response.headers.get('Connection') != 'close' and response.body.endswith(b'\n') == place:
         raise AssertionError('the problem ends with a newline where it should not, or the other way round')

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs a real curlewd for a test: starts it on a free port, waits until it serves, stops it, and
-looks at how it ended."""
+"""Runs a real curlewd for a test: starts it on a free port, waits until it is ready, stops it, and checks its exit
+status and log."""
 import http.client
 import os
 import pathlib
@@ -14,12 +14,12 @@ from pace import patience
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 START_DEADLINE_S = patience(20)
-# What the shared daemon is told to allow.
+# The origin and the host name that the shared daemon allows.
 ALLOWED_ORIGIN = 'http://pages.example:8080'
 ALLOWED_HOST = 'curlew.example'
 STOP_DEADLINE_S = patience(20)
 LISTENING = re.compile(r'(?:msg="listening" address=|"msg":"listening","address":")(\S*):(\d+)')
-# What no run of the daemon may ever print.
+# Output that the daemon must never print.
 FAULTS = re.compile(
     r'AddressSanitizer|LeakSanitizer|ThreadSanitizer|UndefinedBehaviorSanitizer|runtime error:|'
     r'[Aa]ssertion|ASSERT|Segmentation fault|level=error|"level":"error"'
@@ -27,7 +27,7 @@ FAULTS = re.compile(
 
 
 def binary():
-    """The daemon under test: $CURLEWD or $CURLEW, else build/curlewd."""
+    """Returns the path of the daemon under test: $CURLEWD or $CURLEW, otherwise build/curlewd."""
     named = os.environ.get('CURLEWD') or os.environ.get('CURLEW')
     path = pathlib.Path(named or SOURCE / 'build' / 'curlewd').absolute()
     if not path.exists():
@@ -36,12 +36,12 @@ def binary():
 
 
 def environment(**more):
-    """The environment without the daemon's own variables, which would be options."""
+    """Returns the environment without the CURLEW* variables, which the daemon would read as options."""
     return {**{k: v for k, v in os.environ.items() if not k.startswith('CURLEW')}, **more}
 
 
 class Daemon:
-    """One process of curlewd over one data directory; may be started again after its end."""
+    """One curlewd process on one data directory. It can be started again after it has exited."""
 
     def __init__(self, directory, *options, environ=None, listen='127.0.0.1:0', host='127.0.0.1',
                  prefix=()):
@@ -49,12 +49,12 @@ class Daemon:
         self.options = [str(option) for option in options]
         self.environ = environ or {}
         self.listen = listen
-        self.host = host  # where it can be asked
+        self.host = host  # the address that clients connect to
         self.prefix = list(prefix)
         self.process = None
         self.port = None
         self.address = None
-        self.expected_errors = False  # a test that provokes level=error sets it
+        self.expected_errors = False  # set by tests that provoke level=error
         self._lines = []
         self._changed = threading.Condition()
         self._ended = True
@@ -67,7 +67,7 @@ class Daemon:
     def spawn(self):
         """Starts the process and returns without waiting for anything."""
         if self._reader is not None:
-            self._reader.join()  # of the process before, whose end must not be taken for that of this one
+            self._reader.join()  # so that the end of the previous process is not mistaken for the end of this one
         self._lines, self._ended, self.port = [], False, None
         self.process = subprocess.Popen(
             self.command(), env=environment(**self.environ), stdin=subprocess.DEVNULL,
@@ -85,14 +85,14 @@ class Daemon:
             self._changed.notify_all()
 
     def log(self):
-        """What it has printed since its last start; all of it, once it has ended."""
+        """Returns the daemon's log since its last start. The log is complete if the process has exited."""
         if self._reader is not None and not self.alive():
             self._reader.join(STOP_DEADLINE_S)
         with self._changed:
             return ''.join(self._lines)
 
     def wait_line(self, pattern, deadline_s=START_DEADLINE_S):
-        """Waits for a line that matches and returns the match; None if the process ended first."""
+        """Waits for a log line that matches, and returns the match. Returns None if the process exits first."""
         limit = time.monotonic() + deadline_s
         seen = 0
         with self._changed:
@@ -114,7 +114,7 @@ class Daemon:
         return self.await_ready()
 
     def await_ready(self):
-        """Waits until /readyz of a process that was spawned is 200."""
+        """Waits until /readyz returns 200. Call it after spawn()."""
         try:
             found = self.wait_line(LISTENING)
             if found is None:
@@ -157,19 +157,19 @@ class Daemon:
         return self.process is not None and self.process.poll() is None
 
     def kill(self):
-        """Ends it as kill -9 does and waits until it is gone."""
+        """Kills the process with SIGKILL and returns its exit status."""
         if self.alive():
             self.process.kill()
         return self.finish()
 
     def terminate(self):
-        """Asks it to end and returns its exit status."""
+        """Sends SIGTERM, waits for the process to exit and returns its exit status."""
         if self.alive():
             self.process.send_signal(signal.SIGTERM)
         return self.finish()
 
     def finish(self):
-        """Waits for its end and returns the exit status."""
+        """Waits for the process to exit and returns its exit status."""
         try:
             status = self.process.wait(STOP_DEADLINE_S)
         except subprocess.TimeoutExpired:
@@ -180,7 +180,7 @@ class Daemon:
         return status
 
     def stop(self):
-        """Ends it in order and fails unless it ended well."""
+        """Stops the daemon with SIGTERM. Fails unless it exits with status 0 and has logged no fault."""
         if self.process is None:
             return
         status = self.terminate()

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Executes the examples of a document.
 
-A fenced block marked `sh` is executed as if it were pasted. If a block without a language follows at once, that is what it
-prints, where `...` stands for anything within a line and a line of only `...` for any number of lines. Blocks marked
-`bash` need whole machines: tests/containers/test_machines.py executes them in the same way.
+A fenced block marked `sh` is executed as if it were pasted into a shell. A block without a language directly after
+it is the expected output. There, `...` matches any text within a line, and a line with only `...` matches any number
+of lines. Blocks marked `bash` need whole machines; tests/containers/test_machines.py executes them in the same way.
 
-All blocks of one run are given to one shell, in a directory of its own. The documents speak of 127.0.0.1; an example that has
-fixed ports runs on another address of the loopback network, so that it is in nobody's way."""
+All blocks of one run go to one shell, in its own directory. The documents use 127.0.0.1. An example with fixed ports
+runs on another loopback address, so that it does not collide with other programs."""
 import os
 import random
 import re
@@ -25,7 +25,8 @@ PAGES = sorted(str(path.relative_to(SOURCE)) for path in (*SOURCE.glob('*.md'), 
 
 
 def examples(text, language='sh'):
-    """(commands, expected lines) of every executed block; None where nothing is said of what it prints."""
+    """Returns (commands, expected lines) for every executable block. The lines are None if the document shows no
+    output."""
     return [(found[1].rstrip('\n'), None if found[2] is None else found[2].splitlines())
             for found in re.finditer(BLOCK % language, text, re.M | re.S)]
 
@@ -35,7 +36,7 @@ def page(name):
 
 
 def section(text, title):
-    """What stands below the heading `title`, up to the next one of its level, or of the second level."""
+    """Returns the text below the heading `title`, up to the next heading of the same level or of level 2."""
     found = re.search(rf'^(#+) {re.escape(title)}\n(.*?)(?=^\1 |^## |\Z)', text, re.M | re.S)
     if not found:
         raise AssertionError(f'there is no section "{title}"')
@@ -43,7 +44,7 @@ def section(text, title):
 
 
 def pattern(expected):
-    """A regular expression for the expected lines."""
+    """Returns a regular expression that matches the expected lines."""
     parts = []
     for line in expected:
         if line.strip() == '...':
@@ -59,12 +60,12 @@ def matches(expected, printed):
 
 
 def loopback_address():
-    """An address of this machine that nobody else uses."""
+    """Returns a random loopback address, which other tests are unlikely to use."""
     return '127.{}.{}.{}'.format(*(random.SystemRandom().randrange(2, 250) for _ in range(3)))
 
 
 class Shell:
-    """One shell for the commands of a document. What it has started is gone after close."""
+    """One shell for the commands of a document. close() also kills the processes that it has started."""
 
     def __init__(self, directory, environ, program=('bash',), deadline_s=DEADLINE_S):
         self.deadline_s = deadline_s
@@ -73,10 +74,10 @@ class Shell:
             program, cwd=directory, env=environ, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=self.errors, start_new_session=True)
         self.printed = b''
-        self.status = 0  # of the last command
+        self.status = 0  # exit status of the last command
 
     def run(self, command):
-        """What the command prints. It may leave processes behind that print elsewhere."""
+        """Runs the command and returns its output. It may leave background processes, if their output is redirected."""
         self.process.stdin.write(f"{command}\nprintf '\\n%s\\n{END}\\n' $?\n".encode())
         self.process.stdin.flush()
         limit = time.monotonic() + self.deadline_s
@@ -110,8 +111,8 @@ class Shell:
 
 
 def execute(shell, found, there=lambda text: text, back=lambda text: text):
-    """Runs each block, changed by `there`. What it prints, changed by `back`, must be as shown; where nothing is shown
-    its last command must succeed."""
+    """Runs each block, transformed by `there`. Its output, transformed by `back`, must match the document. If the
+    document shows no output, the block's last command must succeed."""
     for command, expected in found:
         printed = back(shell.run(there(command)))
         if expected is None:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads Prometheus' text format 0.0.4, strictly: what does not belong to a family that was declared just
-before it is an error."""
+"""A strict parser for the Prometheus text format 0.0.4. Every sample must belong to the metric family that was
+declared last."""
 import re
 
 from client import Client
@@ -11,7 +11,7 @@ SUFFIXES = {'histogram': ('_bucket', '_sum', '_count'), 'counter': ('',), 'gauge
 
 
 class Family:
-    """One name: its help, its type, and its samples by (suffix, labels)."""
+    """A metric family: its help text, its type, and its samples by (suffix, labels)."""
 
     def __init__(self, name, help_):
         self.name, self.help, self.type = name, help_, None
@@ -26,11 +26,11 @@ class Family:
         self.samples[suffix, labels] = number
 
     def counts(self):
-        """Of a histogram: its counts by their labels."""
+        """Returns the counts of a histogram, by their labels."""
         return {labels: n for (suffix, labels), n in self.samples.items() if suffix == '_count'}
 
     def buckets(self, labels):
-        """Of a histogram: (bound, cumulative count) in the order of the text."""
+        """Returns (bound, cumulative count) for the buckets of a histogram, in the order of the text."""
         found = []
         for (suffix, of), number in self.samples.items():
             rest = tuple(pair for pair in of if pair[0] != 'le')
@@ -47,7 +47,7 @@ def _labels(text):
 
 
 def families(text):
-    """The families of a scrape by their names."""
+    """Parses a scrape and returns its metric families by name."""
     found, current = {}, None
     if not text.endswith('\n'):
         raise ValueError('the last line does not end')
@@ -71,7 +71,7 @@ def families(text):
 
 
 def value(found, name, suffix='', **labels):
-    """The sum of a family's samples that have these labels."""
+    """Returns the sum of a family's samples that have these labels."""
     wanted = set(labels.items())
     chosen = [number for (of_suffix, of), number in found[name].samples.items()
               if of_suffix == suffix and wanted <= set(of)]
@@ -80,11 +80,11 @@ def value(found, name, suffix='', **labels):
     return sum(chosen)
 
 
-POLLS = {'name': 'curlew_watchers', 'kind': 'long_poll'}  # requests that wait for something
+POLLS = {'name': 'curlew_watchers', 'kind': 'long_poll'}  # the number of waiting long polls
 
 
 def gauge(port, name, **labels):
-    """What a daemon says now; None if it has no room for one who asks."""
+    """Returns the current value of a metric, or None if the daemon refuses the request, for example at a limit."""
     api = Client(port)
     reply = api.request('GET', '/metrics')
     api.close()

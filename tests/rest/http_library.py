@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The version of libmicrohttpd that the daemon loads. Version 1.0 has another parser for requests than 0.9."""
+"""Finds the version of libmicrohttpd that the daemon loads. Versions 1.0 and 0.9 have different request parsers."""
 import ctypes
 
 get_version = ctypes.CDLL('libmicrohttpd.so.12').MHD_get_version

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Places of locks and groups, as long as a connection is open."""
+"""A client for lock entries and group members that last as long as their connection."""
 import http.client
 import select
 import time
@@ -11,7 +11,7 @@ DEADLINE_S = patience(20)
 
 
 class Place:
-    """One who takes a lock: the reply is read as a shell's `read` would."""
+    """A client that takes a lock or joins a group. It reads the reply line by line, like a shell's `read`."""
 
     def __init__(self, port, url, value='me', query='', headers=None, connection=None):
         self.connection = connection or http.client.HTTPConnection('127.0.0.1', port, timeout=DEADLINE_S)
@@ -33,7 +33,8 @@ class Place:
         self.connection.close()
 
     def line(self):
-        """The next line; None when the reply has ended properly. A connection that is cut raises."""
+        """Returns the next line, or None if the reply has ended properly. Raises an exception if the connection is
+        cut."""
         while b'\n' not in self.text:
             piece = self.reply.read1(65536)
             if not piece:
@@ -43,11 +44,11 @@ class Place:
         return line.decode()
 
     def token(self):
-        """Waits until the lock is held."""
+        """Waits until the lock is held, and returns its token."""
         return int(self.line())
 
     def waits(self, seconds=0.3):
-        """Whether nothing but spaces comes for so long."""
+        """Returns whether only white space arrives for `seconds`."""
         end = time.monotonic() + seconds
         while select.select([self.socket], [], [], max(0, end - time.monotonic()))[0]:
             self.text += self.reply.read1(65536)
@@ -56,7 +57,7 @@ class Place:
         return True
 
     def end(self):
-        """Reads to the end: 'ended', or 'cut'."""
+        """Reads the rest of the reply. Returns 'ended' for a proper end, or 'cut' for a broken connection."""
         try:
             while self.line() is not None:
                 pass

@@ -18,7 +18,7 @@ NAMES = ('a.example', 'b.example', 'c.example')
 
 
 def settings(language):
-    """The one block of this language in the document."""
+    """Returns the only code block with this language in docs/proxies.md."""
     text = (SOURCE / 'docs' / 'proxies.md').read_text(encoding='utf-8')
     blocks = re.findall(rf'^```{language}\n(.*?)^```$', text, re.M | re.S)
     assert len(blocks) == 1, f'{len(blocks)} blocks of {language}'
@@ -26,7 +26,7 @@ def settings(language):
 
 
 class Proxy:
-    """A proxy in the foreground, which listens at an address of its own and passes on to `nodes`."""
+    """A proxy that runs in the foreground, listens on its own loopback address and forwards to `nodes`."""
 
     def __init__(self, directory, program, arguments, text, nodes):
         if shutil.which(program, path=f'{os.environ["PATH"]}:/usr/sbin') is None:
@@ -58,8 +58,8 @@ class Proxy:
 
 
 def nginx(directory, nodes):
-    """With the settings of a fresh installation around what the document shows."""
-    user = 'user root;' if os.geteuid() == 0 else ''  # large bodies go into files, and the directory is the test's own
+    """Starts nginx with the document's settings, embedded in those of a fresh installation."""
+    user = 'user root;' if os.geteuid() == 0 else ''  # workers write large bodies to files in the test's private directory
     text = f'''{user} daemon off; pid {directory}/pid; error_log {directory}/errors; worker_processes 1;
 events {{ worker_connections 768; }}
 http {{ access_log {directory}/access; client_body_temp_path {directory}/body;
@@ -80,8 +80,8 @@ def caddy(directory, nodes):
 
 
 def cluster(directory, *options):
-    """Three nodes that let in whom the proxy lets in, each at an address of its own, so that it can be started again at the
-    same one."""
+    """Starts three open nodes, which accept every client of the proxy. Each has its own loopback address, so that it
+    can be restarted on the same port."""
     hosts = [loopback_address() for _ in NAMES]
     peers = ','.join(f'{number}={host}:2190' for number, host in enumerate(hosts, 1))
     nodes = [Daemon(directory / str(number), '--id', number, '--peers', peers, '--access', 'open', *options, host=host,

@@ -28,7 +28,7 @@ class Session:
         return self.api.request(method, url, body, {**self.headers, **headers})
 
     def renew(self):
-        """Renews for certain; returns when that was asked."""
+        """Renews the session, which must succeed. Returns the time just before the request was sent."""
         asked = time.monotonic()
         expect(self.request('PUT', self.url), 200)
         self.asked = asked
@@ -45,8 +45,9 @@ class Session:
 
 
 def session_in_time(api, timeout_ms, act):
-    """Opens a session, for which act(session) speaks in time, and returns both. If that fails and the client had been
-    silent for the whole timeout, since the machine held it up, it is done again with twice the time."""
+    """Opens a session and calls act(session), which must use it before it expires. Returns the session and the
+    result. If `act` fails after a slow machine has kept the client silent for the whole timeout, retries with twice
+    the timeout."""
     while True:
         session = Session(api, timeout_ms)
         try:
@@ -65,13 +66,13 @@ def open_raw(api, timeout_ms, **headers):
 
 
 def listed(api):
-    """The ids of all sessions."""
+    """Returns the ids of all sessions."""
     return [item['id'] for item in expect(api.request('GET', '/v1/sessions?limit=10000'), 200)
             .json['sessions']]
 
 
 def wait_gone(api, path, deadline_s=20):
-    """Waits until a znode is gone and returns when it was seen to be there for the last time."""
+    """Waits until a znode is gone. Returns the last time at which it was seen to exist."""
     seen = time.monotonic()
     limit = seen + patience(deadline_s)
     while True:

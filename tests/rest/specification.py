@@ -46,7 +46,8 @@ META_SCHEMA = jsonschema.Draft202012Validator(jsonschema.Draft202012Validator.ME
 
 
 def yaml_faults(node):
-    """Members without a value and repeated members, in examples too. An intended null is written as `null`."""
+    """Finds members without a value and repeated members, even in examples. An intended null must be written as
+    `null`."""
     if isinstance(node, yaml.SequenceNode):
         for item in node.value:
             yield from yaml_faults(item)
@@ -63,7 +64,7 @@ def yaml_faults(node):
 
 
 def object_faults(value, name, where):
-    """Missing and unknown members of an object of the kind `name`, and of the objects inside it."""
+    """Finds missing and unknown members in an object of the kind `name`, and in the objects inside it."""
     if name == 'schema' and isinstance(value, bool):
         return
     if not isinstance(value, dict):
@@ -97,7 +98,7 @@ def member_faults(value, expected, where):
 
 
 def faults(text):
-    """One message for each mistake in the text of an OpenAPI document."""
+    """Returns one message for each mistake in the text of an OpenAPI document."""
     found = [*yaml_faults(yaml.compose(text, Loader=yaml.CSafeLoader)),
              *object_faults(yaml.load(text, Loader=yaml.CSafeLoader), 'document', '#')]
     return list(dict.fromkeys(found))  # an alias repeats the faults of its anchor

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads streams: Server-Sent Events as WHATWG HTML section 9.2 says, or JSON lines."""
+"""Reads streams: Server-Sent Events (WHATWG HTML, section 9.2) or JSON lines."""
 import json
 import socket
 import time
@@ -33,7 +33,8 @@ class Ended(Exception):
 
 
 def watch_url(*paths, **query):
-    """The target of a stream: one path in the URL, several as parameters; flags as True."""
+    """Returns the request target of a watch stream. One path goes into the URL's path, several into parameters. A
+    flag in `query` has the value True."""
     items = [(name, value) for name, value in query.items()]
     if len(paths) == 1:
         url = '/v1/watch' + urllib.parse.quote(paths[0], safe='/')
@@ -45,15 +46,15 @@ def watch_url(*paths, **query):
 
 
 class Stream:
-    """A stream over a connection of its own: of changes, or of `url`. Every event is held against the
-    contract."""
+    """A stream on its own connection: the changes of `paths`, or the stream at `url`. Every event is checked against
+    the API contract."""
 
     def __init__(self, port, *paths, url=None, schema='Event', lines=False, headers=None,
                  receive_buffer=None, host='127.0.0.1', tls=None, **query):
         self.lines, self.schema = lines, schema
         self.comments = 0
         self.retry = None
-        self.last_id = None  # as a browser keeps it
+        self.last_id = None  # the last event id, as a browser stores it
         self._text = b''
         self._connection = connection_to(host, port, DEADLINE_S, tls)
         if receive_buffer:
@@ -116,11 +117,11 @@ class Stream:
         return Event(data['event'], data, data.get('id'))
 
     def next_or_comment(self):
-        """The next event, or None for a comment."""
+        """Returns the next event, or None for a comment or heartbeat."""
         return self._parse_line() if self.lines else self._parse_block()
 
     def next(self):
-        """The next event, whatever it is."""
+        """Returns the next event of any kind, including bookmarks."""
         event = None
         while event is None:
             event = self.next_or_comment()
@@ -131,7 +132,8 @@ class Stream:
         return event
 
     def wait_begun(self):
-        """Returns when something was told: what happens from now on will be. The head alone does not say that."""
+        """Waits for the first event. From then on the stream reports every change; the response headers alone do not
+        guarantee that."""
         piece = b' '
         while piece and b'event' not in self._text:
             piece = self._reply.read1(65536)
@@ -139,7 +141,7 @@ class Stream:
         return self
 
     def change(self):
-        """The next event that is no bookmark."""
+        """Returns the next event that is not a bookmark."""
         limit = time.monotonic() + DEADLINE_S
         event = self.next()
         while event.kind == 'bookmark':
@@ -151,14 +153,14 @@ class Stream:
         return [self.change() for _ in range(count)]
 
     def until_bookmark(self):
-        """Everything up to the next bookmark, which comes last."""
+        """Returns all events up to and including the next bookmark."""
         events = [self.next()]
         while events[-1].kind != 'bookmark':
             events.append(self.next())
         return events
 
     def rest(self):
-        """Everything until the server closes the stream."""
+        """Returns all events until the server closes the stream."""
         events = []
         try:
             while True:

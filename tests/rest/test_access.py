@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who may what, on a closed node: each operation of openapi.yaml with each kind of credential, and what users and tokens do."""
+"""Access control on a closed node: tries each operation of openapi.yaml with each kind of credential."""
 import json
 
 import pytest
@@ -25,13 +25,13 @@ def closed(module_path):
     made.check_log()
 
 
-# ---- The table ---------------------------------------------------------------------------------------
+# ---- Operations and their permissions ------------------------------------------------------------
 
 NO_SESSION = '/v1/sessions/0x1'
 MULTI = json.dumps({'ops': [{'op': 'check', 'path': '/t', 'version': -1}]}).encode()
 
-# Of each operation: the target, the body, where it needs its level, what the right credential gets, and whether it looks
-# at Curlew-Session. A new route needs a row.
+# For each operation: the request target, the body, the path on which it needs its access level, the status with
+# sufficient rights, and whether it checks Curlew-Session. A new route needs a row.
 ROWS = {
     'root_get': ('/', None, None, 200, False),
     'livez_get': ('/livez', None, None, 200, False),
@@ -60,7 +60,7 @@ ROWS = {
     'history_put': ('/v1/history/t', None, '/', 201, True),
     'history_post': ('/v1/history/t/none?at=0', None, '/t', 410, False),
     'history_delete': ('/v1/history/t/none', None, '/', 410, True),
-    'old_values_delete': ('/v1/old-values/t', None, '/', 409, False),  # format 18
+    'old_values_delete': ('/v1/old-values/t', None, '/', 409, False),  # the node runs in format 18
     'old_changes_delete': ('/v1/old-changes', None, '/', 409, False),
     'quotas_get': ('/v1/quotas', None, None, 200, True),
     'quota_get': ('/v1/quotas/t', None, '/t', 404, True),
@@ -112,7 +112,8 @@ ROWS = {
 }
 LEVELS = {'read': 'read', 'write': 'write', 'writer': 'write', 'admin': 'admin', 'operator': 'admin'}
 BELOW = {'read': 'none', 'write': 'read', 'admin': 'write'}
-# These say `user`, since whoever is one may ask; what he asks for needs a level all the same.
+# The x-needs of these operations is `user`, because any user may call them. Their handlers still require a level for
+# the requested data.
 BY_HANDLER = {'multi_post': 'read', 'user_get': 'admin'}
 
 
@@ -120,7 +121,7 @@ def ask(asker, name, **headers):
     template, method, _ = OPERATIONS[name]
     url, body, *_ = ROWS[name]
     if template.startswith('/v1/watch'):
-        method = 'HEAD'  # its reply ends
+        method = 'HEAD'  # so that the reply ends
     return asker.request(method, url, body, headers)
 
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Users and tokens count at every node as soon as somebody was told of them, and no longer than until he was told of
-their end."""
+"""Changes to users and tokens take effect on every node as soon as one node has acknowledged them."""
 import json
 
 import pytest

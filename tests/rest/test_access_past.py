@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No route shows a user the values of a time in which that user was shut out."""
+"""No route shows a user values from a time when that user had no access."""
 import itertools
 
 import pytest
@@ -23,7 +23,7 @@ def closed(module_path):
 
 
 def hide_a_secret(closed, path):
-    """The zxid at which the secret was there."""
+    """Writes the secret and overwrites it. Returns the zxid at which the znode held the secret."""
     zxid = closed.root.put(path, SECRET, parents=True).zxid
     expect(closed.root.put(path, 'see the vault'), 200)
     return zxid
@@ -50,7 +50,8 @@ def narrow_token(closed, name, path):
 
 @pytest.fixture(params=[new_user, user_let_in_again, narrow_token])
 def latecomer(request, closed):
-    """Lets a client in below a top. Returns the client, its znode and the zxid of the secret."""
+    """Returns a function that gives a client access to a znode below `top`, after that znode held the secret. The
+    function returns the client, the znode's path and the zxid of the secret."""
     def let_in(top):
         name = f'u{next(numbers)}'
         user, zxid = request.param(closed, name, f'{top}/{name}')

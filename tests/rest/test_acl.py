@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Access lists of single znodes: what a list hides must stand in no reply, whichever way it is asked for."""
+"""Access lists of single znodes. Data that a list hides must not appear in the reply to any kind of request."""
 import json
 
 import pytest
@@ -42,7 +42,8 @@ def acl_of(asker, path):
 
 @pytest.fixture
 def hidden(closed, web, request):
-    """A znode for web alone, with a child, below one that everybody may use. Its history is kept."""
+    """A znode that only the user web may use, with a child, below a znode that all users may use. Its history is
+    kept."""
     top = f'/{request.node.name.partition("[")[0]}'
     for path, value in ((top, ''), (top + '/n', SECRET), (top + '/n/child', 'open')):
         expect(closed.root.put(path, value), 201)
@@ -54,7 +55,7 @@ def hidden(closed, web, request):
     expect(closed.root.delete(top, recursive=True), 204)
 
 
-# ---- The resource ------------------------------------------------------------------------------------
+# ---- Setting and reading a list ------------------------------------------------------------------
 
 def test_a_list_is_set_and_told(closed, web, other):
     expect(web.put('/list', 'x'), 201)
@@ -90,7 +91,7 @@ def test_who_has_not_said_who_he_is_has_no_auth(api, top):
     expect(api.request('PUT', f'/v1/acl{top}', b'{"acl":["auth::r"]}'), 400, 'invalid-acl')
 
 
-# ---- What it hides -----------------------------------------------------------------------------------
+# ---- Hidden data ---------------------------------------------------------------------------------
 
 READS = ['/v1/znodes{n}', '/v1/znodes{n}?raw', '/v1/znodes{n}?view=stat', '/v1/znodes{n}?view=children', '/v1/znodes{n}?view=tree',
          '/v1/znodes{n}?wait=1ms', '/v1/znodes{n}?view=children&wait=1ms', '/v1/znodes{n}?consistency=local',
@@ -187,7 +188,7 @@ def test_locks_show_no_place_that_is_hidden(web, other, hidden):
     expect(other.request('DELETE', f'/v1/locks{line}?token={place["token"]}'), 403)
 
 
-# ---- What it forbids ---------------------------------------------------------------------------------
+# ---- Forbidden changes ---------------------------------------------------------------------------
 
 def test_changes_are_refused(web, other, hidden):
     child = hidden + '/child'
@@ -224,7 +225,7 @@ def test_an_open_node_has_lists_too(api, top):
     expect(protect(api, top, 'world:anyone:cdrwa'), 200)
 
 
-# ---- What keeps it -----------------------------------------------------------------------------------
+# ---- Creation, export, restart and history -------------------------------------------------------
 
 def test_a_create_takes_a_list_and_an_export_has_it(closed, web, other):
     expect(web.multi({'op': 'create', 'path': '/made/deep', 'parents': True, 'data': 'x', 'acl': ['auth::cdrwa']}), 200)
@@ -252,7 +253,7 @@ def test_lists_live_through_the_end_of_the_process(module_path):
 
 
 def test_each_change_is_hidden_by_the_list_of_its_own_znode(web, other):
-    """Whatever stands beside it, above it or below it in the history."""
+    """The lists of its siblings, ancestors and descendants in the history make no difference."""
     paths = ['/near' + rest for rest in ('', '/a', '/a/b', '/a/b/c', '/a/b/c/d', '/ab', '/ab/c', '/b')]
     closed_ones = {'/near/a/b', '/near/ab/c'}
     for path in paths:

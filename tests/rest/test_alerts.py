@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The alert rules and the dashboard of docs/monitoring in Prometheus' own promtool, with two clusters in one Prometheus."""
+"""Runs the alert rules and the dashboard of docs/monitoring through promtool, with two clusters in one Prometheus."""
 import json
 import re
 import shutil
@@ -17,8 +17,9 @@ QUERIES = [target['expr'] for panel in DASHBOARD['panels'] for target in panel['
 PROMTOOL = shutil.which('promtool') or shutil.which(SOURCE / 'build' / 'promtool')
 DAY = 86400
 NODES = ('n1', 'n2', 'n3')
-GONE = None  # in place of a value: the series does not exist
-# Ways to tell the clusters `live` and `staging` apart, as the labels of their targets. The tests name them as in the first way.
+GONE = None  # instead of a value: the series does not exist
+# Ways in which target labels distinguish the clusters `live` and `staging`. The tests use the labels of the first
+# layout.
 LAYOUTS = {'a job each, no cluster label': lambda name: {'job': name},
            'one job': lambda name: {'job': 'nodes', 'cluster': name},
            'a job each, the same cluster label': lambda name: {'job': name, 'cluster': 'eu'}}
@@ -27,7 +28,8 @@ needs_promtool = pytest.mark.skipif(PROMTOOL is None, reason="needs promtool of 
 
 
 def healthy(job, zxid, access_open, state_format):
-    """The series of a cluster, as {(job, instance, metric): value}. The clock of promtool begins at 0."""
+    """Returns the series of a healthy cluster, as {(job, instance, metric): value}. The clock of promtool starts at
+    0."""
     values = {
         'up': 1, 'curlew_ready': 1, 'curlew_has_leader': 1, 'curlew_zxid': zxid, 'curlew_access_open': access_open,
         'curlew_format': state_format, 'curlew_release_format': state_format, 'curlew_backup_last_success_seconds': 0,
@@ -46,7 +48,7 @@ HEALTHY = {**healthy('live', 500, 0, 18), **healthy('staging', 9000000, 1, 19),
 
 
 def down(*nodes, after=0):
-    """These nodes of `live` answer so many scrapes, and no later ones."""
+    """Returns series in which these nodes of `live` answer the first `after` scrapes, and no later ones."""
     return {(job, node, metric): (f'{"1 " * after}0' if metric == 'up' else ['1'] * after + ['stale'] if after else GONE)
             for job, node, metric in HEALTHY if job == 'live' and node in nodes}
 
@@ -60,7 +62,8 @@ def braces(labels, more=''):
 
 
 def series(layout, changes, steps):
-    """A value is a list of all samples, or promtool's notation, whose last number or increase is repeated."""
+    """Yields promtool's input series. A value is a list of all samples, or promtool's notation, whose last number or
+    increment is repeated."""
     for (job, node, metric), value in {**HEALTHY, **changes}.items():
         name, _, labels = metric.rstrip('}').partition('{')
         if value is not GONE:
@@ -69,7 +72,7 @@ def series(layout, changes, steps):
 
 
 def promtool(directory, rule_files, step_s, test_for):
-    """Runs the test that `test_for` makes for each layout."""
+    """Runs the test that `test_for` returns for each layout."""
     file = directory / 'test.yaml'
     tests = [{'name': name, 'interval': f'{step_s}s', **test_for(layout)} for name, layout in LAYOUTS.items()]
     file.write_text(yaml.safe_dump({'rule_files': rule_files, 'evaluation_interval': f'{step_s}s', 'tests': tests}))
@@ -78,7 +81,8 @@ def promtool(directory, rule_files, step_s, test_for):
 
 
 def expect_alerts(directory, changes, *alerts, step_s=60, steps=15):
-    """After the last step exactly these alerts fire, each given as (name, labels, summary without the cluster)."""
+    """Asserts that exactly these alerts fire after the last step. Each is (name, labels, summary without the
+    cluster)."""
     def expected(name, labels, summary):
         cluster = '/'.join(labels[label] for label in ('job', 'cluster') if label in labels)
         return {'exp_labels': {**labels, **RULES[name]['labels']}, 'exp_annotations': {'summary': f'{cluster}: {summary}'}}
@@ -189,7 +193,7 @@ def test_a_certificate_fires_some_weeks_before_it_expires(tmp_path, peers, chain
 def test_every_query_of_the_dashboard_runs_and_shows_only_the_chosen_cluster(tmp_path):
     def test_for(layout):
         chosen = layout('live')
-        # Grafana gives a variable without values the empty text.
+        # Grafana substitutes an empty string for a variable without values.
         queries = [query.replace('$job', chosen['job']).replace('$cluster', chosen.get('cluster', '')).replace('$__rate_interval', '5m')
                    for query in QUERIES]
         behind, = [query for query in queries if 'curlew_zxid' in query]
@@ -209,7 +213,7 @@ def test_every_metric_of_the_dashboard_is_selected_by_the_variables():
 
 
 def mixes_clusters(query):
-    """Whether the query has an aggregation, a join or a function that may lose `job` or `cluster`."""
+    """Returns whether the query has an aggregation, a join or a function that may lose `job` or `cluster`."""
     aggregations = 'sum|min|max|avg|count|count_values|group|stddev|stdvar|quantile|topk|bottomk'
     return re.search(rf'\b({aggregations}|scalar|vector|absent|absent_over_time|without|ignoring) *\(|\b(by|on) *\((?!job, cluster\b)', query)
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The audit log: a line for each change and each refusal, never for reads; what happens when its file is moved, full,
-or a pipe that nobody reads."""
+"""The audit log has a line for each change and each refusal, and none for reads. Also tests a log file that is
+moved, on a full disk, or a pipe that is not read."""
 import calendar
 import json
 import os
@@ -18,7 +18,7 @@ DEADLINE_S = patience(20)
 
 
 class Audit:
-    """What stands in the file, as it grows."""
+    """Reads an audit log file while it grows."""
 
     def __init__(self, path):
         self.path = path
@@ -28,7 +28,7 @@ class Audit:
         return [json.loads(line) for line in text.splitlines(keepends=True) if line.endswith('\n')]
 
     def await_line(self, **wanted):
-        """The first line that has these members."""
+        """Waits for a line with these members, and returns the first one."""
         limit = time.monotonic() + DEADLINE_S
         while True:
             for line in self.lines():
@@ -123,7 +123,7 @@ def test_strangers_do_not_fill_the_disk(closed, audit):
     count = 400
     for _ in range(count):
         expect(stranger.get('/a'), 401)
-    time.sleep(1.1)  # the pace is that of a second
+    time.sleep(1.1)  # the limit on refusal lines is per second
     reply = expect(stranger.get('/a'), 401)
     audit.await_line(request_id=reply.headers['X-Request-Id'])
     lines = audit.lines()

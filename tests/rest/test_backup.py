@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Backups of a node that is at work, and what goes on in the cluster that is restored from one."""
+"""Backups of a running node, and the behaviour of a cluster that is restored from one."""
 import concurrent.futures
 import itertools
 import os
@@ -22,7 +22,7 @@ from test_children_tree_paging import pages
 
 
 def curlewd(*arguments, data=None):
-    """Runs one of the daemon's other tasks to its end."""
+    """Runs a subcommand of curlewd and waits for it to exit."""
     return subprocess.run([binary(), *map(str, arguments)], input=data, capture_output=True, timeout=patience(60),
                           env=environment(), check=False)
 
@@ -33,7 +33,7 @@ def backup(api, **headers):
 
 @pytest.fixture
 def restore(tmp_path, start):
-    """Starts a daemon on what a backup is restored to."""
+    """Returns a function that restores a backup, starts a daemon on it and returns a client."""
     numbers = itertools.count(1)
 
     def run(data, **options):
@@ -77,14 +77,14 @@ def test_a_backup_has_every_write_that_was_acknowledged_before(start, restore):
 
 
 def test_a_damaged_checkpoint_is_no_backup(start, restore):
-    """It lay on the disk for a while, and nothing was written since."""
+    """The checkpoint is damaged on disk after it was written, and no write has made it outdated."""
     server = start()
     server.expected_errors = True
     api = Client(server.port)
     expect(api.put('/a', b'x' * 100000), 201)
     expect(backup(api), 200)
 
-    def damage_is_noticed():  # not if the node adds an entry to its log meanwhile: it then needs a new checkpoint anyway
+    def damage_is_noticed():  # false if the node has added a log entry in between: it then needs a new checkpoint anyway
         with open(max((server.directory / 'checkpoint').iterdir()), 'r+b') as file:
             file.seek(50000)
             file.write(b'y')
@@ -206,13 +206,13 @@ def test_nobody_takes_the_past_for_progress(start, restore):
     kept = expect(copy.get('/config'), 200)
     assert (kept.json['data'], kept.etag) == ('old', etag)
     assert copy.get('/config').zxid > after.zxid + 2**32
-    # Who knows the later value is told at once that there is another one.
+    # A client that knows the later value learns immediately that the value has changed.
     told = expect(copy.get('/config', wait='10s', since=after.zxid), 200)
     assert told.json['data'] == 'old'
     stream = Stream(copy.port, '/config', since=after.zxid, data=True)
     assert stream.next().kind == 'reset'
     stream.close()
-    # A holder of yesterday has no lock, and the next token is above his.
+    # A former holder has lost its lock, and the next token is higher than its token.
     assert copy.get('/lock').status == 404
     expect(copy.put('/config', 'x', headers=owner), 410)
     fresh = expect(copy.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json['credential']
@@ -252,7 +252,7 @@ def test_a_restore_needs_a_blank_directory_and_a_whole_backup(tmp_path, start, a
 
 
 def test_a_restore_can_leave_out_the_tokens(tmp_path, start):
-    """A token that was deleted since the backup is good again with it."""
+    """By default, a restore brings back a token that was deleted after the backup."""
     closed = Closed(start('--access', 'closed'))
     expect(closed.root.put('/a'), 201)
     stolen = closed.user('he', {'/a': 'read'})
@@ -271,9 +271,9 @@ def test_a_restore_that_was_broken_off_is_noticed_and_done_again(tmp_path, start
     data = expect(backup(api), 200).body
     target = tmp_path / 'target'
     assert curlewd('restore', '-', '--data-dir', target, data=data).returncode == 0
-    (target / 'restoring').touch()  # as if it had died just before its end
-    (target / 'journal' / 'lost+found').mkdir()  # as on a disk of its own
-    (target / 'survivor0' / 'journal').mkdir(parents=True)  # as if one of a directory had died before
+    (target / 'restoring').touch()  # as if the restore had died just before its end
+    (target / 'journal' / 'lost+found').mkdir()  # as if the journal had its own disk
+    (target / 'survivor0' / 'journal').mkdir(parents=True)  # left by an earlier restore from a directory
     (target / 'survivor0' / 'journal' / '0000000000000001').touch()
     refused = curlewd('--data-dir', target, '--listen', '127.0.0.1:0')
     assert refused.returncode == 78 and b'was interrupted: run it again' in refused.stderr
@@ -309,17 +309,17 @@ def test_clocks_of_two_machines_may_differ_a_little(tmp_path, start, restore):
     assert restore(expect(backup(api), 200).body).data('/a') == b'x'
 
 
-# ---- Directories that outlived their cluster -----------------------------------------------------
+# ---- Restoring from data directories -------------------------------------------------------------
 
 
 def durable(directory):
-    """What all durable files hold."""
+    """Returns the contents of all durable files, by path."""
     return {path: path.read_bytes() for path in directory.rglob('*')
             if path.is_file() and path.parent.name != 'live'}
 
 
 def fill(server):
-    """Znodes, some of them in a checkpoint and some in the journal only; returns the names."""
+    """Creates znodes, some in a checkpoint and some only in the journal. Returns their paths."""
     api = Client(server.port)
     names = [f'/n{number}' for number in range(20)]
     for number, name in enumerate(names):
@@ -338,7 +338,7 @@ def test_a_directory_that_stood_alone_is_saved_without_its_identity(tmp_path, st
     assert busy.returncode == 1 and b'stop it first' in busy.stderr
     server.stop()
     for name in ('identity', 'identity.copy'):
-        # One of the two is enough.
+        # Either of the two identity files is enough.
         assert curlewd('restore', server.directory, '--data-dir', tmp_path / f'before-{name}').returncode == 0
         identity = server.directory / name
         if damage == 'lost':

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sessions that hang on a connection. What must happen "at once" is held against a timeout that is much
-longer; what must not happen is held against the clock of the client."""
+"""Sessions that are tied to a connection. To show that a session ends immediately, the tests give it a much longer
+timeout. To show that it does not end too early, they use the client's clock."""
 import contextlib
 import ctypes
 import os
@@ -18,9 +18,9 @@ from pace import HeldUp, again_if_held_up, in_time, leisure, patience
 from sessions import Session, session_in_time, wait_gone
 from streams import Ended, Stream
 
-AT_ONCE_S = 5  # on a loaded machine; the timeouts below are longer
-LONG_MS = 3600000  # nothing ends by it, however busy the machine is
-SO_ATTACH_FILTER = 26  # Linux, on most machines
+AT_ONCE_S = 5  # enough for a loaded machine, and far below LONG_MS
+LONG_MS = 3600000  # a timeout that never expires, however busy the machine is
+SO_ATTACH_FILTER = 26  # its value on Linux, for most architectures
 
 
 @pytest.fixture
@@ -30,7 +30,7 @@ def session(api):
 
 @pytest.fixture
 def bind(daemon):
-    """Opens streams; what a test leaves open is closed behind it."""
+    """Returns a function that opens session streams. They are closed at the end of the test."""
     with contextlib.ExitStack() as opened:
         def run(session, port=None, **more):
             return opened.enter_context(open_stream(port or daemon.port, session, **more))
@@ -43,7 +43,7 @@ def open_stream(port, session, grace=None, headers=None, **more):
 
 
 def bound(stream):
-    """Waits until the stream is one that binds."""
+    """Waits for the stream's `bound` event and returns it."""
     assert stream.status == 200
     event = stream.next()
     assert event.kind == 'bound', event
@@ -97,7 +97,7 @@ def test_who_may_not_is_refused_and_nothing_is_bound(api, session, bind):
     expect(session.request('GET', '/v1/sessions/0x/stream'), 404, 'not-found')
     expect(session.request('GET', session.url + '/stream/'), 404, 'not-found')
     stream.close()
-    ended(session)  # its own stream bound it all the time
+    ended(session)  # the first stream was bound the whole time
 
 
 @pytest.mark.parametrize('grace', ['5', '-1s', '', 'soon', '86400001ms', '25h'])
@@ -132,7 +132,7 @@ def test_streams_of_sessions_are_counted_apart(start):
     api.close()
 
 
-# ---- Living --------------------------------------------------------------------------------------
+# ---- Keeping a session alive ---------------------------------------------------------------------
 
 @pytest.mark.parametrize('lines', [False, True])
 @again_if_held_up
@@ -143,18 +143,18 @@ def test_a_session_lives_while_its_stream_is_open(api, top, bind, lines):
         bound(stream)
         return stream
     session, stream = session_in_time(api, 600, begin)
-    api.close()  # nothing else speaks for the session
+    api.close()  # from here on, only the stream keeps the session alive
     time.sleep(3 * session.timeout_s)
-    assert api.stat(top + '/e') is not None  # asked without the credential
+    assert api.stat(top + '/e') is not None  # a read without the credential, so it renews nothing
     assert lives(session)
     expect(session.close(), 204)
     assert [event.kind for event in stream.rest()] == ['expired']
-    if stream.comments < 6:  # of three per timeout
+    if stream.comments < 6:  # three heartbeats are expected per timeout
         raise HeldUp(f'{stream.comments} heartbeats')
 
 
 def test_a_process_that_stands_still_keeps_its_session_and_a_killed_one_does_not(daemon, api, top):
-    """The kernel acknowledges for a stopped process."""
+    """The kernel still acknowledges the TCP data of a stopped process."""
     with contextlib.ExitStack() as held:
         def begin(session):
             expect(session.ephemeral(top + '/e'), 201)
@@ -168,7 +168,7 @@ def test_a_process_that_stands_still_keeps_its_session_and_a_killed_one_does_not
 
 
 def test_a_program_that_never_reads_its_stream_keeps_the_session(daemon, api, top):
-    """Its host takes a kilobyte or so, which some replies and one heartbeat after the other would fill."""
+    """The client's receive buffer holds about a kilobyte, which a few replies and continued heartbeats would fill."""
     filling = 2 * 'OPTIONS * HTTP/1.1\r\nHost: localhost\r\n\r\n'
     with contextlib.ExitStack() as opened:
         def begin(session):
@@ -188,8 +188,8 @@ def test_a_program_that_never_reads_its_stream_keeps_the_session(daemon, api, to
 
 
 def silence(sock):
-    """From now on the client's host takes no packet of the connection and acknowledges none: a filter
-    (BPF: return 0) drops them as they come in."""
+    """Makes the client's host drop all incoming packets of the connection, so that it acknowledges none. Uses a BPF
+    filter that returns 0."""
     nothing = ctypes.create_string_buffer(struct.pack('HBBI', 6, 0, 0, 0))
     program = struct.pack('HP', 1, ctypes.addressof(nothing))
     try:
@@ -211,14 +211,15 @@ def test_a_network_that_is_silent_falls_back_to_the_timeout(api, top, bind):
     began = time.monotonic()
     wait_gone(api, top + '/e')
     lasted = time.monotonic() - began
-    # The last acknowledged heartbeat came up to a third of the timeout before, later on a busy machine, the last
-    # renewal up to a third behind it. Renewing until TCP gives the connection up would take two timeouts.
+    # The last acknowledged heartbeat came up to a third of the timeout before the silence (more on a busy machine), and
+    # the last renewal up to a third after that heartbeat. If the node kept renewing until TCP timed out, it would take
+    # two timeouts.
     if not 1 / 2 * session.timeout_s <= lasted < 2 * session.timeout_s:
         raise HeldUp(f'{lasted} s of {session.timeout_s}')
 
 
 def test_a_connection_that_is_given_up_is_no_departure(api, bind):
-    """The client renews by another way."""
+    """The client keeps renewing over another connection."""
     def outlast(session):
         with bind(session) as stream:
             bound(stream)
@@ -231,11 +232,11 @@ def test_a_connection_that_is_given_up_is_no_departure(api, bind):
     session.close()
 
 
-# ---- Leaving -------------------------------------------------------------------------------------
+# ---- Disconnecting -------------------------------------------------------------------------------
 
 @contextlib.contextmanager
 def holder(port, session):
-    """A process that has the stream open."""
+    """Runs a curl process that keeps the session's stream open."""
     url = f'http://127.0.0.1:{port}{session.url}/stream'
     with subprocess.Popen(['curl', '-sN', '-H', f'Curlew-Session: {session.credential}', url],
                           stdout=subprocess.PIPE) as process:
@@ -317,7 +318,7 @@ def test_a_thousand_that_leave_together_all_end(api, daemon, top):
 # ---- Grace ---------------------------------------------------------------------------------------
 
 def test_heartbeats_come_every_second_however_long_the_timeout(session, bind):
-    """A proxy may learn only from what it cannot send that its client has left."""
+    """A proxy may notice that its client has left only when it fails to send to it."""
     stream = bind(session, lines=True)
     bound(stream)
     stream.socket.settimeout(patience(4))
@@ -346,14 +347,14 @@ def test_who_comes_back_within_the_grace_has_kept_its_session(api, top, bind):
         assert bound(second).data['grace_ms'] == 0
         return session, path, second, grace_s
     session, path, second, grace_s = in_time(leisure(2), come_back)
-    time.sleep(1.2 * grace_s)  # past that of the first
+    time.sleep(1.2 * grace_s)  # until the grace period of the first stream is over
     assert lives(session) and api.stat(path) is not None
     second.close()
     wait_gone(api, path, AT_ONCE_S)
 
 
 def test_a_session_that_says_no_more_than_a_renewal_within_the_grace_ends(session, bind):
-    """A renewal is no stream."""
+    """Only a new stream keeps it."""
     stream = bind(session, grace='1s')
     bound(stream)
     stream.close()
@@ -382,7 +383,7 @@ def test_the_newest_stream_binds_and_the_older_one_is_told(api, session, top, bi
 
 @pytest.mark.parametrize('leave', LEAVING)
 def test_the_late_end_of_an_older_stream_ends_nothing(session, bind, leave):
-    """It does not read, so it leaves without having seen that it was replaced."""
+    """The clients of the older streams do not read, so they disconnect without seeing the `replaced` event."""
     older = [bind(session) for _ in range(10)]
     newest = bind(session)
     bound(newest)
@@ -391,7 +392,7 @@ def test_the_late_end_of_an_older_stream_ends_nothing(session, bind, leave):
     other = Session(session.api, LONG_MS)
     with open_stream(session.api.port, other) as stream:
         bound(stream)
-    ended(other)  # what left later has ended, so what left before has been looked at
+    ended(other)  # a later disconnect has been handled, so the earlier ones have been too
     assert lives(session)
     newest.close()
     ended(session)
@@ -404,7 +405,7 @@ def test_many_at_once_leave_one_that_binds(session, daemon):
     binding = list(streams)
 
     def one_is_left():
-        """The others are told; that one is told nothing but heartbeats."""
+        """The other streams get a `replaced` event; the remaining one gets only heartbeats."""
         for stream in list(binding):
             event = stream.next_or_comment()
             if event is not None:
@@ -418,7 +419,7 @@ def test_many_at_once_leave_one_that_binds(session, daemon):
     ended(session)
 
 
-# ---- Ends that the service makes -----------------------------------------------------------------
+# ---- Streams that the server ends ----------------------------------------------------------------
 
 def test_a_session_that_is_closed_tells_its_stream(session, bind):
     stream = bind(session)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Web pages of other origins cannot change anything: the Origin and Host rules, and the proof with a
-real browser."""
+"""Web pages of other origins cannot change anything. Tests the rules for Origin and Host, directly and with a real
+browser."""
 import contextlib
 import http.server
 import json
@@ -83,14 +83,14 @@ def test_a_host_that_can_be_ours_is_served(api, top, host):
 
 
 def test_the_name_that_it_listens_at_is_its_own(start):
-    node = start(listen='127.1:0')  # a name as far as Host is concerned
+    node = start(listen='127.1:0')  # the Host check takes this for a name, not an IP address
     expect(Client(node.port).get('/', headers={'Host': f'127.1:{node.port}'}), 200)
     reply = expect(Client(node.port).get('/', headers={'Host': 'a.example'}), 421)
     assert '--allowed-host a.example' in reply.json['detail']
 
 
 def test_the_settings_of_the_image_know_the_name_of_the_service(start):
-    """http://curlew:2181 is what the other containers of a compose file say."""
+    """The other containers of a compose file use http://curlew:2181."""
     line = re.search(r'^ENV (.*)$', (SOURCE / 'docker/Dockerfile').read_text(), re.M).group(1)
     environ = dict(word.split('=', 1) for word in line.split()) | {'CURLEW_PUBLISHED': '127.0.0.1:2181'}
     node = start(listen=environ['CURLEW_LISTEN'].replace(':2181', ':0'), environ=environ)
@@ -105,7 +105,7 @@ def test_a_malformed_host_is_refused(api, top, host):
     assert api.get(top, headers={'Host': host}).status in (400, 421)
 
 
-# ---- a real browser --------------------------------------------------------------------------------
+# ---- A real browser ------------------------------------------------------------------------------
 
 PAGE = '''<!doctype html><title>page</title><script>
 const attempts = %s;
@@ -128,7 +128,7 @@ run();
 
 
 class Page(http.server.BaseHTTPRequestHandler):
-    """Serves the page and takes its report."""
+    """Serves the test page and receives its report."""
 
     def do_GET(self):
         body = self.server.page.encode()
@@ -167,14 +167,14 @@ def page_server():
 
 
 def browse(url, server, profile):
-    """Opens the URL in a headless browser until its page has reported."""
+    """Opens the URL in a headless browser, waits for the page's report and returns it."""
     with chromium.process(profile, '--host-resolver-rules=MAP evil.example 127.0.0.1', url):
         assert server.done.wait(patience(40)), 'the page did not report'
     return server.report
 
 
 def attempts(base, path):
-    """Everything a page can try, with and without asking for permission first."""
+    """Returns the writes that a page can try, with and without a CORS preflight."""
     node, text = base + target(path), {'Content-Type': 'text/plain'}
     tries = []
     for mode in ('no-cors', 'cors'):
@@ -210,7 +210,7 @@ def test_a_real_page_of_another_origin_changes_nothing(daemon, api, top, tmp_pat
 
 
 def test_a_real_page_of_an_allowed_origin_writes(start, tmp_path):
-    """The control: without the rule the same page would have changed something."""
+    """The control experiment: the same page does change data if its origin is allowed."""
     with page_server() as server:
         origin = f'http://localhost:{server.server_address[1]}'
         daemon = start('--cors-origin', origin)
@@ -241,7 +241,8 @@ source.onerror = () => {
 
 
 def open_once_there_is_room(port):
-    """The connection over which the daemon said that it is ready counts until it has seen its end."""
+    """Opens a stream, with retries: the connection of the readiness check counts against the limit until the daemon
+    notices that it is closed."""
     until = time.monotonic() + DEADLINE_S
     while True:
         try:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A session does not end while its client renews in time, whatever else the node has to do. Each load keeps
-threads of the daemon busy for longer than the sessions may be silent, or did so once."""
+"""A session does not expire while its client renews in time, however busy the node is. Each load can keep threads of
+the daemon busy for longer than the session timeout, unless the daemon limits that work."""
 import concurrent.futures
 import contextlib
 import socket
@@ -14,7 +14,7 @@ from sessions import Session
 from streams import Stream
 
 TIMEOUT_MS = 1000
-PIECE = 900_000  # four of them and a bit make the largest page
+PIECE = 900_000  # four such values almost fill the largest page
 
 
 class Renewer(threading.Thread):
@@ -25,8 +25,8 @@ class Renewer(threading.Thread):
         self.api = Client(port, timeout_s=120)
         self.session = Session(self.api, TIMEOUT_MS)
         self.stopped = threading.Event()
-        self.longest = 0.0  # that a renewal took
-        self.silence = 0.0  # the longest between an answer and the next renewal: the test's own fault
+        self.longest = 0.0  # the slowest renewal, in seconds
+        self.silence = 0.0  # the longest gap between a reply and the next renewal, caused by the test itself
         self.failure = None
 
     def run(self):
@@ -52,7 +52,7 @@ class Renewer(threading.Thread):
 
 
 class Requests:
-    """The same request on many connections at once; the replies are read when all are sent."""
+    """Sends the same request on many connections in parallel. read() reads the replies afterwards."""
 
     def __init__(self, port, count, request, body=b''):
         self.sockets = []
@@ -69,7 +69,7 @@ class Requests:
     def read(self):
         room = bytearray(1 << 20)
         for connection in self.sockets:
-            with contextlib.suppress(ConnectionError):  # what is refused may be reset
+            with contextlib.suppress(ConnectionError):  # a refused request may end with a reset
                 while connection.recv_into(room):
                     pass
             connection.close()
@@ -89,7 +89,7 @@ def listings(port, api):
 def slow_readers(port, api):
     fill(api)
     readers = Requests(port, 60, 'GET /v1/znodes/busy?view=children&detail=data')
-    time.sleep(2)  # longer than it takes to make what they are sent
+    time.sleep(2)  # longer than the node needs to build the replies
     readers.read()
 
 
@@ -115,7 +115,7 @@ def test_a_busy_node_ends_no_session_that_is_renewed(start, load):
         expect(renewer.session.ephemeral('/renewed'), 201)
         expect(bound.ephemeral('/bound'), 201)
         load(port, api)
-        time.sleep(bound.timeout_s)  # what is left of the load
+        time.sleep(bound.timeout_s)  # let the remaining load take effect
         there = [api.stat(path) is not None for path in ('/renewed', '/bound')]
     if renewer.silence > renewer.session.timeout_s / 2:
         pytest.skip('the test itself was silent')

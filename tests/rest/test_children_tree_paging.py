@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lists: children and subtrees, page by page."""
+"""Paged listings of children and subtrees."""
 import fnmatch
 
 import pytest
@@ -12,7 +12,7 @@ TREE = ['a', 'a/x', 'a/x/1', 'a/x/2', 'a/y', 'a-', 'a-/k', 'a0', 'b', 'b/q', 'c'
 
 
 def pages(api, path, **query):
-    """All pages of a list; fails when a cursor goes round in circles."""
+    """Yields all pages of a listing. Fails if the cursor does not advance."""
     cursor = {}
     for _ in range(2000):
         page = expect(api.get(path, **query, **cursor), 200).json
@@ -148,7 +148,7 @@ def test_parameters_of_other_views_are_refused(api, top, query):
 
 
 def order_of(top, names):
-    """Preorder, children in byte order."""
+    """Returns the paths in preorder, with children in byte order."""
     return sorted((f'{top}/{name}' for name in names), key=lambda p: p.encode().split(b'/'))
 
 

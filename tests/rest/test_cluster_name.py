@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""--cluster-name in /v1/cluster and /metrics, and what a node says about a member that is gone."""
+"""--cluster-name in /v1/cluster and /metrics, and the status of a member that is down."""
 import contextlib
 
 import pytest
@@ -23,7 +23,7 @@ def status(node):
 
 
 def info(node):
-    """The labels of the only sample of curlew_info."""
+    """Returns the labels of the only sample of curlew_info."""
     ((_, labels), value), = families(get(node, '/metrics').body.decode())['curlew_info'].samples.items()
     assert value == 1
     return dict(labels)
@@ -31,7 +31,7 @@ def info(node):
 
 @pytest.fixture
 def spawn(tmp_path):
-    """Starts a node of a cluster of two, without waiting for it."""
+    """Returns a function that starts one node of a two-node cluster, without waiting for it."""
     peers = ','.join(f'{number}={loopback_address()}:2281' for number in (1, 2))
     nodes = []
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Many connections at once, and clients that go away in the middle."""
+"""Many simultaneous connections, and clients that disconnect in the middle of a request."""
 import signal
 import socket
 import subprocess
@@ -14,8 +14,8 @@ WRITE = b'PUT /v1/znodes/busy HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r
 
 
 def test_as_many_ready_sockets_as_the_library_takes_in_one_turn(start):
-    """libmicrohttpd 0.9.75 with its own threads waits for ever when exactly 128 sockets of a worker
-    are ready at once: all connections send together, nobody sends before all are answered."""
+    """With its own threads, libmicrohttpd 0.9.75 hangs when exactly 128 sockets of a worker are ready at the same
+    time. So all connections send together, and none sends again until all have a reply."""
     daemon = start('--http-workers', '2')
     wires = [Wire(daemon.port) for _ in range(256)]
     for _ in range(20):
@@ -28,8 +28,7 @@ def test_as_many_ready_sockets_as_the_library_takes_in_one_turn(start):
 
 
 def test_clients_that_leave_while_parked_do_not_keep_the_daemon(start):
-    """If a client that has left still counts as waiting for its write, SIGTERM never ends the
-    node."""
+    """If a disconnected client still counted as waiting for its write, SIGTERM would never end the node."""
     daemon = start()
     for _ in range(20):
         wires = [Wire(daemon.port, WRITE) for _ in range(20)]
@@ -60,18 +59,19 @@ def test_clients_that_do_not_read_do_not_keep_the_daemon(start):
 
 
 def test_a_chunk_that_does_not_begin_costs_no_time(start):
-    """libmicrohttpd 0.9.75 has no room for its first line, and is called for nothing until the request has taken too long."""
+    """libmicrohttpd 0.9.75 has no buffer space for the chunk's first line. Calling it again and again until the
+    request times out would waste CPU time."""
     daemon = start('--request-timeout', '4s')
     head = b'PUT /v1/znodes/chunked HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n'
     before = processor_s(daemon)
     with Wire(daemon.port, head + b'1;' + b'x' * 40000) as wire:
         reply = wire.response('PUT')
-        assert reply is None or reply.status == 408  # what was not read may reset the connection
+        assert reply is None or reply.status == 408  # unread data may cause a reset
     assert processor_s(daemon) - before < 2
 
 
 def test_a_machine_that_has_slept_stops_as_soon(start):
-    """Of its clocks one has counted that time and another has not. A request is left unfinished."""
+    """The boot clock counts the time asleep, and the monotonic clock does not. One request stays unfinished."""
     asleep = ['unshare', '--time', '--boottime', '600', '--']
     if subprocess.run([*asleep, 'true'], check=False).returncode != 0:
         pytest.skip('NO TIME NAMESPACES')

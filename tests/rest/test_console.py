@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How the console is served: its files, their policy, and what --console says."""
+"""How the console is served: its files, their content security policy, and the --console option."""
 import gzip
 import re
 
@@ -41,7 +41,7 @@ def test_each_file_is_sent_packed_to_who_takes_that(api, file):
 
 
 def test_the_page_asks_at_once_for_what_its_first_screen_needs():
-    """Else a browser learns of each module only from the one that imports it, a round trip later."""
+    """Otherwise a browser finds each module only in the one that imports it, a round trip later."""
     needed, asked = set(), ['app.js', 'tree.js']
     while asked:
         name = asked.pop()

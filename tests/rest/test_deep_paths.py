@@ -1,17 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What paths of thousands of levels cost, in time of the processor: it grows with their length, not with its
-square."""
+"""The CPU time for paths with thousands of levels grows linearly with their length, not quadratically."""
 import pathlib
 
 from client import Client, expect
 from streams import Stream
 
 LEVELS = 4000
-MOST_S = 0.5  # several times what it takes, and a part of what the square would
+MOST_S = 0.5  # several times the linear cost, and a fraction of the quadratic cost
 
 
 def processor_s(daemon):
-    """What all threads of the daemon have used so far."""
+    """Returns the CPU time that all threads of the daemon have used so far, in seconds."""
     tasks = pathlib.Path(f'/proc/{daemon.process.pid}/task').glob('*/schedstat')
     return sum(int(task.read_text().split()[0]) for task in tasks) / 1e9
 
@@ -43,7 +42,8 @@ def test_a_deep_path_costs_those_who_watch_a_tree_little(start):
 
 
 def test_a_deep_path_costs_who_reads_the_history_little(start):
-    """Where there are access lists, each change is looked up: he may not be told what he may not read now."""
+    """If access lists exist, the node looks up the znode of each change, because it must hide those that the client
+    may not read."""
     daemon = start()
     api = Client(daemon.port)
     expect(api.put('/listed'), 201)

@@ -6,13 +6,13 @@ from client import Client, expect
 
 
 def plant(api, top, names):
-    """Creates znodes below top in few requests; names in an order that has parents first."""
+    """Creates znodes below `top` with few requests. In `names`, parents must come before their children."""
     for first in range(0, len(names), 500):
         expect(api.multi(*({'op': 'create', 'path': f'{top}/{name}', 'data': ''}
                            for name in names[first:first + 500])), 200)
 
 
-TREE = ['a', 'a/x', 'a/y', 'a/y/deep', 'b', 'c', 'c/z']  # 8 znodes with the top
+TREE = ['a', 'a/x', 'a/y', 'a/y/deep', 'b', 'c', 'c/z']  # 8 znodes, including `top`
 
 
 def left(api, top):

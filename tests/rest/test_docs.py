@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the documents say about the source is true."""
+"""Checks that the documents agree with the source code."""
 import re
 import subprocess
 
@@ -43,7 +43,7 @@ def prose(name):
 
 
 def anchors(name):
-    """As GitHub makes them from headings."""
+    """Returns the anchors that GitHub generates from the headings of a page."""
     return {re.sub(r'[^\w -]', '', title).lower().replace(' ', '-') for title in re.findall(r'^#+ (.*)$', prose(name), re.M)}
 
 
@@ -71,14 +71,14 @@ def test_the_readme_leads_to_every_page():
 # ---- Messages and options ----
 
 def texts_of_the_programs():
-    """All string literals, one per line. Adjacent literals are joined."""
+    """Returns all string literals of the programs, one per line. Adjacent literals are joined."""
     sources = (file.read_text() for layer in ('base', 'paxos', 'storage', 'edge', 'api', 'server', 'cli') for file in (SOURCE / layer).rglob('*.[ch]'))
     return '\n'.join(re.sub(r'"\s+"', '', joined).replace('\\"', '"')
                      for source in sources for joined in re.findall(r'(?:"(?:[^"\\\n]|\\.)*"\s*)+', source))
 
 
 def quoted_messages(text):
-    """From `log` blocks, and from the first column of tables of messages."""
+    """Yields the messages in `log` blocks, and in the first column of message tables."""
     for block in re.findall(r'^```log\n(.*?)^```$', text, re.M | re.S):
         yield from re.findall(r' (?:msg|reason)="([^"]*)"', block)
     for table in re.findall(r'^\| message \|.*?\n\n', text, re.M | re.S):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who needs a token, and the root tokens of a node."""
+"""The access mode of a node (open or closed), and its root tokens."""
 import os
 import subprocess
 
@@ -13,7 +13,7 @@ FIRST, SECOND = (f'{name}-root-token-of-our-own-0123456789' for name in ('first'
 
 
 def write(file, text):
-    """As tools for secrets do: the new file takes the name of the old one."""
+    """Replaces the file by a rename, as secret managers do."""
     new = file.with_suffix('.new')
     new.write_text(text)
     new.chmod(0o600)
@@ -29,7 +29,7 @@ def test_a_root_token_of_ones_own_is_read_again(start, tmp_path):
     expect(second.put('/a'), 401, 'unauthenticated')
     write(file, SECOND)
     wait_until(lambda: second.put('/a').status == 200, what='the new token')
-    expect(first.put('/a'), 401, 'unauthenticated')  # over the connection that it was good on
+    expect(first.put('/a'), 401, 'unauthenticated')  # even on the connection on which it was accepted before
     assert FIRST not in node.log() and SECOND not in node.log()
 
 
@@ -41,7 +41,7 @@ def test_without_a_node_there_is_no_token(tmp_path):
 
 @pytest.mark.parametrize('setting', [False, True])
 def test_the_token_of_the_installed_node_is_found(start, tmp_path, setting):
-    """In mounts of its own, with the directories of the package."""
+    """Runs in a private mount namespace, with the directories of the package."""
     if subprocess.run(['unshare', '--mount', 'true'], capture_output=True, check=False).returncode != 0:
         pytest.skip('NO MOUNTS OF ITS OWN: the token of an installed node was not tested')
     (tmp_path / 'lib').mkdir()
@@ -84,7 +84,7 @@ def test_names_for_clients_of_an_open_node_tell_of_a_proxy(start, options, warne
 
 
 def test_a_proxy_that_says_nothing_is_warned_of(start):
-    """As nginx and HAProxy are by default."""
+    """nginx and HAProxy send no such headers by default."""
     node = start()
     client = Client(node.port)
     expect(client.put('/a', headers={'Host': f'localhost:{node.port}'}), 201)

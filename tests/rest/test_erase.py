@@ -35,7 +35,7 @@ def backup(api):
 
 
 def replayed(api, path, count):
-    """The kinds and values of the first events. An omitted value is True."""
+    """Returns the kind and value of the first `count` events. An omitted value appears as True."""
     with Stream(api.port, path, recursive=True, data=True, since=0) as stream:
         return [(event.kind, event.data.get('data', event.data.get('data_omitted'))) for event in stream.changes(count)]
 

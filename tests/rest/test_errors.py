@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Problems: their shape, and that what base/errors.h, openapi.yaml and the server say agrees. The
-client holds every problem of every test against the schema; here are those that others do not meet."""
+"""Problem replies: their format, and that base/errors.h, openapi.yaml and the server agree. The test client checks
+every problem of every test against the schema; this file covers those that other tests do not provoke."""
 import json
 import re
 
@@ -14,7 +14,7 @@ from http_library import NEW_PARSER
 ROW = re.compile(r'X\(\s*\d+,\s*(?P<name>[A-Z_]+),\s*(?P<zk>-?\d+),\s*"(?P<code>[^"]+)",\s*"(?P<slug>[^"]+)",'
                  r'\s*(?P<status>\d+),\s*(?P<outcome>[A-Z_]+),\s*(?P<retryable>true|false),'
                  r'\s*"(?P<title>[^"]+)"\)')
-# Rows that no client meets: success, those of a node that refuses to start.
+# Errors that no client gets: success, and the reasons why a node refuses to start.
 INTERNAL = {'ok', 'foreign', 'locked', 'missing', 'usage'}
 
 
@@ -140,7 +140,7 @@ def test_head_of_a_problem_has_no_body(api, top):
 
 
 def test_a_body_on_delete_is_refused_and_says_where_it_belongs(api, top):
-    """Libraries send one for delete(json=...): a condition in it must not be lost."""
+    """Libraries send a body for delete(json=...). A condition in it must not be silently ignored."""
     reply = api.request('DELETE', target(top), b'{"version":7}', {'Content-Type': 'application/json'})
     assert '?version=' in expect(reply, 400, 'bad-request').json['detail']
     expect(api.get(top), 200)
@@ -154,7 +154,7 @@ def test_a_form_is_not_taken_for_the_value(api, top):
 
 
 def test_the_header_with_a_control_character_is_named(wire):
-    """What `grep` takes out of the head of a reply ends with a carriage return."""
+    """A value that a script extracts from reply headers with `grep` ends with a carriage return."""
     reply = wire(b'GET / HTTP/1.1\r\nHost: localhost\r\nX-A: 1\r\nIf-None-Match: "1"\x01\r\n\r\n').response()
     assert 'the value of If-None-Match has' in expect(reply, 400, 'bad-request').json['detail']
 

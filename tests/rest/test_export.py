@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""view=tree&detail=data: all that makes a subtree again, in pages and as JSON lines."""
+"""Exports (view=tree&detail=data): all that is needed to recreate a subtree, in pages or as JSON lines."""
 import base64
 import http.client
 import json
@@ -22,7 +22,7 @@ LINES = {'Accept': 'application/x-ndjson'}
 
 
 def lines(api, path, **query):
-    """The znodes of an export, each held against the contract."""
+    """Returns the znodes of an export, each checked against the API contract."""
     reply = expect(api.request('GET', target(path, {'view': 'tree', 'detail': 'data', **query}), headers=LINES,
                                check=False), 200)
     assert reply.headers['Content-Type'] == 'application/x-ndjson' and reply.body.endswith(b'\n')
@@ -39,7 +39,7 @@ def value(node):
 
 
 def operation(node):
-    """What makes the znode again."""
+    """Returns the multi operation that recreates the znode."""
     return {'op': 'set' if node['path'] == '/' else 'create',
             **{name: member for name, member in node.items() if name != 'stat'}}
 
@@ -148,7 +148,7 @@ def test_a_parent_stands_before_its_children_while_others_write(api, top):
 
 
 def begin(port, path='', **headers):
-    """An export that is not read further than its head."""
+    """Starts an export, and reads only the headers of the reply."""
     connection = http.client.HTTPConnection('127.0.0.1', port, timeout=patience(20))
     connection.sock = socket.socket()
     connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
@@ -239,7 +239,7 @@ def test_readers_that_leave_free_their_files(start):
     def files():
         return [file for file in pathlib.Path(f'/proc/{server.process.pid}/fd').iterdir() if '/scratch-' in str(file.resolve())]
     held = [begin(server.port) for _ in range(8)]
-    assert len(files()) == 8 and len(lines(api, '/n00')) == 1  # a small export needs none
+    assert len(files()) == 8 and len(lines(api, '/n00')) == 1  # a small export needs no file
     for connection, reply in held:
         reply.close()
         connection.close()

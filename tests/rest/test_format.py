@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The format of a cluster of one, and requests that cannot switch it. Clusters of several releases: tests/upgrades."""
+"""The state format of a single-node cluster, and requests that must not switch it. See tests/upgrades for clusters
+with several releases."""
 import json
 
 import pytest

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests as bytes: what two HTTP parsers could read differently is refused, and what is valid but
-unusual works. Whatever is refused changes nothing."""
+"""HTTP framing, tested with raw bytes. A request that two parsers could read differently is refused, and a valid but
+unusual one works. A refused request changes nothing."""
 import socket
 
 import pytest
@@ -51,7 +51,7 @@ REFUSED = {
 def test_ambiguous_requests_are_refused(wire, api, top, kind):
     connection = wire(put(top, REFUSED[kind], '1\r\nx\r\n0\r\n\r\n'))
     reply = connection.response()
-    # The library itself answers a length that no integer can hold.
+    # libmicrohttpd itself replies to a length that does not fit into 64 bits.
     accepted = (400, 413) if kind == 'length-beyond-64-bits' else (400,)
     assert reply is None or reply.status in accepted, reply
     assert api.stat(top)['version'] == 0
@@ -74,7 +74,8 @@ def test_a_folded_header_is_refused_or_joined_with_a_space(wire, api, top, heade
 @pytest.mark.parametrize('kind', ['two-different-lengths', 'length-and-chunked', 'coding-garbage',
                                   'space-before-colon', 'two-hosts'])
 def test_a_smuggled_request_is_not_executed(wire, api, top, kind):
-    """Behind an ambiguous request the connection is over, so nothing behind it is one."""
+    """The node closes the connection after an ambiguous request, so the bytes that follow are never read as a
+    request."""
     smuggled = f'DELETE {target(top)} HTTP/1.1\r\n{HOST}\r\n'
     connection = wire(put(top, REFUSED[kind], f'0\r\n\r\n{smuggled}'))
     reply = connection.response()
@@ -158,7 +159,7 @@ def test_chunk_extensions_are_ignored(wire, api, top):
 
 @pytest.mark.parametrize('value', ['abc', 'ab\n', 'ab\r', '\r\n\r', '\r'])
 def test_a_chunk_extension_never_changes_the_value(wire, api, top, value):
-    """A parser that is one byte off must refuse the request, also if the value looks like the end of a chunk."""
+    """A parser that is off by one byte must refuse the request, even if the value looks like the end of a chunk."""
     body = f'{len(value)};name=value\r\n{value}\r\n0\r\n\r\n'
     reply = wire(put(top, HOST + 'Transfer-Encoding: chunked\r\n', body)).response()
     assert (reply.status, api.data(top)) in ((200, value.encode()), (400, b''))

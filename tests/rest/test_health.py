@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlewd health`: what an orchestrator asks."""
+"""`curlewd health`, the readiness check for orchestrators."""
 import socket
 import subprocess
 import threading
@@ -22,7 +22,8 @@ def ask(listen, *more, **environ):
 
 
 def health(*arguments, **environ):
-    """Of somebody who answers, be it after more than two seconds on a busy machine: then he is asked again."""
+    """Like ask(), for a server that does answer. Retries if a busy machine takes more than the command's two
+    seconds."""
     limit = time.monotonic() + patience(20)
     while (told := ask(*arguments, **environ)) == SILENCE and time.monotonic() < limit:
         pass
@@ -35,12 +36,12 @@ def answer(connection, reply):
         connection.sendall(reply)
         connection.shutdown(socket.SHUT_WR)
     except OSError:
-        pass  # it does not take in everything
+        pass  # the client may close before it has read everything
 
 
 @pytest.fixture
 def answers():
-    """A port where every connection is answered with the same bytes; with None: not at all."""
+    """Returns a function that opens a port and answers every connection with the same bytes, or not at all for None."""
     opened = []
 
     def serve(reply):
@@ -79,7 +80,7 @@ def test_every_form_of_listen_can_be_asked(start, host):
 
 def test_nobody_is_there():
     with socket.socket() as taken:
-        taken.bind(('127.0.0.1', 0))  # nobody else gets the port, and it takes no connections
+        taken.bind(('127.0.0.1', 0))  # reserves the port without accepting connections
         port = taken.getsockname()[1]
         assert health(f'127.0.0.1:{port}') == \
             (1, f'not ready: nothing answers at 127.0.0.1 port {port}: Connection refused')

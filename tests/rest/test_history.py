@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What has changed at and below a znode."""
+"""The history of changes at and below a znode."""
 import base64
 import time
 
@@ -9,7 +9,7 @@ from client import Client, expect
 
 
 def pages(api, path, **query):
-    """All pages of a history."""
+    """Yields all pages of a history."""
     cursor = ''
     text = ''.join(f'&{name}={value}' for name, value in query.items())
     for _ in range(2000):
@@ -48,7 +48,7 @@ def test_pages_of_every_size_make_the_same_history(api, top, limit):
         zxid = expect(api.multi(*({'op': 'create', 'path': f'{top}/{i}.{j}'} for j in range(5))), 200).zxid
         expected += [('created', f'{top}/{i}.{j}', zxid) for j in range(5)]
         for _ in range(40 if limit == 7 else 0):
-            api.put(top + 'beside')  # a page has several windows
+            api.put(top + 'beside')  # so that one page spans several search windows
     got = list(pages(api, top, limit=limit))
     assert all(len(page['changes']) <= limit for page in got)
     assert told(got)[:-1] == expected[::-1]
@@ -71,7 +71,7 @@ def test_the_history_is_as_long_as_the_watches(start):
 
 
 def test_long_paths_make_short_pages(start):
-    """Each change of a deep tree is told with its whole path: ten thousand of them would take gigabytes."""
+    """Each change in a deep tree is listed with its full path, so ten thousand of them would take gigabytes."""
     api = Client(start('--max-page-bytes', '65536').port)
     levels = 1000
     expect(api.put('/abc' * levels, parents=True), 201)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Histories that are kept: what was before each change, znodes as they were, and the way back."""
+"""Kept histories: the value before each change, reads of earlier versions, and restores."""
 import json
 import random
 import threading
@@ -28,7 +28,7 @@ def go_back(api, path, at, dry=False, **headers):
 
 
 def tree(api, top):
-    """Every znode with its value."""
+    """Returns every znode of the subtree with its value."""
     nodes = expect(api.get(top, view='tree', detail='data', limit=10000), 200).json['nodes']
     return {node['path']: (node['data'], node['encoding']) for node in nodes}
 
@@ -102,7 +102,7 @@ def test_the_way_back_of_random_changes(api, kept):
         assert [done.json[name] for name in ('created', 'changed', 'deleted')] == \
             [plan[name] for name in ('created', 'changed', 'deleted')]
         if plan['paths']:
-            expect(go_back(api, kept, done.zxid - 1), 200)  # the way back is kept, too
+            expect(go_back(api, kept, done.zxid - 1), 200)  # a restore is recorded too, so it can be undone
             assert tree(api, kept) == before
 
 

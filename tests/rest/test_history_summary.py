@@ -48,7 +48,7 @@ def value(change, name):
 
 
 def brief(reply):
-    """A value that is left out is `...`."""
+    """Returns (event, path, before, after) for each change. An omitted value is `...`."""
     return [(change['event'], change['path'], value(change, 'before'), value(change, 'after')) for change in reply['changes']]
 
 
@@ -67,7 +67,7 @@ def next_millisecond():
 
 
 def push_out_the_history_of_watches(api):
-    """Only the history of watches stores the values of an ephemeral znode."""
+    """Fills the watch history with changes of an ephemeral znode, whose values no other history stores."""
     session = Session(api, 60000)
     expect(session.ephemeral('/filler'), 201)
     for _ in range(36):
@@ -245,7 +245,7 @@ def within(path, top):
 
 
 class Model:
-    """Makes random changes, and knows which of them the histories still have."""
+    """Makes random changes, and tracks which of them the histories still contain."""
     PARENTS = ['/a', '/a/r', '/b']
 
     def __init__(self, server, seed):
@@ -294,7 +294,7 @@ class Model:
             change['watched'] = False
 
     def forget_default(self):
-        """The history of watches does not store values as long as these."""
+        """Fills only the default history: the watch history does not store values of this size."""
         expect(self.api.multi({'op': 'create', 'path': '/large', 'ttl_ms': 3600000}), 200)
         write(self.api, '/large', *['x' * 10**6] * 36)
         for change in self.changes:

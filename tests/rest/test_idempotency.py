@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Idempotency-Key: whatever is sent twice happens once."""
+"""Idempotency-Key: a request that is sent twice is applied once."""
 import concurrent.futures
 import itertools
 import uuid

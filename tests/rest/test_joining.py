@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A node that is started beside a running cluster is let in, is fed, and serves like the others."""
+"""A node that is started next to a running cluster is admitted, catches up, and serves like the others."""
 import shutil
 
 import pytest
@@ -13,7 +13,7 @@ PEERS_OPEN = 'the client port is open, the node is starting'
 
 
 def certificates(directory, address):
-    """The options of nodes that all show the same certificate, for that address."""
+    """Creates one certificate for `address`, and returns the options with which all nodes use it."""
     make_authority(directory)
     make_certificate(directory, address)
     return ['--peer-certificate', directory / 'node.pem', '--peer-key', directory / 'node.key',
@@ -22,7 +22,7 @@ def certificates(directory, address):
 
 @pytest.fixture
 def cluster(tmp_path):
-    """Starts the three founders, and gives a function that starts others beside them."""
+    """Returns a function that starts the three initial members. Its attribute `start` starts further nodes."""
     address = loopback_address()
     peers = ','.join(f'{n}={address}:{2280 + n}' for n in (1, 2, 3))
     nodes = []
@@ -71,7 +71,7 @@ def test_a_node_joins_by_being_started(cluster, tmp_path):
     expect(api.put('/through-it', 'y'), 201)
     assert Client(founders[1].port).get('/through-it').json['data'] == 'y'
 
-    # It is the same one after it was killed, and another one when its directory is blank.
+    # The node keeps its number after a crash, but gets a new one if its directory is empty.
     fourth.kill()
     fourth.start()
     assert members(fourth)[8] == 'spare'
@@ -93,11 +93,11 @@ def test_a_wrong_address_can_be_corrected(cluster, tmp_path):
     fourth.kill()
     fourth.options[fourth.options.index('--peer-address') + 1] = f'{cluster.address}:2284'
     fourth.start()
-    assert sorted(members(fourth)) == [1, 2, 3, 9]  # whoever is blank has no number to keep
+    assert sorted(members(fourth)) == [1, 2, 3, 9]  # its directory is still empty, so it gets a new number
 
 
 def places(node):
-    """Where the members are, and whether this node finds all of them well."""
+    """Returns the members' addresses, and whether this node considers all members healthy."""
     reply = expect(Client(node.port).request('GET', '/v1/cluster/members'), 200).json
     return {member['id']: member['peer'] for member in reply['members']}, \
         all(member['waiting_for'] is None for member in reply['members'])
@@ -111,7 +111,7 @@ def test_a_member_that_moves_is_found_by_all(cluster):
     third.options += ['--peer-address', moved[3]]
     third.start()
     wait_until(lambda: places(others[0]) == (moved, True), what=f'{places(others[0])}')
-    for node in others:  # their lists name the old place
+    for node in others:  # their --peers still has the old address
         node.kill()
         node.start()
         for each in founders:

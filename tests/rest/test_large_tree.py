@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The start of a node whose database is large enough to have its pages prepared (server/prefault.h)."""
+"""Startup of a node whose database is large enough for its pages to be prefaulted (server/prefault.h)."""
 import pytest
 
 from client import Client, expect

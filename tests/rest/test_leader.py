@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who leads a cluster of one, whatever is wanted; and what is no wish."""
+"""Requests for a leader (PUT /v1/cluster/leader) in a single-node cluster, including invalid ones."""
 import pytest
 
 from client import expect

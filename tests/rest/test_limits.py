@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Limits: each is an option, each refusal names its limit, and the server serves on afterwards."""
+"""Limits. Each has an option, each refusal names its limit, and the server keeps serving afterwards."""
 import base64
 import concurrent.futures
 import json
@@ -82,7 +82,7 @@ def test_usual_headers_are_taken(api, headers):
 
 @pytest.mark.parametrize('count', [260, 300, 400, 600, 800, 1200])
 def test_more_cookies_than_there_is_room_for_are_a_problem(wire, count):
-    """The library's own answer has a status line in its body."""
+    """The reply that libmicrohttpd would send itself has a status line in its body."""
     connection = wire(b'GET /v1/znodes HTTP/1.1\r\nHost: localhost\r\nCookie: '
                       + cookies(count, 40)['Cookie'].encode() + b'\r\n\r\n')
     problem = expect(connection.response(), 431, 'headers-too-large').json
@@ -90,7 +90,7 @@ def test_more_cookies_than_there_is_room_for_are_a_problem(wire, count):
 
 
 def test_cookies_that_leave_no_room_for_the_reply_change_nothing(api, daemon, top):
-    """The library keeps them twice, in the memory that the reply needs too."""
+    """libmicrohttpd stores cookies twice, in the same memory pool that the reply needs."""
     statuses = set()
     for length in range(11500, 12700, 40):
         path = f'{top}/{length}'
@@ -153,8 +153,8 @@ def test_the_default_body_limit_is_a_mebibyte(api, top):
 
 
 def occupy(daemon, count, source):
-    """Opens connections from an address and proves that each is served: at first the one by which the start
-    was awaited may still count."""
+    """Opens `count` connections from the address `source`, and checks that each is served. Retries, because the
+    connection of the readiness check may still count against the limit."""
     def served():
         wire = Wire.__new__(Wire)
         wire.socket = socket.create_connection(('127.0.0.1', daemon.port), timeout=patience(10),
@@ -170,7 +170,7 @@ def occupy(daemon, count, source):
 
 
 def knock(daemon, source, request=b'GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n'):
-    """The answer to one more connection; None if it was closed without one."""
+    """Opens one more connection and returns its reply, or None if it is closed without one."""
     wire = Wire.__new__(Wire)
     wire.socket = socket.create_connection(('127.0.0.1', daemon.port), timeout=patience(10),
                                            source_address=(source, 0))
@@ -211,10 +211,10 @@ FOR_ALL = [b'GET /v1/znodes/a?wait=1s HTTP/1.1\r\n', b'GET /v1/sessions/0x1/stre
 
 
 def test_who_wants_to_watch_is_not_refused_with_a_status(start):
-    """An EventSource gives up on any but 200, and comes back after a connection that just ends."""
+    """An EventSource stops for good at any status other than 200, but reconnects if the connection just closes."""
     daemon = start('--max-connections', 8, '--max-connections-per-address', 6)
     opened = occupy(daemon, 6, '127.0.0.2') + occupy(daemon, 2, '127.0.0.3')
-    for source in ('127.0.0.2', '127.0.0.4'):  # too many of one address, too many in all
+    for source in ('127.0.0.2', '127.0.0.4'):  # over the limit per address, and over the total limit
         for target in (b'/v1/watch', b'/v1/watch/a?recursive', b'/v1/watch?path=/a'):
             request = b'GET ' + target + b' HTTP/1.1\r\nHost: localhost\r\n\r\n'
             assert knock(daemon, source, request) is None
@@ -227,7 +227,7 @@ def test_who_wants_to_watch_is_not_refused_with_a_status(start):
 def test_refusals_are_answered_however_many_there_are(start):
     daemon = start('--max-connections', 4)
     opened = occupy(daemon, 4, '127.0.0.2')
-    wires = [Wire(daemon.port) for _ in range(200)]  # which say nothing; 64 can wait
+    wires = [Wire(daemon.port) for _ in range(200)]  # these send nothing; only 64 can wait for their refusal
     for wire in wires:
         assert wire.response().status == 503
         wire.socket.close()
@@ -304,7 +304,8 @@ def test_what_fits_into_a_put_fits_into_a_multi(api, top):
 
 
 def test_a_refusal_is_seen_by_who_sends_all_first(api, top):
-    """As most libraries do: a connection that is closed meanwhile is all that they see."""
+    """Most libraries work this way. If the server closed the connection during the upload, they would report only
+    that."""
     expect(api.put(top, b'x' * (40 << 20)), 413, 'body-too-large')
     expect(api.put(top, iter([b'x' * (1 << 20)] * 40)), 413, 'body-too-large')
     expect(api.put(top, b'x'), 200)
@@ -356,11 +357,11 @@ def test_many_clients_at_once_are_all_answered(daemon, top):
 
 
 def test_very_many_query_parameters_are_answered(api):
-    """The HTTP library, left to itself, answers nothing when they do not fit into its memory."""
+    """By itself, libmicrohttpd sends no reply if the parameters do not fit into its memory pool."""
     expect(api.request('GET', '/livez?' + '&'.join(['a=b'] * 1500)), 400, 'bad-query')
 
 
 def test_the_longest_location_has_room_in_the_reply(api, top):
-    """What the reply has no room for would close the connection behind a write that was applied."""
+    """If the header did not fit, the connection would close without a reply although the write was applied."""
     reply = expect(api.post(f'{top}/{"ü" * 250}', 'x'), 201)
     assert reply.headers['Location'] == '%C3%BC' * 250

@@ -15,7 +15,8 @@ ABSENT = ['198.51.100.7', '2001:db8::7', 'fe80::7']  # only bound, never dialled
 
 @pytest.fixture
 def make(tmp_path):
-    """Makes a node for which `name` has these addresses. `network`: commands for a network namespace of its own."""
+    """Returns a function that creates a node for which `name` resolves to `addresses`. With `network`, the node gets
+    its own network namespace, in which these shell commands run first."""
     if subprocess.run(['unshare', '--mount', '--net', 'true'], capture_output=True, check=False).returncode != 0:
         pytest.skip('NO NAMESPACES OF ITS OWN: names with several addresses were not tested')
     made = []
@@ -105,7 +106,8 @@ def test_localhost_never_opens_a_node_to_the_network(make):
 
 @pytest.mark.parametrize('name, addresses', [('n.example', ['::1']), ('n.example', ['::1', '127.0.0.1']), ('localhost', ['::1', '127.0.0.1'])])
 def test_nodes_reach_each_other_by_name(make, ipv6, name, addresses):
-    """Such nodes listen on all addresses, so they share a network namespace. Neither serves until they have met."""
+    """Such nodes listen on all addresses, so the test runs both in one private network namespace. Neither serves
+    clients until they have connected to each other."""
     peers = ('--peers', f'1={name}:2191,2={name}:2192')
     first = make(name, addresses, '--id', 1, *peers, network='ip link set lo up')
     first.spawn()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""/v1/locks: who holds, who waits, and what ends a place."""
+"""/v1/locks and /v1/groups: holders, waiting clients, and the ways in which an entry ends."""
 import http.client
 import os
 import re
@@ -94,7 +94,7 @@ def test_a_time_to_live_needs_no_connection(api, lock):
 
 
 def test_who_waits_can_give_his_place_back(api, lock):
-    """Its token is told by a header, also to who comes back with the key."""
+    """A waiting client finds its token in the X-Zxid header, even when it reconnects with its key."""
     key = {'Idempotency-Key': lock}
     with Place(api.port, lock) as holder, Place(api.port, lock, 'late', 'timeout=10s', key) as place:
         assert holder.token() < int(place.headers['X-Zxid'])
@@ -214,7 +214,8 @@ def test_a_job_is_alone_also_when_it_closes_its_input(shell, tmp_path):
     for each, line in zip(jobs, (*LOCKED, LOCKED[1])):
         errors = each.communicate(timeout=patience(60))[1].decode()
         assert each.returncode == 3
-        # Cron mails what is said. A line that comes just when the job has ended may find nobody: once in thousands.
+        # Cron mails all output, so there must be none. Rarely (once in thousands of runs), a line arrives just after
+        # the job has ended, and curl reports a write error.
         assert errors == '' if line == JOB else errors.count('curl') == errors.count('curl: (23)'), errors
     assert (tmp_path / 'log').read_text().splitlines() == ['done'] * 3
 
@@ -284,7 +285,7 @@ def test_put_renews_and_shows_another_value(api, lock):
 
 
 class Renewals:
-    """Of a place that ends where nobody says in time that it is held."""
+    """Renews an entry that expires unless it is renewed in time. Raises HeldUp if the test itself was too slow."""
 
     def __init__(self, api, url, timeout_s):
         self.api, self.url, self.timeout_s = api, url, timeout_s
@@ -301,7 +302,8 @@ class Renewals:
 
 @again_if_held_up
 def test_who_renews_holds_without_a_connection(api, lock):
-    """Each renewal is good for the whole timeout, whatever has become of the connection, if it may be away for so long."""
+    """With a grace period as long as the timeout, each renewal lasts for the whole timeout, even after the
+    connection has closed."""
     timeout_ms = int(leisure(1) * 1000)
     with Place(api.port, lock, query=f'timeout={timeout_ms}ms&grace={timeout_ms}ms') as place:
         renewals = Renewals(api, f'{lock}?token={place.token()}', timeout_ms / 1000)
@@ -316,14 +318,15 @@ SHORT = 'timeout=1h&grace=100ms'
 
 
 def outlast_grace(api, lock):
-    """Returns when somebody who has left later has had as long a grace."""
+    """Waits until a grace period that started earlier must be over: another client disconnects, and its entry
+    expires."""
     with Place(api.port, f'{lock}/witness', query=SHORT) as witness:
         witness.token()
     wait_until(lambda: line(api, f'{lock}/witness')['held'] == [])
 
 
 def test_a_renewal_holds_whatever_becomes_of_the_connection(api, lock):
-    """Also of those that were opened since."""
+    """It also survives the loss of connections that were opened after the renewal."""
     key = {'Idempotency-Key': lock}
     with Place(api.port, lock, query=SHORT, headers=key) as place:
         url = f'{lock}?token={place.token()}'
@@ -363,7 +366,7 @@ def test_who_waits_and_renews_is_let_in(api, lock):
 
 
 def test_who_has_renewed_while_he_waited_may_come_back_twice(api, lock):
-    """His whole timeout counts, though he had 10 s of it while he waited."""
+    """The client's full timeout applies, although the timeout was limited to 10 s while it waited."""
     key = {'Idempotency-Key': lock}
     with Place(api.port, lock) as holder:
         first = holder.token()
@@ -411,7 +414,7 @@ def test_a_time_to_live_goes_on_as_long_as_it_is_renewed(api, lock):
 
 @pytest.mark.parametrize('value', [b'', b'more'], ids=['bare', 'value'])
 def test_a_repeated_renewal_renews_once_more(api, lock, value):
-    """An Idempotency-Key keeps what was answered, and no time."""
+    """A replay for an Idempotency-Key would repeat the reply without extending the time."""
     token = int(expect(api.request('POST', f'{lock}?ttl=1h', b'work'), 200).body)
     url, key = f'{lock}?token={token}', {'Idempotency-Key': lock}
     first, second = (int(expect(api.request('PUT', url, value, key), 200).headers['X-Zxid']) for _ in range(2))
@@ -448,7 +451,7 @@ def test_a_page_of_the_list_is_cut_by_its_bytes(start):
 
 
 def test_the_list_counts_who_waits_and_nobody_else(api, top, lock):
-    """Not who holds as well, nor who stands there for something else."""
+    """It counts neither other holders, nor group members and ordinary znodes at the same path."""
     expect(api.put(f'{top}/settings', b''), 201)
     expect(api.request('POST', f'/v1/groups{top}?ttl=1h', b'member'), 200)
     places = [Place(api.port, lock, str(number), query) for number, query in enumerate(('shared', 'shared', '', 'shared'))]

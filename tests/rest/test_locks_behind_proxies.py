@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Locks through the proxies of docs/proxies.md: who leaves frees his, and whose node ends comes back to his."""
+"""Locks through the proxies of docs/proxies.md. A client that disconnects frees its lock, and a client whose node
+stops can resume its entry."""
 import http.client
 import time
 
@@ -10,7 +11,7 @@ from client import wait_until
 from pace import patience
 from places import Place
 
-IDLE_S = {'nginx': 60, 'haproxy': 120, 'caddy': 0}  # after which they would end what is silent
+IDLE_S = {'nginx': 60, 'haproxy': 120, 'caddy': 0}  # the idle timeout of each proxy; 0 means none
 
 
 @pytest.fixture(scope='module')
@@ -36,7 +37,7 @@ def take(proxy, value, key=None):
 
 
 def test_the_next_one_holds_when_a_client_has_left(proxy):
-    """Long before any timeout, also where one has left who only waited."""
+    """It gets the lock long before any timeout, even if a waiting client ahead of it has disconnected too."""
     holder = take(proxy, 'holder')
     token, began = holder.token(), time.monotonic()
     with take(proxy, 'gone') as gone, take(proxy, 'next') as following:
@@ -64,7 +65,7 @@ def test_a_client_whose_node_has_ended_comes_back_to_his_place(proxy, nodes, end
 
 
 def comes_back(proxy, key):
-    """The token; None while the proxy still asks the node that has ended."""
+    """Reconnects with the key and returns the token, or None while the proxy still forwards to the stopped node."""
     with take(proxy, 'mine', key) as place:
         return place.token() if place.status == 200 else None
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The log has a reader that may stand still, and lines that would repeat for each of many requests."""
+"""A blocked reader of the log must not stop the node, and a line that would repeat for many requests is counted
+instead."""
 import os
 import re
 import signal
@@ -19,7 +20,7 @@ DEADLINE_S = patience(20)
 
 
 def full_pipe():
-    """Both ends of a pipe that takes no more."""
+    """Returns both ends of a full pipe."""
     reader, writer = os.pipe()
     os.set_blocking(writer, False)
     try:
@@ -31,14 +32,14 @@ def full_pipe():
 
 
 def stopped_terminal():
-    """A terminal where somebody pressed Ctrl-S."""
+    """Returns both ends of a terminal whose output is stopped, as by Ctrl-S."""
     reader, writer = os.openpty()
     termios.tcflow(writer, termios.TCOOFF)
     return reader, writer
 
 
 class Mute:
-    """Nodes whose log nobody reads."""
+    """Nodes whose log is never read."""
 
     def __init__(self, directory, sink, count):
         self.address = loopback_address()
@@ -52,7 +53,8 @@ class Mute:
             for n, (_, writer) in enumerate(self.ends, 1)]
 
     def ask(self, number, method, target, body=None):
-        """Asks until the node is there and serves. What had no answer and is sent again is done once."""
+        """Repeats the request until the node is up and serves it. An Idempotency-Key ensures that it is applied only
+        once."""
         limit = time.monotonic() + DEADLINE_S
         while True:
             client = Client(2180 + number, host=self.address)
@@ -109,7 +111,7 @@ def test_slow_requests_that_repeat_are_counted(start):
     finish([slow() for _ in range(count)])
     lines, others = 0, 0
     limit = time.monotonic() + DEADLINE_S
-    while lines + others < count:  # on a busy machine some were taken late, and so not slow
+    while lines + others < count:  # a busy node may accept some requests late, so that they do not count as slow
         assert time.monotonic() < limit, daemon.log()
         finish([slow()])
         logged = [line for line in daemon.log().splitlines() if 'msg="slow request"' in line]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""GET with ?wait: what wakes it, what it says, and what happens at its end."""
+"""Long polls (GET with ?wait): which changes wake them, what they return, and how they time out."""
 import socket
 import threading
 import time
@@ -12,7 +12,7 @@ from pace import leisure, patience
 
 
 class Poll(threading.Thread):
-    """A poll under way on a connection of its own."""
+    """A long poll that runs in a thread, on its own connection."""
 
     def __init__(self, port, path, headers=None, **query):
         super().__init__(daemon=True)
@@ -31,7 +31,7 @@ class Poll(threading.Thread):
         return self._response
 
     def waits(self):
-        """Whether it comes to wait, and still does a moment later."""
+        """Returns whether the poll starts to wait, and still waits a moment later."""
         wait_until(lambda: gauge(self._port, **POLLS) > 0 or not self.is_alive())
         self.join(0.3)
         return self.is_alive()
@@ -141,7 +141,7 @@ def test_the_end_of_a_wait_is_204_with_the_position_to_go_on_from(api, top):
 
 
 def test_a_wait_that_outlives_the_history_ends_with_204(api, daemon, top):
-    """The znode was absent all the time, as the service has seen; the history has room for 32 MiB."""
+    """The node has seen that the znode was absent the whole time, although the writes exceed the history's 32 MiB."""
     poll = Poll(daemon.port, top + '/absent', wait=f'{leisure(3):.0f}s')
     assert poll.waits()
     expect(api.put(top + '/other'), 201)
@@ -172,7 +172,7 @@ def test_positions_and_parameters_that_cannot_be(api, top):
 
 
 def test_no_change_is_lost_between_two_polls(api, daemon, top):
-    """A writer counts up; the poller must end at the last value without ever standing still."""
+    """A writer counts up. The poller must reach the last value, and no poll may time out."""
     last, since, seen = 300, position(api, top), []
     writer = threading.Thread(target=lambda: [Client(daemon.port).put(top, str(i))
                                               for i in range(1, last + 1)])
@@ -217,13 +217,13 @@ def test_draining_ends_polls_at_once(start):
     daemon.terminate()
     assert time.monotonic() - began < patience(5)
     for poll in polls:
-        reply = expect(poll.result(), 204)  # nothing has changed, and the next one goes elsewhere
+        reply = expect(poll.result(), 204)  # nothing has changed, and the next poll must use a new connection
         assert (reply.zxid, reply.headers['Connection']) == (1, 'close')
 
 
 @pytest.mark.parametrize('reset', [True, False])
 def test_a_client_that_goes_away_frees_its_connection(start, reset):
-    """Only so many connections may be open: one that is freed lets the next client in."""
+    """The number of connections is limited, so new clients get in only if the old connections were freed."""
     daemon = start('--max-connections', '8')
     Client(daemon.port).put('/a')
     request = b'GET /v1/znodes/a?wait=60s HTTP/1.1\r\nHost: localhost\r\n\r\n'

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The `sh` examples of the manual print what it shows: see examples.py. Each page gets a new node, on an address of its own."""
+"""The `sh` examples of the manual print the output that it shows (see examples.py). Each page gets a new node on its
+own address."""
 import pathlib
 
 import pytest
@@ -15,7 +16,7 @@ HERE = ['README.md', 'docs/recipes.md', 'docs/api.md', 'docs/api-errors.md', 'do
 ELSEWHERE = {'docs/command-line.md': 'tests/cli/test_documents.py', 'docs/security.md': 'tests/rest/test_security.py',
              'docs/from-zookeeper.md': 'tests/zookeeper/test_zk_guide.py', 'docs/install.md': 'tests/containers/test_documents.py',
              'docs/deployment.md': 'tests/containers/test_documents.py'}
-README_END = '\n## Install\n'  # the rest is for test_readme.py and tests/containers
+README_END = '\n## Install\n'  # test_readme.py and tests/containers test the rest
 
 
 @pytest.mark.parametrize('name', HERE)

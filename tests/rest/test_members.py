@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who belongs to a cluster of one, and who is invited to it."""
+"""The members of a single-node cluster, and invitations to it."""
 import json
 import time
 
@@ -19,7 +19,7 @@ def place():
 
 @pytest.fixture(scope='module')
 def open_node(module_path, place):
-    """A node that others can reach."""
+    """A node that other nodes can reach."""
     server = Daemon(module_path / 'open', '--peer-address', place).start()
     yield server
     server.stop()

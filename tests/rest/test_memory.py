@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What clients send, and what they do not read, has an account: a node in a small container refuses and lives.
-CURLEW_LONG=1 goes on for a minute each."""
+"""Request bodies and unread replies share a memory budget, so a node in a small container refuses requests instead
+of being killed. With CURLEW_LONG=1 each load runs for a minute."""
 import json
 import os
 import pathlib
@@ -24,7 +24,8 @@ VALUE = b'x' * 900000
 
 @pytest.fixture
 def container():
-    """Makes a cgroup with so much memory and returns what goes before a command to run it there."""
+    """Returns a function that creates a cgroup with a memory limit. It returns the prefix that runs a command in
+    that cgroup."""
     made = []
 
     def make(limit):
@@ -52,7 +53,7 @@ def container():
 
 @pytest.fixture
 def disk():
-    """A directory that takes no memory, as one in /tmp may."""
+    """A directory on a real disk. /tmp may be a tmpfs, whose files count as memory."""
     with tempfile.TemporaryDirectory(dir=pathlib.Path(binary()).parent) as directory:
         yield pathlib.Path(directory)
 
@@ -80,7 +81,7 @@ def ask_and_not_read(port, target='/v1/znodes/big?view=children&detail=data', me
 @pytest.mark.optimised
 @pytest.mark.parametrize('limit', [128 * MIB, 64 * MIB])
 def test_a_small_container_holds_those_who_write_and_those_who_do_not_read(container, disk, start, limit):
-    # So many writers may not get to send all in time, nor the disk to store it.
+    # Long timeouts: with so many writers, sending a request or storing it may take longer than the defaults.
     daemon = start('--request-timeout', '10m', '--wait-default', '10m', '--wait-max', '10m', directory=disk / 'data', prefix=container(limit))
     api = Client(daemon.port)
     for number in range(5):
@@ -125,7 +126,7 @@ def test_what_nobody_reads_is_in_the_account_and_not_in_the_kernel(start):
 
 
 def test_watchers_that_read_nothing_stop_no_small_write(start):
-    """What they are told of many small changes fills the account, too."""
+    """Their events for many small changes count against the budget too."""
     api = Client(start('--max-bodies-bytes', 4 * MIB).port)
     paths = [f'/small/{"n" * 400}{number}' for number in range(400)]
     for path in paths:
@@ -138,7 +139,7 @@ def test_watchers_that_read_nothing_stop_no_small_write(start):
 
 
 def test_replies_to_writes_have_their_memory_before_the_write(start):
-    """Each is eight times as long as its request, and cannot be refused when it is made."""
+    """Each reply is eight times as long as its request, and the request cannot be refused once it is applied."""
     api = Client(start('--max-bodies-bytes', 4 * MIB).port)
     expect(api.put('/a'), 201)
     body = json.dumps({'ops': [{'op': 'set', 'path': '/a', 'data': ''}] * 1000}, separators=(',', ':'))
@@ -150,7 +151,7 @@ def test_replies_to_writes_have_their_memory_before_the_write(start):
 
 
 def most_memory(daemon):
-    """The most that the process has had at any time."""
+    """Returns the peak resident memory of the process, in bytes."""
     status = pathlib.Path(f'/proc/{daemon.process.pid}/status').read_text(encoding='ascii')
     return next(int(line.split()[1]) << 10 for line in status.splitlines() if line.startswith('VmHWM'))
 
@@ -162,7 +163,7 @@ def most_memory(daemon):
     ('/v1/sessions', b'[' + b'{},' * 300000 + b'{}]'),
 ], ids=['objects', 'arrays', 'numbers', 'a-session'])
 def test_json_does_not_swell(start, target, body):
-    """A reader that builds it all first takes 770 bytes for each {}."""
+    """A parser that first builds the whole tree needs 770 bytes for each {}."""
     daemon = start()
     before = most_memory(daemon)
     expect(Client(daemon.port).request('POST', target, body), 400, 'bad-json')

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/monitoring against a node: alert rules and dashboard name only metrics and labels that exist, and
-every alert is explained."""
+"""Checks docs/monitoring against a node: the alert rules and the dashboard use only metrics and labels that exist,
+and every alert is explained."""
 import json
 import re
 
@@ -12,12 +12,12 @@ from daemon import SOURCE
 from exposition import families
 
 FOLDER = SOURCE / 'docs' / 'monitoring'
-# A selector: a metric name, and what stands in its braces.
+# A selector: a metric name and the text in its braces.
 SELECTOR = re.compile(r'\b((?:curlew|process)_[a-z_]+)(?:\{([^}]*)\})?')
 GROUPED = re.compile(r'\bby \(([^)]*)\)')
-# Which come from Prometheus itself.
+# Labels that Prometheus adds itself.
 TARGET_LABELS = {'instance', 'job', 'cluster'}
-# Families that a cluster of one has no samples of, with their labels.
+# Metric families that have no samples in a single-node cluster, with their labels.
 OF_PEERS = {'curlew_peer_connected': {'peer'}, 'curlew_peer_zxid': {'peer'}, 'curlew_peer_state_differs': {'peer'},
             'curlew_peer_rtt_seconds': {'peer', 'le'}}
 

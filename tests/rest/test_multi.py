@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Several operations as one: all or nothing, one zxid, a code for each."""
+"""POST /v1/multi: several operations in one atomic transaction, with one zxid and a result code for each operation."""
 import json
 
 import pytest

@@ -27,13 +27,14 @@ def url_of(template, top):
 
 
 def finite(template, method):
-    """The method whose reply ends: that of a stream does not, but HEAD stands in for its GET."""
+    """Returns a method whose reply ends: HEAD instead of GET for a stream, otherwise `method`."""
     streams = template.startswith('/v1/watch') or template.endswith('/stream')
     return 'HEAD' if streams and method == 'GET' else method
 
 
 def takes_place(template, method):
-    """Whether the reply ends only with its connection, unless the place has a time to live."""
+    """Returns whether the operation takes a lock or joins a group. Without a TTL, its reply lasts as long as the
+    connection."""
     return method == 'POST' and template.startswith(('/v1/locks/', '/v1/groups/'))
 
 
@@ -104,7 +105,7 @@ def test_every_operation_and_parameter_is_described():
 
 
 def examples(node):
-    """(schema, example) of every media type object in the document."""
+    """Yields (schema, example) for every media type object in the document."""
     if isinstance(node, dict):
         schema = node.get('schema')
         if schema is not None and 'name' not in node:
@@ -156,7 +157,7 @@ def test_options_names_the_documented_methods(api, top, template):
         contract.allowed(template)
 
 
-# A value with which each documented query parameter must be accepted, by operation where it differs.
+# A valid value for each documented query parameter. The tables that follow override it for some operations.
 ACCEPTED = {'view': 'stat', 'raw': '', 'encoding': 'base64', 'detail': 'stat&view=children',
             'depth': '1&view=tree', 'limit': '5&view=children', 'consistency': 'local',
             'min_zxid': '0', 'parents': '', 'sequential': '', 'version': '-1', 'recursive': '',
@@ -215,7 +216,7 @@ def test_every_documented_parameter_is_known(api, top, template, method, name):
         value = special.get(name) or ACCEPTED[name]
     method = finite(template, method)
     reply = api.request(method, f'{url}?{name}={value}', body_of(method))
-    # Of a HEAD there is no problem to read; the stream of a session wants a credential.
+    # The reply to a HEAD has no problem body to check. A session's stream needs a credential, so it gives 403.
     assert reply.status < 400 or reply.slug != 'bad-query' if method != 'HEAD' \
         else reply.status == (403 if template.endswith('/stream') else 200), reply
 

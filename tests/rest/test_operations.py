@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The failures that docs/operations.md and docs/troubleshooting.md describe are provoked, and nodes say what these pages quote."""
+"""Provokes the failures that docs/operations.md and docs/troubleshooting.md describe, and checks that the nodes
+print the messages that these pages quote."""
 import re
 import shutil
 import subprocess
@@ -72,7 +73,7 @@ def trio(tmp_path):
 
 
 def expect_lines(trio, title, count=None):
-    """Waits until the log has the lines that stand below the title; `count`: only the first ones."""
+    """Waits until the log has the lines that the section `title` quotes, or only the first `count` of them."""
     wanted = log_lines(section(document(), title))[:count]
     assert wanted
     expect_logged(trio, *wanted)
@@ -119,7 +120,7 @@ def test_two_lost_directories_of_three(trio):
     shutil.rmtree(trio.place(2))
     shutil.move(trio.place('found again'), trio.place(2))
     trio.spawn(2)
-    for node in (trio.nodes[2], trio.nodes[3]):  # whose number depends on what node 1 had proposed meanwhile
+    for node in (trio.nodes[2], trio.nodes[3]):  # node 3's new number depends on what node 1 has proposed in between
         node.port = int(node.wait_line(r'msg="listening" address=\S+:(\d+)').group(1))
         wait_until(lambda node=node: why(node) == 'ready', f'{why(node)}')
 
@@ -213,7 +214,7 @@ def test_an_edited_list(trio):
     expect_quoted(trio, 'is not among the members')
 
 
-# ---- What nodes say of themselves ----
+# ---- The status that nodes report ----
 
 def ask(node, target, method='GET', body=None, wait=1):
     client = Client(node.port)
@@ -238,7 +239,7 @@ def why(node):
 def test_a_lost_quorum(trio):
     trio.start(1, 2, 3)
     written = ask(trio.nodes[1], '/v1/znodes/a', 'PUT', b'x', wait=60).zxid
-    ask(trio.nodes[2], '/v1/znodes/a', wait=60)  # has it too
+    ask(trio.nodes[2], '/v1/znodes/a', wait=60)  # ensures that node 2 has the write too
     trio.stop(1, 3)
     node = trio.nodes[2]
     wait_until(lambda: why(node).startswith('no quorum'), f'{node.log()}')

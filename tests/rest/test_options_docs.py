@@ -20,7 +20,7 @@ AGAIN = 'regenerate it: python3 tests/rest/test_options_docs.py'
 
 
 def options():
-    """(name, placeholder, meaning, default, variable) of each option, in the order of --help."""
+    """Returns (name, placeholder, meaning, default, variable) for each option, in the order of --help."""
     text = subprocess.run([binary(), '--help'], capture_output=True, text=True, check=True).stdout
     text = text[text.index('\n  --') + 1:]
     found = []
@@ -31,7 +31,7 @@ def options():
 
 
 def markdown(text):
-    """Sets names of options and address patterns as code."""
+    """Formats option names and address patterns as Markdown code."""
     return re.sub(r'--[a-z-]+|\*:PORT|\S*HOST\S*', r'`\g<0>`', text)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PATCH: numbers to which many add, and JSON into which many merge."""
+"""PATCH: atomic additions to numbers and merges into JSON values, from many clients."""
 import concurrent.futures
 import json
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A cluster behind the proxies of docs/proxies.md: nobody notices that its nodes are restarted."""
+"""A cluster behind the proxies of docs/proxies.md. Clients do not notice when its nodes are restarted."""
 import base64
 import http.client
 import itertools
@@ -26,7 +26,7 @@ def nodes(tmp_path):
 
 
 class Load:
-    """Clients that read, write and watch through a proxy, each as fast as it is answered."""
+    """Clients that read, write and watch through a proxy, as fast as they get replies."""
 
     def __init__(self, proxy, repeats):
         self.proxy, self.repeats = proxy, repeats
@@ -99,7 +99,7 @@ class Load:
 
 
 def restart_all(nodes, load):
-    """One after the other, each with its share of the requests before the next."""
+    """Restarts the nodes one by one. After each restart, waits for that node's share of REQUESTS."""
     for node in nodes:
         replies, events = load.replies, load.events
         assert node.terminate() == 0
@@ -123,7 +123,7 @@ def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
 
 @pytest.mark.parametrize('make', [proxies.nginx, proxies.haproxy, proxies.caddy])
 def test_a_default_node_lets_no_proxy_in_until_somebody_decides(tmp_path, start, make):
-    """Nor is a large value too much for the proxy."""
+    """Also checks that the proxy passes a large value."""
     host = loopback_address()
     node = start(directory=tmp_path / 'data', listen=f'{host}:2181', host=host)
     expect(Client(2181, host=host).put('/a'), 201)
@@ -136,7 +136,7 @@ def test_a_default_node_lets_no_proxy_in_until_somebody_decides(tmp_path, start,
         node.options = ['--access', 'open']
         node.start()
         probe = Client(proxy.port, host=proxy.host, check=False)
-        wait_until(lambda: probe.request('GET', '/readyz').status == 200)  # the proxy may take the node for down
+        wait_until(lambda: probe.request('GET', '/readyz').status == 200)  # the proxy may still consider the node down
         probe.close()
         expect(client.multi(large), 200)
         client.close()

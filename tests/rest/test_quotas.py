@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Quotas over HTTP: what they say, what they refuse, and that they outlive a restart."""
+"""Quotas over HTTP: the usage that they report, the writes that they refuse, and that they survive a restart."""
 import json
 
 import pytest
@@ -38,7 +38,7 @@ def test_a_quota_is_made_told_changed_and_lifted(api, top):
 
 
 def listed(api, limit):
-    """The paths of all quotas, by pages of that length."""
+    """Returns the paths of all quotas, read in pages of `limit`."""
     paths, url = [], f'/v1/quotas?limit={limit}'
     while url:
         page = expect(api.request('GET', url), 200).json
@@ -71,7 +71,7 @@ def test_quotas_are_listed_to_who_may_read_their_paths(start):
     reader = node.user('reader', {'/': 'read', '/a': 'none'})
     assert listed(reader, 1) == ['/b', '/c'] and listed(node.root, 2) == ['/a', '/b', '/c']
     inner = node.user('inner', {'/b/x': 'write'})
-    expect(inner.request('GET', '/v1/quotas/b/x'), 403, 'no-auth')  # it tells how much all others have
+    expect(inner.request('GET', '/v1/quotas/b/x'), 403, 'no-auth')  # the quota of /b would reveal the usage of other users
     expect(reader.request('GET', '/v1/quotas/b/x'), 200)
     expect(node.asker().request('GET', '/v1/quotas'), 401, 'unauthenticated')
     node.check_log()
@@ -92,7 +92,7 @@ def test_what_ends_by_itself_is_counted(api, top):
     expect(limit(api, top, max_nodes=2), 201)
 
     def fill(session):
-        api.delete(top + '/f')  # of a session that ended too early
+        api.delete(top + '/f')  # left by an earlier attempt whose session expired too early
         expect(session.ephemeral(top + '/e'), 201)
         expect(api.put(top + '/f', ''), 403, 'quota-exceeded')
     session_in_time(api, 1000, fill)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""./dev does what README.md says: "A cluster" runs with a copy of it, on an address of its own. Also the tests of examples.py."""
+"""./dev does what README.md says: the section "A cluster" runs with a copy of ./dev, on its own address. This file
+also tests examples.py."""
 import re
 import shutil
 import stat
@@ -11,7 +12,7 @@ from examples import Shell, examples, execute, loopback_address, matches, sectio
 
 ADDRESS = '127.0.0.1'
 CLUSTER = 'A cluster'
-BUILD = '    build_release\n    cluster_stop\n'  # of cluster_start in ./dev
+BUILD = '    build_release\n    cluster_stop\n'  # lines of cluster_start in ./dev
 
 
 @pytest.fixture
@@ -28,7 +29,7 @@ def readme():
 
 
 def copy_dev(directory, address):
-    """./dev as the reader has it, but on another address, with the daemon under test."""
+    """Copies ./dev, and changes it to use another address and the daemon under test."""
     text = (SOURCE / 'dev').read_text(encoding='utf-8')
     assert BUILD in text, './dev cluster builds in another way'
     copy = directory / 'dev'

@@ -26,18 +26,19 @@ def paths(api, path, text, **query):
 
 
 def place(api, top, value, text):
-    """The line and the excerpt of a text in a value; None if the value does not contain it."""
+    """Stores the value, and returns the line number and excerpt at which a search finds `text`, or None if it does
+    not."""
     expect(api.put(top, value), 200)
     return next(((node['line'], node['excerpt']) for node in search(api, top, text) if 'line' in node), None)
 
 
 def cursors(api, path, text):
-    """The paths at which the pages end."""
+    """Returns the paths at which the pages of a search end."""
     return [base64.urlsafe_b64decode(page['next'] + '==')[1:].decode()
             for page in pages(api, path, view='tree', contains=text) if 'next' in page]
 
 
-# ---- What is found -----------------------------------------------------------------------------------
+# ---- Results -------------------------------------------------------------------------------------
 
 def test_an_item_says_where_the_text_is(api, top):
     for name, value in (('Limits', 'none'), ('both-limit', 'LIMIT'), ('other', ''), ('value', '{\n  "limit": 5\n}')):
@@ -111,7 +112,7 @@ def test_the_excerpt_is_the_line_of_the_first_match(api, top, value, text, line,
 
 
 def naive_search(values, top, text, depth, pattern):
-    """(path, whether the path matches, line or None) of each znode that a search must find."""
+    """Yields (path, whether the path matches, line or None) for each znode that a search must find."""
     text = text.lower()
     for path in sorted(values, key=lambda path: path.encode().split(b'/')):
         name = path.rpartition('/')[2]
@@ -166,7 +167,7 @@ def test_a_search_below_nothing_is_404(api, top):
     expect(api.get(top + '/missing', view='tree', contains='a'), 404)
 
 
-# ---- The work of a page ------------------------------------------------------------------------------
+# ---- The work limit of a page --------------------------------------------------------------------
 
 @pytest.mark.parametrize('query', [{}, {'match': '9'}])
 def test_a_page_ends_after_four_mebibytes(api, top, query):

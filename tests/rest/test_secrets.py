@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A run that uses every kind of secret, rightly and in the wrong places. None may be found in anything that the node puts
-out: log, audit log, replies but for the one that hands it out, metrics, the list of processes, and the disk."""
+"""Uses every kind of secret, both correctly and in the wrong places. No secret may appear in the log, the audit log,
+the metrics, the process list, the disk, or any reply except the one that issues it."""
 import json
 import pathlib
 import sys
@@ -22,7 +22,7 @@ VALUE = 'the value of a znode'
 
 
 class Run:
-    """One closed node, all that it says, and the secrets that were used."""
+    """One closed node, all of its output, and the secrets that were used."""
 
     def __init__(self, directory):
         self.own_root = directory / 'root-token-of-our-own'
@@ -36,7 +36,8 @@ class Run:
         self.replies = []
 
     def ask(self, method, url, body=None, told=(), **headers):
-        """`told`: the members of the reply that hand out a secret; they are looked at no more."""
+        """Sends a request and records the reply. `told` names the members that issue a secret; their values are
+        removed from the record."""
         names = {name.replace('_', '-'): value for name, value in headers.items()}
         reply = self.client.request(method, url, body if body is None or isinstance(body, bytes) else json.dumps(body).encode(),
                                     names, check=False)
@@ -50,7 +51,7 @@ class Run:
         return reply
 
     def output(self):
-        """(what, text) of all that the node has put out so far."""
+        """Yields (source, text) for all output of the node. Stops the node to read its logs."""
         yield 'the list of processes', pathlib.Path(f'/proc/{self.server.process.pid}/cmdline').read_text()
         for target in '/metrics', '/v1/cluster', '/v1/users', '/v1/tokens?user=web', '/v1/sessions', '/v1/whoami':
             yield target, expect(self.client.request('GET', target, headers=self.root), 200).body.decode()
@@ -65,7 +66,7 @@ class Run:
 
 
 def use_all(run):
-    """Everything that takes or makes a secret, as it is meant."""
+    """Correctly uses every request that takes or creates a secret."""
     root = run.root
     made = expect(run.ask('PUT', '/v1/users/web', {'grants': {'/': 'write'}}, ['token'], **root), 201).json['token']
     web = {'Authorization': f'Bearer {made}'}
@@ -83,7 +84,7 @@ def use_all(run):
 
 
 def misuse_all(run, web, session):
-    """The mistakes that people make with them."""
+    """Makes the mistakes that people make with secrets."""
     secrets = run.secrets
     for name, header in (('root', 'X-Token'), ('chosen', 'Curlew-Session'), ('root', 'Curlew-Lock'),
                          ('root', 'Authorization'), ('chosen', 'Cookie'), ('root', 'If-Match'), ('key', 'Prefer')):
@@ -125,7 +126,7 @@ def test_no_output_has_a_secret(run):
 
 
 def test_the_disk_has_hashes_alone(run):
-    """But for the data, the keys of requests, and the root token, which lies in a file of its own."""
+    """The exceptions are znode values, idempotency keys, and the root token, which has its own file."""
     run.server.stop()
     files = [file for file in run.server.directory.rglob('*') if file.is_file() and file.name != 'root-token'
              and file.parent.name != 'live']

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/security.md is true: its tasks are executed, as examples.py says, on a closed node of its own."""
+"""Executes the examples of docs/security.md (see examples.py) on their own closed node."""
 import shutil
 
 import pytest

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What surrounds the znodes: /, health, cluster, OPTIONS, and the headers of every reply."""
+"""Everything besides znodes: /, health checks, cluster status, OPTIONS, and the headers of every reply."""
 import base64
 import hashlib
 import re
@@ -31,7 +31,7 @@ BROWSER = {'Accept': 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;
 
 
 def test_a_browser_gets_a_page_that_can_do_nothing(start):
-    """Where there is no console."""
+    """The node serves this page when the console is off."""
     daemon = start('--console', 'off')
     api = Client(daemon.port)
     reply = expect(api.request('GET', '/', headers=BROWSER), 200)
@@ -74,7 +74,7 @@ def test_a_cluster_of_one_leads_itself(api, top):
     reply = expect(api.request('GET', '/v1/cluster'), 200)
     cluster = reply.json
     assert cluster['leader'] == cluster['node'] == int(reply.headers['X-Node'])
-    # The node notes its zxid before it replies to a write, or this one could be lower.
+    # The node records its zxid before it replies to a write; otherwise this value could be lower.
     assert cluster['zxid'] >= api.stat(top)['czxid']
     assert re.fullmatch(r'\d+\.\d+', cluster['ballot'])
     assert (cluster['voters'], cluster['tolerates']) == (1, 0)
@@ -88,7 +88,7 @@ def test_a_cluster_of_one_leads_itself(api, top):
 
 @pytest.mark.parametrize('everywhere', ['*:0', ':0', '0.0.0.0:0'])
 def test_a_node_on_all_addresses_names_none(start, everywhere):
-    """It is null, since a page would lead people to whatever else stood there."""
+    """The URL is null, because a guessed address could lead the console's users to another server."""
     node = start('--access', 'open', listen=everywhere)
     member, = Client(node.port).request('GET', '/v1/cluster').json['members']
     assert member['client'] is None

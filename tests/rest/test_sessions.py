@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sessions and what ends with them. Rules N are ZooKeeper's. What must not happen too early is held
-against the clock of the client, which started before the server's."""
+"""Sessions, ephemeral znodes, containers and TTLs. To show that nothing ends too early, the tests use the client's
+clock, which they start before the server starts its own."""
 import concurrent.futures
 import json
 import re
@@ -64,7 +64,7 @@ def ids_of_sessions(api):
 def test_a_session_is_not_opened_with_a_key(api):
     before = ids_of_sessions(api)
     expect(open_raw(api, 5000, **{'Idempotency-Key': 'k'}), 400, 'bad-header')
-    assert ids_of_sessions(api) <= before  # others may have ended
+    assert ids_of_sessions(api) <= before  # other sessions may have expired
 
 
 def test_the_holder_sees_what_it_owns(session, top):
@@ -178,8 +178,8 @@ def test_what_a_session_owns_comes_in_pages(session, top):
     assert owned_pages(session, 5) == [paths]
     assert 'next' not in expect(session.show(), 200).json
     page = expect(session.request('GET', session.url + '?limit=2'), 200).json
-    expect(session.api.delete(paths[1]), 204)  # where the page ended
-    expect(session.api.delete(paths[2]), 204)  # where the next one would begin
+    expect(session.api.delete(paths[1]), 204)  # the last item of the page
+    expect(session.api.delete(paths[2]), 204)  # the first item of the next page
     rest = session.request('GET', f'{session.url}?cursor={page["next"]}')
     assert expect(rest, 200).json['paths'] == paths[3:]
 
@@ -237,7 +237,7 @@ def test_a_renewal_takes_no_body(session):
     expect(session.request('PUT', session.url, b''), 200)
 
 
-# ---- What is asked with a credential ---------------------------------------------------------------
+# ---- Requests with a credential ------------------------------------------------------------------
 
 def test_an_ephemeral_needs_a_session(api, top):
     expect(api.post(top + '/e', ephemeral=True), 400, 'session-required')
@@ -355,7 +355,7 @@ def test_no_secret_is_stored(start):
 
 
 def test_an_ephemeral_in_the_way_tells_its_owner(api, top, session):
-    """Who was restarted finds out that it is his own entry of before."""
+    """A restarted client can then recognize its own earlier znode."""
     stat = expect(session.ephemeral(top + '/lock'), 201).json['stat']
     current = {'version': 0, 'etag': f'"{stat["mzxid"]}"', 'ephemeralOwner': session.id}
     for reply in (api.post(top + '/lock'), api.multi({'op': 'create', 'path': top + '/lock'})):
@@ -368,7 +368,7 @@ def test_an_ephemeral_in_the_way_tells_its_owner(api, top, session):
 # ---- Time ----------------------------------------------------------------------------------------
 
 def test_silence_ends_a_session_after_its_timeout_and_soon(api, top):
-    """N11: between the timeout and a little more."""
+    """As in ZooKeeper (rule N11): not before the timeout, and not much later."""
     def begin(session):
         expect(session.ephemeral(top + '/a'), 201)
         expect(session.ephemeral(top + '/b'), 201)
@@ -414,7 +414,7 @@ RENEWALS = {
 
 @pytest.mark.parametrize('kind', RENEWALS)
 def test_any_request_with_the_credential_renews(api, top, kind):
-    """N12."""
+    """ZooKeeper does the same (rule N12)."""
     def outlast(session):
         expect(session.ephemeral(top + '/e'), 201)
         until = time.monotonic() + 3 * session.timeout_s
@@ -441,7 +441,7 @@ def test_a_wrong_secret_does_not_renew(api, top):
 
 
 def test_a_stopped_server_ends_nobody_early(start):
-    """A holder that goes on renewing lives, however long the server stood still."""
+    """A session whose client keeps renewing survives, however long the server was stopped."""
     server = start()
     api = Client(server.port)
 
@@ -450,7 +450,7 @@ def test_a_stopped_server_ends_nobody_early(start):
         server.process.send_signal(signal.SIGSTOP)
         stopped = time.monotonic()
         try:
-            time.sleep(2 * session.timeout_s)  # longer than the timeout: what is tested is that this time does not count
+            time.sleep(2 * session.timeout_s)  # longer than the timeout: this time must not count
         finally:
             server.process.send_signal(signal.SIGCONT)
         session.asked += time.monotonic() - stopped
@@ -463,14 +463,14 @@ def test_a_stopped_server_ends_nobody_early(start):
 
 @pytest.mark.parametrize('end', ['terminate', 'kill'])
 def test_a_restart_gives_the_full_time_again(start, end):
-    """N14."""
+    """ZooKeeper does the same (rule N14)."""
     server = start()
     api = Client(server.port)
     session = Session(api, 4000)
     expect(session.ephemeral('/e'), 201)
     api.close()
     getattr(server, end)()
-    time.sleep(session.timeout_s / 2)  # of its time, which is given back
+    time.sleep(session.timeout_s / 2)  # this time must not count after the restart
     began = time.monotonic()
     server.start()
     api = session.api = Client(server.port)
@@ -484,7 +484,7 @@ def test_a_restart_gives_the_full_time_again(start, end):
 @pytest.mark.optimised
 @again_if_held_up
 def test_sessions_that_end_together_hold_nobody_up(start):
-    """2,000 at once, while another client writes."""
+    """2,000 sessions expire at about the same time, while another client writes."""
     server = start()
     count, stop = 2000, threading.Event()
 
@@ -528,7 +528,7 @@ def test_a_znode_with_a_time_to_live_goes(api, top):
 
 @pytest.mark.optimised
 def test_many_times_to_live_end_together(api, top):
-    """Else those of who makes some thousands in a second would become ever more."""
+    """Otherwise expired znodes would pile up when a client creates thousands per second."""
     for first in range(0, 20000, 1000):
         expect(api.multi(*({'op': 'create', 'path': f'{top}/{number}', 'ttl_ms': 100}
                            for number in range(first, first + 1000))), 200)
@@ -539,7 +539,7 @@ def test_a_set_starts_the_time_to_live_again(api, top):
     def begin(ttl_s):
         path = f'{top}/{ttl_s}'
         expect(api.post(path, ttl=f'{ttl_s * 1000:.0f}ms'), 201)
-        time.sleep(ttl_s / 2)  # of its time, which a set gives back
+        time.sleep(ttl_s / 2)  # half of the TTL, which the set restarts
         asked = time.monotonic()
         expect(api.put(path, 'x'), 200)
         return path, asked + ttl_s

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Connections that say nothing: how long they last, and what they cost. Who has spoken is not taken for silent."""
+"""Silent connections: how long they last, and what they cost. A client that has sent data does not count as silent."""
 import http.client
 import os
 import signal
@@ -31,13 +31,13 @@ def test_who_says_nothing_is_closed_and_makes_room(start):
 def test_the_silent_cost_no_time_and_keep_no_node_from_its_end(start):
     daemon = start()
     silent = [Wire(daemon.port) for _ in range(500)]
-    expect(Client(daemon.port).get('/'), 200)  # so it has accepted them
+    expect(Client(daemon.port).get('/'), 200)  # ensures that the node has accepted them
     before = processor_s(daemon)
     time.sleep(1)
     assert processor_s(daemon) - before < 0.5
     began = time.monotonic()
     assert daemon.terminate() == 0
-    assert time.monotonic() - began < 60  # and not --idle-timeout
+    assert time.monotonic() - began < 60  # the node does not wait for --idle-timeout
     for wire in silent:
         assert wire.response() is None
         wire.socket.close()
@@ -61,31 +61,32 @@ def test_what_came_while_a_node_stood_still_is_not_too_late(start):
 
 
 def fill(daemon):
-    """With more than the kernel holds for a reader."""
+    """Writes more data than the kernel buffers for one reader."""
     api = Client(daemon.port)
     for number in range(20):
         expect(api.put(f'/{number}', os.urandom(900000)), 201)
 
 
 def begin(daemon, target, **headers):
-    """Asks, and reads no more than the head of the reply."""
+    """Sends a GET, and reads only the headers of the reply."""
     connection = http.client.HTTPConnection('127.0.0.1', daemon.port, timeout=patience(20))
     connection.request('GET', target, headers=headers)
     return connection.getresponse()
 
 
 def test_the_reader_of_a_backup_may_be_silent_for_longer(start):
-    """For an hour, as the file is lent, and not for --idle-timeout."""
+    """Its limit is the hour for which the file is kept open, not --idle-timeout."""
     daemon = start('--idle-timeout', '1s')
     fill(daemon)
     backup = begin(daemon, '/v1/snapshot')
     time.sleep(3)
-    assert len(backup.read()) > 20 * 900000  # all that was announced, or an exception
+    assert len(backup.read()) > 20 * 900000  # read() raises if the body is shorter than announced
 
 
 @pytest.mark.long(60)
 def test_a_reader_that_pauses_gets_the_rest(start):
-    """For longer than a host that is gone is given: a backup goes into gpg, say, which asks for a passphrase."""
+    """The pause is longer than the timeout for a dead host. For example, a backup is piped into gpg, which asks for
+    a passphrase."""
     daemon = start()
     fill(daemon)
     replies = [begin(daemon, '/v1/snapshot'), begin(daemon, '/v1/znodes/0', Connection='close'),

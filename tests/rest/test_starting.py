@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a node answers before it serves: while a cluster is founded, while a journal is replayed."""
+"""The replies of a node during startup: while the cluster is created, and while the journal is replayed."""
 import http.client
 import os
 from concurrent.futures import ThreadPoolExecutor
@@ -72,7 +72,7 @@ def test_the_founding_is_told(spawn, tmp_path):
     wait_until(lambda: f'waiting for node 3 ({address}:2283) to' in why(first).json['detail'], what=f'{why(first)}')
     node(3)
     first.wait_ready()
-    expect(api.put('/a', 'x'), 201)  # over the connection of before
+    expect(api.put('/a', 'x'), 201)  # with the client from before the cluster existed
 
 
 def test_what_comes_before_the_founding_is_answered_after_it(spawn, tmp_path):
@@ -120,7 +120,7 @@ def test_a_replay_is_told(spawn, start):
     daemon.terminate()
     (daemon.directory / 'checkpoint').mkdir(exist_ok=True)
     obstacle = daemon.directory / 'checkpoint' / '0000000000000001'
-    os.mkfifo(obstacle)  # to open it takes for ever
+    os.mkfifo(obstacle)  # opening it blocks for ever
     node = spawn(daemon.directory)
     assert 'is reading its journal' in expect(why(node), 503, 'starting').json['detail']
     assert Client(node.port).request('GET', '/livez').status == 200

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Starting and ending: options, directories that are in use, foreign or damaged."""
+"""Startup and shutdown: options, and data directories that are in use, foreign or damaged."""
 import os
 import re
 import signal
@@ -15,7 +15,7 @@ from pace import patience
 
 
 def run(*arguments, **environ):
-    """Runs curlewd to its end."""
+    """Runs curlewd and waits for it to exit."""
     return subprocess.run([binary(), *map(str, arguments)], capture_output=True, text=True,
                           timeout=patience(30), env=environment(**environ), stdin=subprocess.DEVNULL)
 
@@ -304,7 +304,7 @@ def test_a_signal_ends_a_start_that_takes_long(tmp_path, number):
     daemon.start()
     daemon.stop()
     (daemon.directory / 'checkpoint').mkdir(exist_ok=True)
-    os.mkfifo(daemon.directory / 'checkpoint' / '0000000000000001')  # to open it takes for ever
+    os.mkfifo(daemon.directory / 'checkpoint' / '0000000000000001')  # opening it blocks for ever
     daemon.spawn()
     daemon.wait_line('msg="starting"')
     daemon.process.send_signal(number)
@@ -340,12 +340,12 @@ def test_connections_fit_the_descriptors(tmp_path):
 
 
 def test_clients_leave_descriptors_for_the_journal(tmp_path):
-    """A node that cannot make its next segment ends."""
+    """A node exits if it cannot create its next journal segment."""
     daemon = Daemon(tmp_path / 'data', prefix=('sh', '-c', 'ulimit -n 136; exec "$@"', 'sh')).start()
     client = Client(daemon.port)
     expect(client.put('/a', 'x'), 201)
     connections = [socket.create_connection(('127.0.0.1', daemon.port)) for _ in range(200)]
-    for _ in range(60):  # more than the spare segments
+    for _ in range(60):  # more data than the spare segments hold
         expect(client.put('/a', b'x' * 1000000), 200)
     for connection in connections:
         connection.close()
@@ -364,7 +364,7 @@ def test_a_limit_that_no_node_can_live_with_is_named(tmp_path, limit, named):
 
 
 def test_files_may_be_limited_to_less_than_the_map(tmp_path):
-    limited = ('sh', '-c', 'ulimit -f 8388608; exec "$@"', 'sh')  # some GiB, where --map-size is 64
+    limited = ('sh', '-c', 'ulimit -f 8388608; exec "$@"', 'sh')  # a few GiB, while --map-size is 64 GiB
     daemon = Daemon(tmp_path / 'data', prefix=limited).start()
     client = Client(daemon.port)
     expect(client.put('/a', 'x'), 201)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients under TLS, on the port where others speak in clear: all that works there works here."""
+"""Clients that use TLS, on the same port as unencrypted clients. Everything that works without TLS also works with
+it."""
 import concurrent.futures
 import contextlib
 import json
@@ -84,7 +85,7 @@ def test_the_cluster_names_the_url_that_clients_should_use(secure):
     assert member['client'] == f'https://{HOST}:{secure.port}'
 
 
-# ---- What is spoken ------------------------------------------------------------------------------
+# ---- Protocols -----------------------------------------------------------------------------------
 
 @pytest.mark.parametrize('version', [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
 def test_both_versions_and_clear_requests_share_the_port(daemon, files, api, top, version):
@@ -101,7 +102,7 @@ def test_both_versions_and_clear_requests_share_the_port(daemon, files, api, top
 
 
 def own_address():
-    """One of this machine that is no loopback address."""
+    """Returns an address of this machine that is not a loopback address."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         try:
             probe.connect(('192.0.2.1', 9))  # sends nothing
@@ -111,7 +112,7 @@ def own_address():
 
 
 def test_from_another_machine_only_probes_are_answered_in_clear(files, start):
-    """The certificate is that of another address, which does not matter here."""
+    """The certificate is for another address, which does not matter here."""
     address = own_address()
     node = start(*options(files), '--access', 'open', listen='0.0.0.0:0')
     unchecked = ssl.create_default_context(cafile=files / 'authority.pem')
@@ -123,11 +124,12 @@ def test_from_another_machine_only_probes_are_answered_in_clear(files, start):
         assert 'https://' in expect(clear.request('GET', url), 403, 'tls-required').json['detail']
     expect(clear.put('/a', 'blue'), 403, 'tls-required')
     expect(secure.put('/a', 'blue'), 201)
-    assert Client(node.port).data('/a') == b'blue'  # from this machine
+    assert Client(node.port).data('/a') == b'blue'  # loopback clients need no TLS
 
 
 def test_who_does_not_trust_the_certificate_is_logged(daemon):
-    """He comes again until he is heard: of one in a hundred, on a busy machine, the end of the connection is noticed first."""
+    """The client retries: on a busy machine, the node notices the closed connection first in about 1 of 100
+    attempts."""
     def is_logged():
         with pytest.raises(ssl.SSLCertVerificationError):
             connect(daemon.port, ssl.create_default_context())
@@ -154,7 +156,7 @@ def test_curl_sends_and_fetches_large_values(daemon, files, top, tmp_path):
     curl = ['curl', '-sS', '--fail', '--max-time', str(patience(20)), '--cacert', files / 'authority.pem']
     subprocess.run([*curl, '-T', tmp_path / 'value', '-H', 'Expect: 100-continue', '-o', tmp_path / 'reply', url],
                    check=True)
-    # Twice on one connection.
+    # Fetch it twice on one connection.
     subprocess.run([*curl, f'{url}?raw', '-o', tmp_path / 'one', f'{url}?raw', '-o', tmp_path / 'two'], check=True)
     assert (tmp_path / 'one').read_bytes() == (tmp_path / 'two').read_bytes() == LARGE
 
@@ -188,7 +190,7 @@ def test_who_has_sent_everything_may_say_so(daemon, tls, secure, top):
 
 @pytest.fixture(scope='module')
 def people(module_path):
-    """An authority for clients, and certificates of it: one that says who somebody is, and one of a web server."""
+    """Creates an authority for clients, and two certificates that it signs: one for a client, one for a web server."""
     directory = module_path / 'people'
     make_authority(directory)
     make_client(directory, 'web', 'CN=web,O=Shop')
@@ -217,7 +219,7 @@ def test_clients_may_show_a_certificate_of_their_authority(files, people, start)
 
 
 def test_the_subject_of_a_certificate_names_the_user(files, people, start):
-    """All of it: who has the name alone, or another one beside it, is a stranger."""
+    """The whole subject must match. A client with the same CN but another organization is unauthenticated."""
     make_client(people, 'other', 'CN=web,O=Other')
     node = start(*options(files), '--tls-authority', people / 'authority.pem', '--access', 'closed')
     node_of = Closed(node)
@@ -241,7 +243,7 @@ def test_the_subject_of_a_certificate_names_the_user(files, people, start):
 
 
 def test_a_page_of_another_site_cannot_use_the_certificate(files, people, start):
-    """Browsers show it to whatever asks, over connections that the node's own pages use as well."""
+    """Browsers present it for requests of any page, and on the same connections that the node's own pages use."""
     node = start(*options(files), '--tls-authority', people / 'authority.pem', '--access', 'closed')
     body = json.dumps({'grants': {'/': 'read'}, 'certificate': 'CN=web,O=Shop'}).encode()
     expect(Closed(node).root.request('PUT', '/v1/users/web', body), 201)
@@ -252,7 +254,7 @@ def test_a_page_of_another_site_cannot_use_the_certificate(files, people, start)
 
 
 def test_who_shows_no_certificate_shortens_his_next_handshake(daemon, files, people, start):
-    """A ticket would stand for a certificate that has ended meanwhile."""
+    """A session ticket could replace a client certificate that has since expired."""
     with_authority = start(*options(files), '--tls-authority', people / 'authority.pem')
     for node, shortened in ((daemon, True), (with_authority, False)):
         context, session = context_with(files), None
@@ -266,7 +268,7 @@ def test_who_shows_no_certificate_shortens_his_next_handshake(daemon, files, peo
 
 
 def test_the_authority_of_the_nodes_is_none_for_clients(tmp_path, files, people):
-    """Each client could pass for a node."""
+    """Otherwise every client could impersonate a node."""
     node = Daemon(tmp_path / 'data', *options(files), '--tls-authority', files / 'authority.pem', '--peer-certificate',
                   files / 'node.pem', '--peer-key', files / 'node.key', '--peer-authority', files / 'authority.pem')
     node.spawn()
@@ -274,7 +276,7 @@ def test_the_authority_of_the_nodes_is_none_for_clients(tmp_path, files, people)
     assert 'could pass for a node: create a separate authority for clients' in node.log()
 
 
-# ---- Those who wait ------------------------------------------------------------------------------
+# ---- Polls and streams ---------------------------------------------------------------------------
 
 def test_polls_and_streams_hear_of_changes(daemon, tls, api, secure, top):
     expect(api.put(f'{top}/a', 'one'), 201)
@@ -295,7 +297,7 @@ def test_a_bound_session_ends_with_its_connection(daemon, tls, api, leave):
     assert stream.next().kind == 'bound'
     if leave == 'reset':
         stream.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b'\1\0\0\0\0\0\0\0')
-    if leave == 'goodbye':  # and waits for that of the node
+    if leave == 'goodbye':  # sends close_notify and waits for the node's
         with contextlib.suppress(ssl.SSLError):
             stream.socket.unwrap()
     else:
@@ -319,7 +321,7 @@ def test_a_backup_that_was_broken_off_counts_as_none(files, tls, start):
     assert gauge(daemon.port, 'curlew_backup_last_success_seconds') == 0
 
 
-# ---- Those who do not get on ---------------------------------------------------------------------
+# ---- Slow and silent clients ---------------------------------------------------------------------
 
 def test_silent_handshakes_end_and_hold_up_nobody(daemon, api, secure, top):
     silent = [Wire(daemon.port, b'\x16\x03\x01\x02\x00\x01') for _ in range(200)]
@@ -352,7 +354,7 @@ def test_handshakes_count_as_connections_until_they_end(files, start):
 def test_who_begins_late_is_still_understood(daemon, tls):
     plain = socket.create_connection((HOST, daemon.port), timeout=patience(20))
     clear = Wire(daemon.port)
-    time.sleep(0.6)  # longer than a connection is looked at before it goes to a worker
+    time.sleep(0.6)  # both connections are silent at first
     with tls.wrap_socket(plain, server_hostname=HOST) as connection:
         connection.sendall(GET.format('/livez').encode())
         assert read_all(connection).startswith(b'HTTP/1.1 200 ')
@@ -364,7 +366,7 @@ def test_who_begins_late_is_still_understood(daemon, tls):
 # ---- Files ---------------------------------------------------------------------------------------
 
 def replace(files, name, source):
-    """As tools for certificates do: the new file takes the name of the old one."""
+    """Replaces the file by a rename, as certificate managers do."""
     shutil.copy(files / source, files / f'{name}.new')
     os.rename(files / f'{name}.new', files / name)
 
@@ -394,7 +396,7 @@ def test_certificates_are_replaced_under_load(tmp_path, files, tls, start):
     with concurrent.futures.ThreadPoolExecutor() as pool:
         loads = [pool.submit(load) for _ in range(3)]
         try:
-            for suffix in ('pem', 'key'):  # between the two they do not fit
+            for suffix in ('pem', 'key'):  # in between, certificate and key do not match
                 replace(files, f'used.{suffix}', f'new.{suffix}')
             wait_until(lambda: serial() != before, what='the new certificate')
             wait_until(lambda: gauge(daemon.port, 'curlew_tls_certificate_end_seconds') > end, what='its end')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Undo in a subtree whose history nobody has chosen to keep, with both formats."""
+"""Undo in a subtree that has no kept history of its own, with both formats."""
 import json
 import random
 
@@ -31,7 +31,7 @@ format_18 = pytest.mark.parametrize('node', [18], indirect=True)
 
 
 def undo(api, path, query):
-    """Format 19 must do without `inexact`."""
+    """Sends an undo request. Adds `inexact` only in format 18, because format 19 must not need it."""
     inexact = '&inexact' if api.request('GET', '/v1/cluster').json['upgrade']['format'] == 18 else ''
     return api.request('POST', f'/v1/history{path}?{query}{inexact}')
 
@@ -46,7 +46,7 @@ def tree(api, top):
 
 
 def fill_history_of_watchers(api):
-    """Ephemeral values push everything else out of it."""
+    """Fills the watch history with values of an ephemeral znode, which push out all other changes."""
     session = Session(api, 600000)
     expect(session.ephemeral('/noise'), 201)
     for _ in range(32 * 1024 // 60 + 5):
@@ -303,7 +303,7 @@ def test_a_user_gets_back_nothing_that_was_closed_to_it(start, number):
 
 @format_18
 def test_long_paths_cannot_fill_the_memory(api):
-    """The history of watches stores what paths share only once."""
+    """The watch history stores a common prefix of paths only once, so the full paths can be far larger."""
     top = ('/' + 'x' * 490) * 8
     api.put(top, parents=True)
     for first in range(0, 9000, 200):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Users and tokens as they come, change and go, and what those notice who are connected."""
+"""Creating, changing and deleting users and tokens, and the effect on connected clients."""
 import json
 import threading
 
@@ -38,7 +38,7 @@ def test_a_user_is_made_changed_and_deleted(closed):
     assert expect(web.get('/t/web'), 200).json['data'] == 'x'
     expect(closed.root.request('DELETE', '/v1/users/web'), 204)
     expect(web.get('/t/web'), 401, 'unauthenticated')
-    again = closed.user('web', {'/t': 'read'})  # the same name, another user
+    again = closed.user('web', {'/t': 'read'})  # a different user with the same name
     expect(again.get('/t/web'), 200)
     expect(web.get('/t/web'), 401)
 
@@ -105,7 +105,7 @@ def test_who_has_less_makes_tokens_that_can_do_less_and_end(closed):
     listed = {token['id']: token for token in expect(maker.request('GET', '/v1/tokens'), 200).json['tokens']}
     assert listed[made['id']]['label'] == 'build' and listed[made['id']]['expires'] == made['expires']
     own = next(iter(listed))
-    expect(maker.request('DELETE', f'/v1/tokens/{own}'), 204)  # and what it has made
+    expect(maker.request('DELETE', f'/v1/tokens/{own}'), 204)  # also deletes the tokens that it has created
     for asker in (maker, weaker):
         expect(asker.get('/t/a'), 401, 'unauthenticated')
 
@@ -132,7 +132,7 @@ def test_a_text_of_ones_own_may_be_repeated(closed):
 
 
 def test_a_token_that_is_there_is_told_as_it_is(closed):
-    """Not as the request would have it: who asks for less must see that it may do more."""
+    """The reply must not echo the request: a client that asks for fewer rights must see that the token has more."""
     closed.user('repeated', {'/t': 'write'})
     for status, grants in ((201, {'/t': 'write'}), (200, {'/t': 'read'})):
         body = json.dumps({'user': 'repeated', 'token': CHOSEN[::-1], 'grants': grants, 'label': str(status)}).encode()
@@ -179,7 +179,7 @@ def test_lists_show_what_is_denied(closed):
     assert [node['path'] for node in pages] == [node['path'] for node in tree]
     expect(reader.get('/t/secret'), 403)
     expect(reader.get('/t/secret/deep'), 200)
-    expect(reader.get('/t/secret/nothing'), 403)  # nor whether it exists
+    expect(reader.get('/t/secret/nothing'), 403)  # the reply does not reveal whether it exists
 
 
 def test_a_multi_is_refused_as_a_whole(closed):
@@ -231,7 +231,7 @@ def test_the_next_request_of_a_connection_is_somebody_else(closed):
 
 
 def test_a_key_is_its_users_own(closed):
-    """Whoever guesses a key of others neither learns of their outcome nor stands in their way."""
+    """A user who guesses another user's key neither sees that user's result nor blocks the key."""
     key = {'Idempotency-Key': 'mine'}
     first, second = closed.user('first', {'/t': 'write'}), closed.user('second', {'/t': 'write'})
     expect(first.put('/t/key', 'x', key), 201)
@@ -242,7 +242,7 @@ def test_a_key_is_its_users_own(closed):
 
 
 def test_who_may_no_longer_take_a_lock_does_not_come_back_to_it(closed):
-    """Over a connection on which he was known before, too."""
+    """This holds even on a connection on which the user was accepted before."""
     locker, key = closed.user('locker', {'/t': 'write'}), {'Idempotency-Key': 'back'}
     with Place(closed.server.port, '/v1/locks/t/back', headers={'Authorization': locker.authorization, **key}) as place:
         place.token()
@@ -252,7 +252,7 @@ def test_who_may_no_longer_take_a_lock_does_not_come_back_to_it(closed):
 
 
 def test_a_lock_whose_connection_the_node_cuts_stays_held(closed):
-    """Its job has not noticed the cut. The same user goes on with the next token."""
+    """The holder's job may not have noticed the cut. The same user continues with a new access token."""
     holder, url = closed.user('cut', {'/t': 'write'}), '/v1/locks/t/cut'
     old = expect(holder.request('GET', '/v1/tokens'), 200).json['tokens'][0]['id']
     rotated = closed.asker(closed.token(closed.root, user='cut')['token'])
@@ -281,10 +281,10 @@ def test_a_new_token_costs_nobody_his_session(closed):
     expect(rotated.request('DELETE', f'/v1/sessions/{opened["id"]}', headers=session), 204)
 
 
-# ---- Who is connected --------------------------------------------------------------------------------
+# ---- Connected clients ---------------------------------------------------------------------------
 
 def test_nobody_keeps_the_session_of_another_user_alive(closed):
-    """Whoever has stolen a credential could hold the lock of a dead client for ever."""
+    """Otherwise a user with a stolen credential could hold the lock of a dead client for ever."""
     owner, thief = closed.who_may({'/t': 'write'}), closed.user('thief', {'/t': 'write'})
     session, _ = session_in_time(owner, 500, lambda session: expect(session.ephemeral('/t/held'), 201))
 
@@ -298,7 +298,8 @@ def test_nobody_keeps_the_session_of_another_user_alive(closed):
 
 @pytest.mark.parametrize('method, url', [('GET', '/livez'), ('GET', '/v1/locks/t/'), ('POST', '/v1/locks/t/?ttl=1s')])
 def test_who_is_deleted_keeps_no_session_alive(closed, method, url):
-    """Over a connection on which he was let in before, by requests that are answered before the state is looked at."""
+    """The user tries a connection on which it was accepted before, and requests that are answered without reading
+    the state."""
     gone = closed.user(f'gone{len(url)}', {'/t': 'write'})
     wire = Wire(closed.server.port)
 
@@ -316,7 +317,8 @@ def test_who_is_deleted_keeps_no_session_alive(closed, method, url):
 
 
 def test_nobody_keeps_the_lock_of_another_line(tmp_path):
-    """A token is a small number. Whoever may write anywhere could hold the locks of dead clients for ever."""
+    """A lock token is a small number that is easy to guess. Otherwise any user with some write access could hold the
+    locks of dead clients for ever."""
     server = Daemon(tmp_path / 'data', '--access', 'closed').start()
     closed = Closed(server)
     owner, other = closed.user('owner', {'/a': 'write'}), closed.user('other', {'/b': 'write'})
@@ -336,7 +338,8 @@ def test_nobody_keeps_the_lock_of_another_line(tmp_path):
 
 
 def test_who_is_heard_is_looked_at_all_the_same(closed):
-    """His session is renewed first, which looks who he is: then what he may is to be looked at again, too."""
+    """The request first renews the session, which looks up the user. That must not skip the check of the user's
+    current grants."""
     asker = closed.user('lowered', {'/t': 'write'})
     session = expect(asker.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json
     held = {'Curlew-Session': session['credential']}
@@ -368,7 +371,7 @@ def test_a_lock_tells_no_value_that_is_hidden(closed):
 
 
 def test_who_may_write_nowhere_takes_no_room_for_outcomes(closed):
-    """There is room for so many; then the writes of others were refused."""
+    """The table of keys is limited. Otherwise such users could fill it, and the writes of others would be refused."""
     body = b'{"ops":[{"op":"check","path":"/zookeeper"}]}'
     for key, grants, replayed in (('none', {}, False), ('reads', {'/t': 'read'}, False), ('writes', {'/t': 'write'}, True)):
         asker = closed.who_may(grants)
@@ -403,7 +406,7 @@ def test_a_stream_tells_only_what_he_may_see(closed):
 
 
 def test_whoever_may_see_more_than_when_he_left_begins_anew(closed):
-    """Else he would never hear of what was there before."""
+    """Otherwise the client would never learn of existing znodes that have become visible."""
     follower = closed.user('follower', {'/t': 'read', '/t/secret': 'none'})
 
     def follow(asker, **more):
@@ -414,7 +417,7 @@ def test_whoever_may_see_more_than_when_he_left_begins_anew(closed):
     closed.user('somebody-else', {'/t': 'read'})
     rotated = closed.asker(closed.token(closed.root, user='follower')['token'])
     with follow(rotated, since=left) as stream:
-        assert stream.next().kind == 'bookmark'  # nothing is other than it was for him
+        assert stream.next().kind == 'bookmark'  # this user's grants have not changed
     closed.user('follower', {'/t': 'read'})
     with follow(follower, since=left) as stream:
         event = stream.next()
@@ -472,7 +475,7 @@ def test_what_a_proxy_forwards_is_not_local(start, header):
 
 
 def test_what_would_change_is_told_by_the_grants_of_now(closed):
-    """Also on a connection that has just been served by other ones."""
+    """This holds even on a connection that was just served with other grants."""
     root = closed.root
     expect(root.put('/back', ''), 201)
     expect(root.request('PUT', '/v1/history/back'), 201)
@@ -493,10 +496,10 @@ def test_who_asks_too_much_has_to_wait(closed):
     session = wait_until(lambda: (reply := busy.request('POST', '/v1/sessions', b'{"timeout_ms":10000}')).status == 201 and reply.json)
     refused = wait_until(lambda: (reply := busy.get('/t')).status == 429 and reply)
     assert expect(refused, 429, 'rate-limited').headers['Retry-After'] == '1'
-    for _ in range(5):  # a limit costs no lock
+    for _ in range(5):  # renewals are exempt, so a rate limit costs no lock
         expect(busy.request('PUT', f'/v1/sessions/{session["id"]}', headers={'Curlew-Session': session['credential']}), 200)
     wait_until(lambda: busy.get('/t').status == 200, what='room for another request')
-    closed.user('busy', {'/t': 'write'})  # and without a limit
+    closed.user('busy', {'/t': 'write'})  # removes the limit
     for _ in range(20):
         expect(busy.get('/t'), 200)
     for wrong in 0, -1, 1000001, '5':
@@ -508,7 +511,7 @@ def test_who_asks_too_much_has_to_wait(closed):
 
 @pytest.fixture
 def browser(closed):
-    """A client that sends only what a browser does: the cookie, and Origin where it changes something."""
+    """Returns a client without a token, and the login cookie that a browser would send."""
     user = closed.who_may({'/t': 'write'})
     reply = expect(user.request('POST', '/v1/login', check=False), 204)
     cookie = reply.headers['Set-Cookie']
@@ -543,4 +546,4 @@ def test_a_cookie_that_is_no_longer_good_is_deleted(closed, browser):
     name, _, token = cookie['Cookie'].split('; ')[1].partition('=')
     refused = expect(page.get('/t/a', {'Cookie': f'{name}={token[:-4]}0000'}), 401)
     assert refused.headers['Set-Cookie'].startswith(f'{name}=;') and 'Max-Age=0' in refused.headers['Set-Cookie']
-    expect(page.get('/t/a', {**cookie, 'Authorization': 'Bearer wrong'}), 401)  # the header comes first
+    expect(page.get('/t/a', {**cookie, 'Authorization': 'Bearer wrong'}), 401)  # the header takes precedence

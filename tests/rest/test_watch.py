@@ -31,7 +31,7 @@ def tags(events):
     return [(event.kind, event.path) for event in events]
 
 
-# ---- The shape -----------------------------------------------------------------------------------
+# ---- Format --------------------------------------------------------------------------------------
 
 def test_the_head_of_a_stream(watch, top):
     stream = watch(top)
@@ -78,8 +78,8 @@ def test_bookmarks_come_while_nothing_happens(watch, top):
 
 
 def test_a_bookmark_that_was_due_comes_behind_the_events(start):
-    """Not only where there are none: no bookmark for 10 s means that the picture may be old. The reader stands
-    still until one is due."""
+    """Busy streams need bookmarks too: after 10 s without one, a client must assume that its copy is stale. The
+    reader pauses until a bookmark is due."""
     port = start().port
     api = Client(port)
     expect(api.put('/a'), 201)
@@ -94,7 +94,7 @@ def test_a_bookmark_that_was_due_comes_behind_the_events(start):
         def told_next():
             expect(api.put('/a', 'y'), 200)
             return stream.next().kind
-        # On a busy machine one more event may be there before the node comes to the end of the others.
+        # On a busy machine, another event may arrive before the node has finished sending the earlier ones.
         assert 'bookmark' in [told_next() for _ in range(5)]
     api.close()
 
@@ -112,13 +112,13 @@ def test_other_methods_and_wrong_targets(api, top):
     expect(api.request('GET', '/v1/watch?' + '&'.join(['path=/'] * 1001)), 400)
 
 
-# ---- What comes, and in which order --------------------------------------------------------------
+# ---- Events and their order ----------------------------------------------------------------------
 
 def test_a_watch_of_one_node_sees_the_node_and_its_list_of_children(api, watch, top):
     stream = watch(top)
-    api.put(top + '/a', 'x')       # created, of a child
-    api.put(top + '/a', 'y')       # rule W7: none
-    api.put(top + '/a/b')          # rule W7: none
+    api.put(top + '/a', 'x')       # a child is created
+    api.put(top + '/a', 'y')       # no event (ZooKeeper's rule W7)
+    api.put(top + '/a/b')          # no event (ZooKeeper's rule W7)
     api.delete(top + '/a/b')
     api.delete(top + '/a')
     api.put(top, 'z')
@@ -231,7 +231,7 @@ def test_a_large_value_is_not_replaced_by_another_of_its_transaction(api, watch,
 
 
 def test_large_values_for_many_slow_readers_are_left_out(start):
-    """Three have room in memory; when they were read there is room again."""
+    """The memory budget holds three of these values. It is freed again when they have been read."""
     daemon = start('--max-bodies-bytes', 6 << 20)
     api = Client(daemon.port)
     expect(api.put('/large', 'small'), 201)
@@ -255,7 +255,8 @@ def test_large_values_for_many_slow_readers_are_left_out(start):
 
 
 def test_streams_of_many_paths_have_bounded_memory(start):
-    """Some have room; the others are ended without a reply, so that browsers come back, and small writes go on."""
+    """Some streams fit into the budget. The others are closed without a reply, so that browsers reconnect. Small
+    writes still work."""
     daemon = start('--max-bodies-bytes', 1 << 20)
     paths = [f'/{i}' for i in range(600)]
 
@@ -278,7 +279,7 @@ def test_streams_of_many_paths_have_bounded_memory(start):
 # ---- Snapshots -----------------------------------------------------------------------------------
 
 class Picture:
-    """What a reader knows, from events alone."""
+    """A client's copy of the data, built from events alone."""
 
     def __init__(self):
         self.nodes, self.listed = {}, {}
@@ -293,7 +294,7 @@ class Picture:
 
 
 def tree(api, top):
-    """Path and value of all of a subtree, at one zxid."""
+    """Returns the value of every znode in a subtree, by path. Call it while the subtree does not change."""
     paths = [node['path'] for node in expect(api.get(top, view='tree', limit=10000), 200).json['nodes']]
     return {path: api.get(path).json['data'] for path in paths}
 
@@ -318,13 +319,13 @@ def test_a_path_that_does_not_exist_waits_for_created(api, watch, top):
 
 
 def test_what_comes_behind_a_snapshot_is_told_at_once(api, watch, top):
-    """Not with the next bookmark, which takes half of five seconds on average."""
+    """It must not wait for the next bookmark, which would take 2.5 s on average."""
     api.put(top + '/a')
     waited = 0
     for number in range(10):
         stream = watch(top + '/a', initial=True)
         stream.until_bookmark()
-        tree(api, top)  # meanwhile the stream falls asleep
+        tree(api, top)  # gives the stream time to go to sleep
         api.put(top + '/a', str(number))
         started = time.monotonic()
         assert tags([stream.change()]) == [('changed', top + '/a')]
@@ -334,7 +335,8 @@ def test_what_comes_behind_a_snapshot_is_told_at_once(api, watch, top):
 
 
 def test_a_snapshot_of_many_pages_while_writers_write(daemon, api, watch, top):
-    """2,000 nodes of 1 KB are some 50 pages; at every bookmark the picture must be the state."""
+    """2,000 znodes of 1 KB take about 50 pages. After the snapshot and the later events, the client's copy must
+    equal the tree."""
     chance = random.Random(1)
     for start in range(0, 2000, 500):
         expect(api.multi(*({'op': 'create', 'path': f'{top}/n{i:04}', 'data': 'x' * 1000}
@@ -443,7 +445,7 @@ def test_resuming_across_a_restart(start):
             [('changed', '/a', '1'), ('created', '/b', '2'), ('changed', '/a', '3')]
 
 
-# ---- Feeds for people ----------------------------------------------------------------------------
+# ---- Feeds for people: `since` as a duration, and `sample` ---------------------------------------
 
 def test_a_stream_goes_back_by_time(start):
     daemon = start()
@@ -459,7 +461,7 @@ def test_a_stream_goes_back_by_time(start):
         assert late.change().data['data'] == '2'
         last = late.last_id
     with Stream(daemon.port, '/a', since='24h', headers={'Last-Event-ID': last}) as again:
-        assert again.next().id == last  # a browser that connects again does not begin anew
+        assert again.next().id == last  # a browser that reconnects does not start over
     expect(api.get('/a', wait='1s', since='1s'), 400, 'bad-query')
     expect(api.request('GET', '/v1/watch/a?since=0s'), 400, 'bad-query')
 
@@ -472,7 +474,7 @@ def test_a_sample_counts_what_it_leaves_out(api, watch, top):
     assert [event.kind for event in events] == ['created'] * 5 + ['skipped']
     assert events[4].id and events[5].data['count'] == 495
     assert len(all_.changes(500)) == 500
-    time.sleep(1)  # the next second of the feed
+    time.sleep(1)  # the sample limit is per second
     api.put(top, 'x')
     assert feed.change().kind == 'changed'
 
@@ -491,7 +493,7 @@ def test_a_sample_never_becomes_a_snapshot(api, watch, top):
 # ---- Long histories and slow readers -------------------------------------------------------------
 
 def overflow(api, path):
-    """Writes more than the history keeps of values (32 MiB) and returns the last position."""
+    """Writes more values than the history keeps (32 MiB), and returns the last zxid."""
     for i in range(40):
         reply = expect(api.multi(*({'op': 'set', 'path': path, 'data': f'{i}.{j}' + 'x' * 60000}
                                    for j in range(16))), 200)
@@ -515,7 +517,7 @@ def test_a_position_older_than_the_history_is_a_reset(start):
     with Stream(daemon.port, '/a', recursive=True, since=old, sample=5) as stream:
         assert [stream.next().kind for _ in range(2)] == ['skipped', 'bookmark']
     api.put('/a', 'end')
-    assert idle.change().kind == 'changed'  # it was never behind: nothing of it was lost
+    assert idle.change().kind == 'changed'  # this stream never lagged, so it needs no reset
     idle.close()
 
 
@@ -540,8 +542,8 @@ def test_a_slow_reader_gets_a_reset_and_costs_no_memory(start):
 
 
 def read_to(daemon, stream, zxid):
-    """Events up to the znode as it is at the zxid. A reader that stood still for half a minute has been cut
-    off, and goes on where it was."""
+    """Returns the events up to the one that shows the znode at `zxid`. The node cuts off a reader that has paused
+    for half a minute; the function then resumes at the last event id."""
     events = []
     while not events or events[-1].zxid != zxid or events[-1].kind not in ('snapshot', 'changed'):
         try:
@@ -583,7 +585,7 @@ def test_a_wrong_credential_is_not_ignored(api, watch, top):
     expect(api.request('GET', '/v1/watch' + top, headers=malformed), 400, 'bad-header')
 
 
-# ---- Many, gone, draining ------------------------------------------------------------------------
+# ---- Many streams, disconnects and shutdown ------------------------------------------------------
 
 def test_a_thousand_streams_all_hear_of_a_change(daemon, api, top):
     request = f'GET /v1/watch{top} HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
@@ -617,7 +619,7 @@ def test_a_client_that_dies_frees_its_stream(start):
 
 
 def connections(api):
-    """How many the daemon has not seen the end of."""
+    """Returns the number of connections that the daemon counts as open."""
     return value(families(api.request('GET', '/metrics').body.decode()), 'curlew_connections')
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which change wakes which watch: every cell of ZooKeeper's table (rules W5 to W10), as far as there are
-such watches and changes here, for long polls and for streams."""
+"""Which change wakes which watch, for long polls and streams. Covers every cell of ZooKeeper's table (rules W5 to
+W10) whose watch and change exist in the HTTP API."""
 import concurrent.futures
 import urllib.parse
 
@@ -10,14 +10,14 @@ from client import Wire, expect
 from sessions import Session, wait_gone
 from streams import Stream, watch_url
 
-# Each test has a znode "." with a child "n" or without, and perhaps a child "n/c".
+# Each test has a znode ".", which may have a child "n" and a grandchild "n/c".
 #
-# Polls, which wait for something new: 200 or 404 is what the GET answers then, "-" that it waits in vain.
-#   data      GET n, with ?raw and ?view=stat as well; where n does not exist this is ZooKeeper's exists
+# Columns for long polls: 200 or 404 is the status after the change; "-" means that the poll times out.
+#   data      GET n, also with ?raw and ?view=stat; for a missing n this is ZooKeeper's exists
 #   children  GET n?view=children
-#   .data, .children   the same of "."
-# Streams: C created, S changed, D deleted, K children, and of which znode.
-#   n  of n alone      .  of "." alone      ./  of "." and all below it
+#   .data, .children   the same for "."
+# Columns for streams: C created, S changed, D deleted or K children, followed by the event's znode.
+#   n  watches n alone      .  watches "." alone      ./  watches "." and all below it
 TABLE = """
 change                  | data | children | .data | .children | n        | .     | ./
 create                  | 200  | 200      | -     | 200       | Cn       | K.    | Cn
@@ -58,14 +58,14 @@ failed delete           | -    | -        | -     | -         | -        | -    
 
 
 class Stage:
-    """The znode of a test and the changes of the table. `has` is what exists before: a method that begins
-    with an underscore."""
+    """The znodes of one test. Methods with a leading underscore set up the state before the change; the others make
+    the changes of the table."""
 
     def __init__(self, api, top):
         self.api, self.top, self.n = api, top, top + '/n'
         self.session = self.stream = None
 
-    # ---- What exists before
+    # ---- Initial states ----
 
     def _nothing(self):
         pass
@@ -183,7 +183,7 @@ def test_the_table_has_every_change():
 
 
 class Polls:
-    """The polls of all columns, each on a connection of its own, waiting."""
+    """Starts the polls of all columns, each on its own connection."""
 
     COLUMNS = {'data': [('n', ''), ('n', 'raw&'), ('n', 'view=stat&')],
                'children': [('n', 'view=children&')],
@@ -204,7 +204,7 @@ class Polls:
                           'Host: localhost\r\n\r\n'.encode())
 
     def answers(self):
-        """What each column was answered; its views agree."""
+        """Returns the result for each column. All views of a column must agree."""
         found = {}
         for column, wires in self.waiting.items():
             statuses = {wire.response().status for wire in wires}
@@ -216,7 +216,7 @@ class Polls:
 
 
 class Streams:
-    """The streams of all columns. Each also watches `mark`, whose change ends what they are asked for."""
+    """The streams of all columns. Each also watches `mark`, whose change marks the end of the events to check."""
 
     COLUMNS = {'n': ('/n', {}), '.': ('', {}), './': ('', {'recursive': True})}
 

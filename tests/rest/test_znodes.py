@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Single znodes: every view, data of every kind, entity tags, Location, parents, numbers."""
+"""Single znodes: every view, data of every kind, entity tags, Location, parents, sequence numbers."""
 import base64
 import time
 import urllib.parse
@@ -206,7 +206,7 @@ def test_values_of_every_size(api, top, size):
 
 def test_post_creates(api, top):
     reply = expect(api.post(top + '/a', 'hello'), 201)
-    assert reply.headers['Location'] == 'a'  # relative to what was asked
+    assert reply.headers['Location'] == 'a'  # relative to the request's URL
     assert reply.json['stat'] == api.stat(top + '/a')
     assert api.data(top + '/a') == b'hello'
 
@@ -272,7 +272,7 @@ def test_names_are_not_normalised_p15(api, top):
     assert api.children(top) == sorted(['é', 'e\u0301', 'E', 'e'], key=str.encode)
 
 
-# ---- entity tags ----------------------------------------------------------------------------------
+# ---- Entity tags ---------------------------------------------------------------------------------
 
 VIEWS = {'data': {}, 'raw': {'raw': True}, 'stat': {'view': 'stat'},
          'children': {'view': 'children'}}
@@ -339,7 +339,7 @@ def test_lists_with_detail_have_no_tag(api, top, query):
     assert 'ETag' not in expect(api.get(top, **query), 200).headers
 
 
-# ---- parents and numbers --------------------------------------------------------------------------
+# ---- Parents and sequence numbers ----------------------------------------------------------------
 
 @pytest.mark.parametrize('method', ['PUT', 'POST'])
 def test_parents_makes_the_ancestors_in_one_change(api, top, method):
@@ -430,7 +430,7 @@ def test_a_trailing_slash_is_an_error(api, top, method):
     assert api.stat(top)['version'] == 0
 
 
-# ---- reads with a position ------------------------------------------------------------------------
+# ---- Consistency and zxids -----------------------------------------------------------------------
 
 def test_local_reads_tell_their_age(api, top):
     reply = expect(api.get(top, consistency='local'), 200)

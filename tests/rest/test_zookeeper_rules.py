@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""ZooKeeper's rules, a test for each: paths, names and numbers, stat, operations, special znodes. Those of multi are
-in test_multi.py."""
+"""One test for each of ZooKeeper's rules: paths, names and sequence numbers, stat, operations, special znodes. The
+rules of multi are in test_multi.py."""
 import pytest
 
 from client import expect, target
@@ -36,7 +36,7 @@ def test_put_refuses_an_illegal_path(api, top, rule):
     assert api.children(top + '/a') == []
 
 
-# Their parents are illegal too, so they do not exist, and that comes first.
+# The parents of these paths are illegal too, so they do not exist. That error takes precedence.
 ILLEGAL_PARENT = {'empty-component', 'dot', 'dot-dot'}
 
 
@@ -156,7 +156,7 @@ def test_the_first_state(start):
     assert api.get('/').zxid == 0
 
 
-# ---- stat ------------------------------------------------------------------------------------------
+# ---- Stat ----------------------------------------------------------------------------------------
 
 def changed(before, after):
     return {key for key in before if before[key] != after[key]}
@@ -235,7 +235,7 @@ def test_failed_writes_change_nothing(api, top):
     assert (api.stat(top), api.stat(top + '/a')) == before
 
 
-# ---- names and numbers -----------------------------------------------------------------------------
+# ---- Sequence numbers ----------------------------------------------------------------------------
 
 def test_numbers_go_on_after_a_delete(api, top):
     api.post(top + '/a')
@@ -268,7 +268,7 @@ def test_a_parent_made_again_starts_at_zero(api, top):
     assert api.post(top + '/p/', sequential=True).json['path'] == top + '/p/0000000000'
 
 
-# ---- versions and the order of errors (4.1) --------------------------------------------------------
+# ---- Versions and the precedence of errors -------------------------------------------------------
 
 @pytest.mark.parametrize('version, status', [(-1, 200), (0, 200), (1, 412), (-2, 412),
                                              (2147483647, 412), (-2147483648, 412)])
