@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Agents under test, and a service that they reload."""
+"""Helpers that start agents (`curlew watch --into`), and a fake service for them to reload."""
 import contextlib
 import os
 import pathlib
@@ -10,7 +10,7 @@ import pytest
 
 from client import wait_until
 
-# Loads the file, waits while `hold` exists, and fails if `broken` exists or the text is bad.
+# The reload command. It reads the file and waits while `hold` exists. It fails if `broken` exists or the text is "bad".
 RELOAD = '''
 text=$(paste -s -d , "$1")
 echo "$(cut -d ' ' -f 1 /proc/uptime) $text" >>begun
@@ -24,7 +24,7 @@ def lines_of(path):
 
 
 def need(*prefix):
-    """Returns the words, which run a command with some privilege; skips the test without it."""
+    """Returns `prefix`, which runs a command with some privilege. Skips the test if the prefix does not work here."""
     if subprocess.run(['sh', '-c', '"$@" true', 'sh', *prefix], capture_output=True, check=False).returncode != 0:
         pytest.skip(f'cannot run {" ".join(prefix)}')
     return list(prefix)
@@ -35,7 +35,7 @@ def children_of(pid):
 
 
 class Service:
-    """Has a file in a directory of its own, and starts the agents that keep it."""
+    """A fake service with a configuration file in its own directory. Starts the agents that update the file."""
 
     def __init__(self, curlew, home):
         self.curlew, self.home, self.agents = curlew, home, []
@@ -60,11 +60,11 @@ class Service:
         return ','.join(lines_of(self.file))
 
     def begun(self):
-        """The text of each reload, with commas between its lines."""
+        """Returns the text that each reload read, with commas between its lines."""
         return [line.partition(' ')[2] for line in lines_of(self.home / 'begun')]
 
     def times(self):
-        """When each reload began, in seconds of CLOCK_BOOTTIME, rounded down to 10 ms."""
+        """Returns the start time of each reload, in seconds of CLOCK_BOOTTIME, rounded down to 10 ms."""
         return [float(line.split()[0]) for line in lines_of(self.home / 'begun')]
 
     def finished(self):
@@ -77,13 +77,13 @@ class Service:
         wait_until(lambda: self.errors().count(text) >= count, deadline_s, what=text)
 
     def await_running(self, text, deadline_s=20):
-        """Waits until the file has the text, the service has loaded it, and nothing is owed."""
+        """Waits until the file has the text, the service has loaded it, and the mark for a pending reload is gone."""
         wait_until(lambda: self.finished()[-1:] == [text] and self.text() == text and not self.mark.exists(), deadline_s,
                    what=f'a service with "{text}"')
 
     @staticmethod
     def kill(agent):
-        """Ends the agent and its command like a power cut."""
+        """Kills the agent and its command, as a power cut would."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(agent.pid, signal.SIGKILL)
         agent.wait()

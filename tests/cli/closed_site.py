@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A user whose token and limits a test can change."""
+"""A node that requires tokens, with a user whose token and limits a test can change."""
 import json
 import re
 import time
@@ -9,7 +9,8 @@ from relay import REFUSAL, Relay, shut
 
 
 class RefusingRelay(Relay):
-    """With `refuses_all`, it answers each new connection with `refusal`, and notes the time in `refused`."""
+    """While `refuses_all` is set, answers each new connection with the status `refusal` and appends the time to
+    `refused`."""
 
     def __init__(self, port):
         self.refuses_all, self.refused = False, []
@@ -39,7 +40,8 @@ class Site:
         self.curlew.environ['CURLEW_TOKEN_FILE'] = str(self.file)
 
     def replace_token(self, write=True):
-        """Makes a new token, writes it to the file and revokes the old one."""
+        """Creates a new token, writes it to the file if `write` is set, and revokes the old one. Returns the new
+        token."""
         old = self.root('token', '--list', 'web').split('\t')[0]
         token = self.root('token', 'web')
         if write:
@@ -54,7 +56,7 @@ class Site:
         self.root('user', '--delete', 'web')
 
     def use_command(self, line):
-        """The cluster @site gets its token from this command."""
+        """Configures the cluster @site to get its token from the command `line`."""
         config = self.home / '.config/curlew/config'
         config.parent.mkdir(parents=True, exist_ok=True)
         config.write_text(f'[site]\nurl = {self.relay.url}\ntoken-command = {line}\n')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures of the tests of `curlew`: the command itself, and real nodes for it."""
+"""Fixtures for the tests of `curlew`: the command itself, and real nodes to run it against."""
 import itertools
 import pathlib
 import re
@@ -40,13 +40,13 @@ def curlew(daemon, tmp_path):
 
 @pytest.fixture
 def top(request):
-    """A path that no other test uses; nothing is there."""
+    """A path that does not exist yet and that no other test uses."""
     return f'/{re.sub("[^a-z]+", "-", request.node.name)[:40]}-{next(numbers)}'
 
 
 @pytest.fixture
 def start(tmp_path):
-    """Starts nodes of a test's own."""
+    """Returns a function that starts a node for this test only."""
     started = []
 
     def run(*options):
@@ -60,7 +60,7 @@ def start(tmp_path):
 
 @pytest.fixture(scope='module')
 def cluster(module_path):
-    """Three nodes on an address of their own."""
+    """A cluster of three nodes on its own loopback address."""
     address = loopback_address()
     peers = ','.join(f'{i}={address}:{2280 + i}' for i in (1, 2, 3))
     nodes = [Daemon(module_path / f'n{i}', '--id', i, '--peers', peers, listen=f'{address}:{2180 + i}', host=address)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A proxy in front of a node that tells what it has passed on, and fails as it is told."""
+"""A proxy in front of a node. It records the requests that it forwards, and injects the failures that a test asks
+for."""
 import socket
 import threading
 
@@ -10,22 +11,22 @@ def shut(*sockets):
     for each in sockets:
         try:
             each.shutdown(socket.SHUT_RDWR)
-        except OSError:  # it has ended by itself
+        except OSError:  # already closed
             pass
 
 
 class Relay:
-    """`requests` has what was sent over each connection."""
+    """`requests` holds the bytes that clients sent, one item per connection."""
 
     def __init__(self, port):
         self.port, self.requests, self.sockets = port, [], []
-        self.down = False  # nobody is answered
-        self.loses_answers = False  # each ends its connection
-        self.refuses = None  # the next request that begins so is answered with this status:
+        self.down = False  # close each new connection without an answer
+        self.loses_answers = False  # close the connection instead of forwarding an answer
+        self.refuses = None  # the next request with this prefix gets the status `refusal`
         self.refusal = 429
-        self.before = {}  # the next request that begins like a key waits until its function has run
-        self.before_answer = None  # the next answer waits until this function has run
-        self.cuts_after = None  # the next connection ends after so many bytes of answers
+        self.before = {}  # prefix -> function that runs before the next request with that prefix is forwarded
+        self.before_answer = None  # a function that runs before the next answer is forwarded
+        self.cuts_after = None  # close a connection, once, after this many bytes of answers
         self.listener = socket.create_server(('127.0.0.1', 0))
         self.url = f'http://127.0.0.1:{self.listener.getsockname()[1]}'
         threading.Thread(target=self._serve, daemon=True).start()

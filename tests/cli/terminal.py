@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the command at a terminal, where a person answers what it asks."""
+"""Runs the command at a pseudo-terminal, and answers its questions as a person would."""
 import os
 import pty
 import select
@@ -11,7 +11,8 @@ from pace import patience
 
 
 def at_terminal(environ, *words, answers=(), colours=False, columns=0):
-    """(exit status, all that the terminal has shown). Each of `answers` is (what is waited for, what is typed then)."""
+    """Returns (exit status, everything that the terminal showed). Each item of `answers` is (prompt to wait for,
+    text to type)."""
     environ = {**environ, 'TERM': 'xterm', **({} if colours else {'NO_COLOR': '1'})}
     child, terminal = pty.fork()
     if child == 0:
@@ -24,7 +25,7 @@ def at_terminal(environ, *words, answers=(), colours=False, columns=0):
             continue
         try:
             piece = os.read(terminal, 65536)
-        except OSError:  # the other side has been closed
+        except OSError:  # the child has closed the terminal
             break
         if not piece:
             break
@@ -37,7 +38,7 @@ def at_terminal(environ, *words, answers=(), colours=False, columns=0):
 
 
 class Shell:
-    """bash with job control at a terminal of its own, and a person who types."""
+    """An interactive bash with job control, at its own terminal. The test types into it."""
 
     def __init__(self, environ):
         environ = {**environ, 'TERM': 'dumb', 'PS1': '> ', 'NO_COLOR': '1', 'PATH': f'{os.path.dirname(command())}:{os.environ["PATH"]}'}
@@ -51,7 +52,8 @@ class Shell:
         os.write(self.terminal, text.encode())
 
     def expect(self, *texts):
-        """Waits until the terminal has shown them, in any order, behind what was expected before. Returns what came with them."""
+        """Waits until all `texts` appear, in any order, after the output that earlier calls consumed. Returns the
+        output up to the last match."""
         begin, limit = self.read_to, time.monotonic() + patience(40)
         for text in texts:
             while (at := self.shown.find(text, begin)) < 0:
@@ -62,6 +64,6 @@ class Shell:
         return self.shown[begin:self.read_to]
 
     def close(self):
-        """As if the window were closed."""
+        """Closes the terminal, as if its window were closed."""
         os.close(self.terminal)
         os.waitpid(self.pid, 0)

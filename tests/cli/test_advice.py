@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What `curlew` says about habits from other clients, and about variables that are not set."""
+"""The hints that `curlew` prints for the syntax of other clients, and for shell variables that are not set."""
 import pytest
 
 

@@ -36,7 +36,7 @@ def relay(daemon):
 
 @pytest.fixture
 def node(tmp_path):
-    """A node that is not started yet, and has the same address at each start."""
+    """A node that is not started yet. It keeps its address across restarts."""
     address = loopback_address()
     node = Daemon(tmp_path / 'data', listen=f'{address}:2181', host=address)
     yield node
@@ -132,7 +132,7 @@ def test_settle_waits_for_quiet_but_not_for_ever(curlew, top, service):
     service.await_running('first')
     values = iter(range(10**6))
     wait_until(lambda: curlew('put', top, next(values)) == '' and len(service.begun()) > 1, what='a run while the value changes')
-    time.sleep(1)  # the pause after a run must not be what delays the next one
+    time.sleep(1)  # wait out the pause after a run, so that only --settle delays the next run
     before = now()
     curlew('put', top, 'last')
     service.await_running('last')
@@ -159,7 +159,7 @@ def test_spread_delays_agents_by_different_times(curlew, top, service):
     curlew('put', top, '2')
     wait_until(lambda: all(lines_of(file) == ['2'] for file in files))
     times = [file.stat().st_mtime for file in files]
-    assert max(times) - min(times) > 0.4  # ten random times are closer once in 8 million runs
+    assert max(times) - min(times) > 0.4  # ten random delays are closer together only once in 8 million runs
 
 
 def test_least_counts_members_before_the_filter(curlew, top, service):
@@ -359,7 +359,8 @@ def test_an_empty_group_is_believed_while_all_is_well(curlew, top, service):
 # ---- Signals
 
 def process_1(service, *words, **more):
-    """Starts an agent in a PID namespace. Returns `unshare`, which ends with its status, and its pid."""
+    """Starts an agent as process 1 of a PID namespace. Returns the `unshare` process, which exits with the agent's
+    status, and the agent's pid."""
     outer = service.watch(*words, prefix=[*need('unshare', '--pid', '--fork'), 'env', '--default-signal=INT'], **more)
     return outer, wait_until(lambda: children_of(outer.pid))[0]
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The file of `curlew watch --into`: its mark, its attributes, and writing in place."""
+"""The file that `curlew watch --into` writes: the mark for a pending reload, the file's attributes, and writing in
+place."""
 import os
 import pathlib
 import re
@@ -31,25 +32,25 @@ def give_away(path):
 
 
 def unprivileged():
-    """Words that run a command for which file permissions count."""
+    """Returns a prefix that runs a command without root's power to override file permissions."""
     return need('setpriv', '--bounding-set=-all', '--inh-caps=-all') if os.geteuid() == 0 else []
 
 
 def mounted(script):
-    """Words that run a command with the mounts of the script."""
+    """Returns a prefix that runs a command in a new mount namespace, which `script` sets up."""
     return [*need('unshare', '--mount'), 'sh', '-ec', f'{script}; exec "$@"', 'sh']
 
 
 @pytest.fixture
 def old(curlew, top, service):
-    """The file has the text "old", and the znode "new". Returns the file's inode."""
+    """Writes "old" to the file and "new" to the znode. Yields the file's inode number."""
     service.file.write_text('old', encoding='utf-8')
     curlew('put', top, 'new')
-    with open(service.file, 'rb') as file:  # while it is open, its inode is not used again
+    with open(service.file, 'rb') as file:  # keep the file open, so that its inode number is not reused
         yield os.fstat(file.fileno()).st_ino
 
 
-# ---- The mark
+# ---- The mark for a pending reload ----
 
 @pytest.mark.parametrize('znode_stays', [True, False])
 def test_a_reload_that_was_killed_is_repeated(curlew, top, service, old, znode_stays):
@@ -95,7 +96,7 @@ def test_killed_agents_leave_no_pile_of_files(top, service, old):
 
 
 def test_two_agents_of_one_file_take_turns(curlew, top, service, old):
-    """The second one reaches the file through a link."""
+    """The second agent reaches the file through a symbolic link."""
     (service.home / 'link').symlink_to('etc/app.conf')
     service.hold.touch()
     first = service.agent(top)
@@ -120,7 +121,7 @@ def test_each_agent_of_a_file_runs_its_own_command(curlew, top, service):
     wait_until(lambda: lines_of(service.home / 'other') == ['2'])
 
 
-# ---- Replacing
+# ---- Replacing the file ----
 
 def test_owner_mode_and_attributes_stay(top, service, old):
     set_attribute(service.file, 'user.origin', b'here')

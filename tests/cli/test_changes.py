@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew watch, log and find: what changes, what has changed, and what is run because of it."""
+"""curlew watch, log and find: live changes, past changes, and commands that run on a change."""
 import json
 import select
 import signal
@@ -39,7 +39,7 @@ def lines_of(path):
 def test_changes_are_lines(curlew, api, top, watch):
     curlew('put', top)
     process = watch('-r', top)
-    # What is before the stream has begun is not told, so there is a change until one is.
+    # The stream does not report changes from before its start, so repeat the change until a line appears.
     reader = iter(process.stdout.readline, b'')
     wait_until(lambda: curlew('put', f'{top}/a', 'xy') == '' and process.poll() is None and has_input(process), what='a line')
     first = next(reader).decode().rstrip('\n').split('\t')
@@ -111,7 +111,7 @@ def test_a_command_runs_for_each_value(curlew, top, watch, tmp_path):
     curlew('put', top, 'one')
     watch(top, '--', 'sh', '-c', f'cat >>{seen}; echo >>{seen}')
     wait_until(lambda: lines_of(seen) == ['one'])
-    curlew('put', top, 'one')  # the same again is nothing new
+    curlew('put', top, 'one')  # the same value does not run the command again
     curlew('rm', top)
     curlew('put', top, 'two')
     wait_until(lambda: lines_of(seen) == ['one', 'two'])
@@ -133,7 +133,7 @@ def test_a_file_follows_a_value(curlew, top, watch, tmp_path):
 
 
 def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
-    """Else the next one would find the new text there, and not run the command."""
+    """Otherwise the next agent would find the new text in the file, and would not run the command."""
     file, begun, over = (tmp_path / name for name in ('app.conf', 'begun', 'over'))
     file.write_text('old', encoding='utf-8')
     curlew('put', top, 'new')
@@ -238,7 +238,7 @@ def test_it_lives_through_restarts(cluster, tmp_path, watch):
 
 
 def test_who_is_refused_for_now_watches_on(curlew, daemon, top, watch, tmp_path):
-    """As where many come back to a node at the same time."""
+    """A node may reply 429 when many clients reconnect at the same time."""
     file, relay = tmp_path / 'file', Relay(daemon.port)
     through = Curlew(relay.url, home=tmp_path)
     try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew status, members, sessions and backup: what a person asks about the cluster itself."""
+"""The subcommands for the cluster itself: status, members, sessions and backup."""
 import fcntl
 import json
 import os
@@ -14,7 +14,7 @@ from terminal import at_terminal
 
 @pytest.mark.parametrize('words', [['backup'], ['watch', '/', '--into']])
 def test_what_is_no_file_is_not_replaced(curlew, tmp_path, words):
-    """Such as /dev/null, for root."""
+    """Otherwise root could replace /dev/null by mistake."""
     os.mkfifo(tmp_path / 'pipe')
     ended = curlew.run(*words, tmp_path / 'pipe')
     assert ended.returncode == 74 and 'it is not a regular file' in ended.stderr
@@ -69,7 +69,7 @@ def test_who_is_there_and_what_he_owns(curlew, api, top):
 
 def test_a_healthy_cluster_is_well(cluster, curlew):
     curlew.environ['CURLEW_URL'] = ','.join(f'{node.host}:{node.port}' for node in cluster)
-    # A node tells the others with its next heartbeat that it is ready.
+    # The other nodes learn that a node is ready only with its next heartbeat.
     wait_until(lambda: curlew.run('status').returncode == 0, what='a cluster that is well')
     told = curlew('status').splitlines()
     assert told[0].startswith('All is well: node ') and told[0].endswith('1 of 3 may fail.') and len(told) == 4

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What can follow on a command line, and that the shells ask for it. zsh and fish are asked where they are installed."""
+"""Tab completion: the candidates that `curlew` offers, and the shell scripts that request them. zsh and fish are
+tested only if they are installed."""
 import pathlib
 import shutil
 import subprocess

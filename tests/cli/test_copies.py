@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew export, import and diff: files and znodes, either way."""
+"""curlew export, import and diff: copying znodes to files and back."""
 import json
 import os
 
@@ -9,7 +9,8 @@ from command import Curlew, root_token
 from relay import Relay
 from terminal import at_terminal
 
-# Relative path: value. Names that files cannot have, or that mean something else among them.
+# Maps relative paths to values. Some names need escaping as file names, or have a special meaning in an exported
+# directory.
 TREE = {'': b'top', '/a': b'one', '/a-b': b'\xff\x00', '/a/b': b'x' * 300000, '/a/c': b'', '/d/.value': b'odd', '/d/50%25': b'percent',
         '/d/ü': 'ü'.encode(), '/text': b'\x01' * 90000}
 
@@ -20,14 +21,14 @@ def fill(curlew, top, tree):
 
 
 def content(curlew, top):
-    """Everything at and below a znode."""
+    """Returns the values of the znode `top` and its descendants, by relative path."""
     paths = [json.loads(line)['path'] for line in curlew('tree', '-j', top).splitlines()]
     return {path[len(top):]: curlew.run('get', path).stdout for path in paths}
 
 
 @pytest.fixture
 def other(start, tmp_path):
-    """Another cluster, with the name `other`."""
+    """A second cluster, configured under the name `other`."""
     node = start()
     port = node.port
     (tmp_path / 'token').write_text(root_token(node), encoding='utf-8')
@@ -59,7 +60,7 @@ def test_a_subtree_goes_through_a_pipe(curlew, other, top):
 
 
 def exported(api, top):
-    """All that makes the znodes again."""
+    """Returns everything that is needed to recreate the subtree: its JSON lines without `stat`, with relative paths."""
     lines = api.request('GET', f'/v1/znodes{top}?view=tree&detail=data').json['nodes']
     return [{**{name: value for name, value in line.items() if name != 'stat'}, 'path': line['path'][len(top):]} for line in lines]
 
@@ -80,7 +81,7 @@ def test_lines_keep_what_files_cannot_have(curlew, api, top):
 
 
 def test_what_has_ended_with_its_session_is_not_made(curlew, top):
-    """As the API and `curlewd export` tell of it. A lock would be held for ever."""
+    """The API and `curlewd export` list them in this form. An imported lock entry would hold its lock for ever."""
     curlew('import', '-', top, stdin=b'{"path":"/a","data":"x"}\n{"path":"/a/lock","data":"","encoding":"utf8","ephemeral":true}\n')
     assert curlew('tree', '-d', top) == f'{top} = x\n'
 
@@ -118,7 +119,8 @@ def test_files_keep_access_lists(curlew, api, top, tmp_path):
 
 
 def test_lists_stay_with_the_files_that_they_are_for(curlew, api, top, tmp_path):
-    """Also below others, and when a later copy into the same place has the znode no more."""
+    """This holds even if a parent directory is imported, and if a later export into the same directory lacks the
+    znode."""
     api.multi({'op': 'create', 'path': f'{top}/part/secret', 'parents': True, 'data': 'precious', 'acl': ['ip:127.0.0.1:cdrwa']},
               {'op': 'create', 'path': f'{top}/part/a/.acl', 'parents': True, 'data': 'x'})
     (tmp_path / 'all').mkdir()
@@ -190,7 +192,7 @@ def test_only_what_differs_is_sent(curlew, api, top, tmp_path):
 
 
 def test_an_empty_directory_deletes_nothing(curlew, top, tmp_path):
-    """As where a disk is not mounted."""
+    """An empty directory may be the mount point of a disk that is not mounted."""
     (tmp_path / 'in').mkdir()
     curlew('put', f'{top}/a', 'precious')
     ended = curlew.run('import', '--delete', tmp_path / 'in', top)
@@ -232,7 +234,7 @@ def test_what_is_not_there(curlew, words, status):
 
 
 def test_who_would_open_znodes_is_asked(curlew, api, other, top):
-    """From where nobody has lists to where somebody has."""
+    """The source has no access lists, and the target has one."""
     curlew('put', f'{top}/closed', 'x')
     api.request('PUT', f'/v1/acl{top}/closed', b'{"acl":["ip:127.0.0.1:cdrwa"]}')
     other('put', '/open/closed', 'x')

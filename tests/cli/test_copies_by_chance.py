@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Imports of random trees. Nothing is gone afterwards that the copy did not name, and nobody's newer work is overwritten.
-CURLEW_SEED chooses other trees."""
+"""Imports of random trees. An import must not delete znodes because its input is incomplete, or overwrite newer
+changes of other clients.
+CURLEW_SEED selects other trees."""
 import contextlib
 import itertools
 import json
@@ -17,7 +18,7 @@ from relay import Relay
 from sessions import Session
 from trees import api_lines, plant, read
 
-NAMES = ['a', 'a-b', 'b', 'ü', '.git', '%41']  # "a-b" comes before "a/x" as text, and after it in the tree
+NAMES = ['a', 'a-b', 'b', 'ü', '.git', '%41']  # "a-b" sorts before "a/x" as text, but after it in tree order
 VALUES = [b'', b'one', b'two', b'\xff\x00']
 FIRST = int(os.environ.get('CURLEW_SEED') or 1)
 each_seed = pytest.mark.parametrize('chance', range(FIRST, FIRST + 3), indirect=True)
@@ -45,7 +46,8 @@ def with_parents(paths):
 
 @contextlib.contextmanager
 def inhabited(api, top, tree, chance):
-    """Plants the tree, with an ephemeral znode, a lock and a member in it. Yields these and the znodes above them."""
+    """Creates the tree, and adds an ephemeral znode, a lock entry and a group member. Yields the relative paths of
+    these and their ancestors."""
     plant(api, top, tree)
     session, (one, two, three) = Session(api, 600000), chance.choices(sorted(tree), k=3)
     expect(session.ephemeral(f'{top}{one}/mine'), 201)
@@ -96,7 +98,8 @@ def test_lines_without_counts_delete_nothing_after_their_end(curlew, api, top, c
 
 
 def interfere(api, top, tree, chance):
-    """One random piece of work. Returns its path, and its value or None."""
+    """Makes one random change, as another client would. Returns the path and its new value, or None if the znode was
+    deleted."""
     path = chance.choice(sorted(tree))
     leaf = path and not any(other.startswith(path + '/') for other in tree)
     deed = chance.choice(['set', 'add'] + ['delete', 'again', 'again'] * bool(leaf))

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Copies as directories: the same bytes and names come back, or a message names the file."""
+"""Export to and import from directories: bytes and names survive unchanged, or a message names the file with the
+problem."""
 import contextlib
 import os
 import pathlib

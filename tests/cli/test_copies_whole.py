@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What an import reads, spares and refuses."""
+"""curlew import: the input that it accepts or refuses, and the znodes that it must not touch."""
 import base64
 import contextlib
 import json
@@ -54,7 +54,8 @@ def test_yes_believes_lines_without_counts_to_the_end(curlew, api, top):
 
 @pytest.fixture
 def closed(start, tmp_path):
-    """Root's client, and the commands of root and of a user who may not read /conf/secrets or /conf/listed."""
+    """Returns an API client with the root token, and two commands: one as root, one as a user who may not read
+    /conf/secrets or /conf/listed."""
     node = start('--access', 'closed')
     api, commands = Client(node.port, token=root_token(node).strip()), []
     plant(api, '/conf', {'': b'', '/a': b'1', '/secrets': b's', '/secrets/db': b'hunter2', '/listed': b'l', '/listed/open': b'o'})

@@ -37,19 +37,19 @@ def roff(text):
 
 
 def options(word):
-    """The lines of all its options, each with its name."""
+    """Returns (name, roff text) for each option of the subcommand `word`."""
     return [(name, f'.TP\n\\fB{roff(f"-{letter}, " if letter else "")}\\-\\-{roff(name)}\\fR{f" {value}" if value else ""}\n{roff(help)}\n')
             for letter, name, value, help in OPTION.findall(printed('help', word))]
 
 
 def common():
-    """The options that all subcommands have."""
+    """Returns the options that all subcommands share."""
     each = [options(word) for word in words()]
     return [option for option in each[0] if all(option in others for others in each)]
 
 
 def paragraph(text):
-    """Backticks become bold type, and an indented line is an example."""
+    """Converts a paragraph of help to roff. Text in backticks becomes bold, and an indented line becomes an example."""
     text = re.sub(r'`(.*?)`', r'\\fB\1\\fR', roff(text))
     return '.PP\n' + re.sub(r'(?m)^    (.*)', lambda found: '.IP\n' + found[1].replace("'", '\\(aq'), text) + '\n'
 

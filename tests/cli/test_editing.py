@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew edit: nobody is overwritten, and nothing that was typed is lost."""
+"""curlew edit never overwrites another client's change by mistake, and never loses what the user typed."""
 import pathlib
 import re
 
@@ -11,7 +11,7 @@ from terminal import at_terminal
 
 @pytest.fixture
 def editor(curlew, tmp_path):
-    """Makes $EDITOR a script of these lines; $1 is the file."""
+    """Returns a function that sets $EDITOR to a shell script with the given lines. In the script, $1 is the file."""
     curlew.environ['TMPDIR'] = str(tmp_path)
 
     def write(*lines):
@@ -76,7 +76,8 @@ def test_a_person_says_what_becomes_of_both(curlew, editor, api, top, tmp_path, 
 
 
 def test_what_cannot_be_merged_overwrites_nobody(curlew, editor, api, top, tmp_path):
-    """As where there is no git: an editor would show what one wrote alone, and store that."""
+    """The merge fails if git is missing. The editor must not then open with only the user's text, which would be
+    stored over the other change."""
     (tmp_path / 'bin').mkdir()
     (tmp_path / 'bin/git').write_text('#!/bin/sh\nexit 127\n', encoding='utf-8')
     (tmp_path / 'bin/git').chmod(0o755)

@@ -20,13 +20,14 @@ PEERS, CLIENTS = 'curlew_peer_tls_chain_end_seconds', 'curlew_tls_chain_end_seco
 
 
 class Files:
-    """Certificates for one address, and the files that nodes are started with."""
+    """Creates certificates for one address, and the TLS files that nodes are started with."""
 
     def __init__(self, directory):
         self.directory, self.address = directory, loopback_address()
 
     def issue(self, name, end, issuer=None, authority=False):
-        """Makes NAME.pem, and NAME.key unless it exists. Without an issuer it is a self-signed authority."""
+        """Creates NAME.pem, and NAME.key unless it exists. Without an issuer, the certificate is a self-signed
+        authority."""
         purpose = 'ca\ncert_signing_key' if authority or not issuer else f'ip_address = {self.address}\ntls_www_server\ntls_www_client'
         (self.directory / 'template').write_text(
             f'cn = "{name}"\n{purpose}\nsigning_key\nactivation_date = "@{PAST - 86400}"\nexpiration_date = "@{end}"\n')
@@ -37,7 +38,7 @@ class Files:
                  '--template', 'template', '--outfile', f'{name}.pem')
 
     def install(self, file, *names):
-        """Replaces the file in one step with these certificates."""
+        """Atomically replaces `file` with the certificates `names`, and returns its path."""
         (self.directory / 'next').write_text(''.join((self.directory / f'{name}.pem').read_text() for name in names))
         return (self.directory / 'next').replace(self.directory / file)
 
@@ -54,7 +55,7 @@ def files(tmp_path):
 
 @pytest.fixture
 def nodes(files, tmp_path):
-    """Starts a cluster with one node for each list of options."""
+    """Returns a function that starts a cluster, with one node for each list of options."""
     started = []
 
     def start(*options):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew find --text: the search in paths and values."""
+"""curlew find --text: searching paths and values."""
 import contextlib
 import http.server
 import json
@@ -23,7 +23,8 @@ def paths(output):
 
 @contextlib.contextmanager
 def node_that_replies(reply):
-    """Yields the URL of a server. `reply` gets the target of a request, and returns a status and an object."""
+    """Runs a fake node and yields its URL. `reply` gets the target of each request, and returns a status and a JSON
+    object."""
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):  # noqa: N802 http.server names it
             status, answer = reply(self.path)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew join: a member of a group for as long as a command runs."""
+"""curlew join: membership in a group for as long as a command runs."""
 import json
 import shutil
 import signal
@@ -17,11 +17,11 @@ from test_lock_word import runs
 from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 
 WAITS = ['sh', '-c', 'echo in; read line; exit 7']
-PATIENT = ['--wait', '60s']  # the command starts only when the node has answered
+PATIENT = ['--wait', '60s']  # start the command only after the node has answered
 
 
 def members(curlew, group):
-    """The values by their tokens."""
+    """Returns the values of the group's members, by token."""
     return {member['token']: member['value'] for member in json.loads(curlew('api', f'/v1/groups{group}'))['members']}
 
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew lock at a terminal with job control: what people know of flock(1) and their shell, and the lock is kept meanwhile."""
+"""curlew lock at a terminal with job control: it behaves as users of flock(1) and their shell expect, and keeps the
+lock throughout."""
 import os
 import re
 import signal
@@ -10,8 +11,8 @@ from client import wait_until
 from terminal import Shell
 from test_lock_word import holder, is_free
 
-# Wants the terminal as it is never given to the background: settings as an editor makes them, and a line. The text comes in pieces, so
-# that the echo of what was typed is no answer.
+# Uses the terminal in two ways that a background job may not: it changes the settings, as an editor does, and reads a
+# line. The "" splits each word, so that the terminal's echo of the typed command does not match the expected output.
 ASKS = 'stty -echo; echo as""king; read line; stty echo; echo go""t $line'
 
 
@@ -50,7 +51,7 @@ def test_ctrl_z_sends_the_job_to_the_background(shell, curlew, top):
 
 
 def test_who_was_stopped_takes_no_terminal_from_the_shell(shell, curlew, top, tmp_path):
-    """It lent it to its command, and the shell has it since."""
+    """curlew gave the terminal to its command, but the shell took it back when curlew was stopped."""
     os.mkfifo(tmp_path / 'end')
     shell.type(f"curlew lock {top} -- sh -c 'echo i\"\"n; read line <{tmp_path}/end'\n")
     shell.expect('in\n')
@@ -76,7 +77,7 @@ def test_ctrl_c_ends_the_script_around_it_too(shell, curlew, top, tmp_path):
 
 
 def test_a_pager_behind_it_keeps_the_terminal(shell, top):
-    """Whoever reads the keys in a pipeline is not the command."""
+    """In a pipeline, a process other than the command may read the keyboard."""
     shell.type(f"curlew lock {top} -- sh -c 'echo one; sleep 1; echo two' | sh -c 'cat; exec </dev/tty; {ASKS}'\n")
     shell.expect('two', 'asking')
     shell.type('this\n')
@@ -112,7 +113,7 @@ def test_who_waits_can_be_interrupted(shell, curlew, top):
 
 
 def test_who_waits_does_not_stand_still(shell, curlew, top):
-    """Or the lock would come to him, and to nobody else until somebody types `fg`."""
+    """Otherwise it would get the lock while stopped, and block all other clients until somebody types `fg`."""
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     shell.type(f"curlew lock {top} echo mi''ne\n")

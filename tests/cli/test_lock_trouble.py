@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew lock, elect and join while the service is away, refuses requests, or a token is replaced."""
+"""curlew lock, elect and join while the service is unreachable or refuses requests, or while a token is replaced."""
 import json
 import os
 import signal
@@ -87,7 +87,7 @@ def test_an_election_does_not_wait_beyond_its_limit(node, tmp_path, option):
 
 
 class Tokens:
-    """A user whose token is in a file, on a node that requires tokens."""
+    """A node that requires tokens, and a user whose token is in a file."""
 
     def __init__(self, node, home):
         self.root, self.user = (Curlew(f'127.0.0.1:{node.port}', home=home) for _ in range(2))
@@ -190,7 +190,8 @@ def test_an_election_that_ends_just_before_its_command_does_not_start_it(site, t
         site.relay.before[b'GET /v1/cluster'] = lambda: (held.set(), go_on.wait(patience(20)))
 
     site.relay.before[b'POST /v1/locks'] = delay_the_next_question
-    # An attempt to start this command shows on standard error, however soon it is ended.
+    # The program does not exist, so any attempt to start it shows on standard error, even if curlew ends it
+    # immediately.
     process = site.curlew.start('elect', '-n', '--wait', '60s', top, '--', '/no/such/program')
     assert held.wait(patience(20))
     if event == 'unlock':

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew lock, elect and who: one command at a time in the whole cluster, and none that outlives its lock."""
+"""curlew lock, elect and who: only one command runs at a time in the whole cluster, and no command outlives its
+lock."""
 import os
 import pathlib
 import shutil
@@ -16,7 +17,7 @@ from pace import leisure, patience
 from relay import Relay
 from terminal import at_terminal
 
-# Fails if another one is inside, and says so in a file of its own.
+# A critical section. It creates the file `overlap` if another one is running, and appends a line to `runs`.
 ALONE = 'mkdir {0}/inside || touch {0}/overlap; sleep 0.02; rmdir {0}/inside; echo >>{0}/runs'
 
 
@@ -109,7 +110,7 @@ def test_a_lock_that_cannot_be_proven_ends_the_command_in_time(start, tmp_path):
 
 
 def test_a_late_request_of_its_own_takes_no_lock(daemon, relay, top, tmp_path):
-    """A node that hung reads it when another one has long answered."""
+    """A node that hung may read the request long after another node has answered the retry."""
     process = Curlew(relay.url, home=tmp_path).start('lock', top, '--', 'sh', '-c', 'echo in; read line; echo out')
     assert process.stdout.readline() == b'in\n'
     post = next(bytes(sent) for sent in relay.requests if sent.startswith(b'POST /v1/locks'))
@@ -139,17 +140,17 @@ def test_a_proxy_that_is_away_for_some_seconds_costs_no_lock(curlew, relay, top,
     assert process.stdout.readline() == b'in\n'
     relay.down = True
     relay.cut()
-    assert curlew.run('lock', '-w', '4s', top, 'true').returncode == 1  # longer than who has left is usually waited for
+    assert curlew.run('lock', '-w', '4s', top, 'true').returncode == 1  # longer than the usual grace period for a disconnected holder
     relay.down = False
     assert process.communicate(b'\n') == (b'out\n', b'') and process.returncode == 0
 
 
-# Tells its pid and ignores SIGTERM.
+# Prints its pid and ignores SIGTERM.
 STUBBORN = 'trap "" TERM; echo $$; exec >/dev/null 2>&1; while :; do sleep 0.1; done'
 
 
 def runs(pid):
-    """Whether it does; who has ended may still be listed."""
+    """Returns whether the process is running. A zombie is still listed in /proc, but does not count."""
     try:
         return pathlib.Path(f'/proc/{pid}/stat').read_text(encoding='utf-8').rpartition(')')[2].split()[0] != 'Z'
     except OSError:
@@ -168,7 +169,7 @@ def test_a_killed_wrapper_frees_nothing_too_early(curlew, top):
 
 
 def test_a_killed_wrapper_leaves_nobody_behind(curlew, top):
-    """Neither what has left the group of a shell that dies with the wrapper."""
+    """This includes a process that has left the process group, and whose parent shell dies with curlew."""
     process = curlew.start('lock', top, '--', 'sh', '-c', f"timeout -k 1 600 sh -c '{STUBBORN}'; :")
     command = int(process.stdout.readline())
     process.kill()
@@ -178,18 +179,18 @@ def test_a_killed_wrapper_leaves_nobody_behind(curlew, top):
 
 @pytest.mark.parametrize('runner', ['', 'timeout -k 1 60 '], ids=['of-the-group', 'in-another-group'])
 def test_a_stopped_wrapper_keeps_nobody_alive_too_long(curlew, top, runner):
-    """Nor one that is stopped with all of its group, as by Ctrl-Z."""
+    """This holds even if the whole process group of curlew is stopped, as by Ctrl-Z."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', f"{runner}sh -c '{STUBBORN}'; :", start_new_session=True)
     command = int(process.stdout.readline())
     os.killpg(process.pid, signal.SIGSTOP)
     wait_until(lambda: not runs(command), what='the end of the command')
     os.killpg(process.pid, signal.SIGCONT)
-    # It says so before or after it has seen the end.
+    # The message differs, depending on whether curlew has already seen the command end.
     assert b' confirm' in process.communicate()[1] and process.returncode == 123
 
 
 def test_a_stopped_wrapper_holds_no_lock_for_ever(curlew, top):
-    """Its host answers for it, so to the service it lives."""
+    """The kernel keeps its TCP connection alive, so the service cannot see that curlew is stopped."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
     assert process.stdout.readline() == b'in\n'
     process.send_signal(signal.SIGSTOP)
@@ -235,7 +236,7 @@ def test_the_lock_is_held_until_all_have_ended(curlew, top):
 
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGHUP])
 def test_who_is_ended_leaves_nobody_behind(curlew, top, number):
-    """Neither what has left the group, which would go on without the lock."""
+    """This includes a process in another process group, which would otherwise continue without the lock."""
     process = curlew.start('lock', top, '--', 'sh', '-c', 'timeout 600 sh -c "echo \\$\\$; exec sleep 600"; :')
     job = int(process.stdout.readline())
     process.send_signal(number)
@@ -246,7 +247,7 @@ def test_who_is_ended_leaves_nobody_behind(curlew, top, number):
 
 @pytest.mark.skipif(os.getuid() != 0, reason='only root can start what others may not signal')
 def test_who_cannot_be_ended_is_waited_for(curlew, daemon, top, monkeypatch):
-    """As what sudo(8) has started: the shell around it dies at once, and it runs on."""
+    """sudo(8) causes this: the shell around it dies immediately, but the privileged process keeps running."""
     with tempfile.TemporaryDirectory() as home:
         os.chmod(home, 0o755)
         rise = shutil.copy(shutil.which('setpriv'), home)
@@ -267,7 +268,7 @@ def test_who_cannot_be_ended_is_waited_for(curlew, daemon, top, monkeypatch):
 
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 def test_who_is_ended_while_he_waits_leaves_the_line(curlew, top, number):
-    """Those behind him get the lock as soon as it is free, and not when his session has ended."""
+    """The next client then gets the lock as soon as it is free, without waiting for this one's session to expire."""
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     second = curlew.start('lock', top, 'true')
@@ -279,7 +280,7 @@ def test_who_is_ended_while_he_waits_leaves_the_line(curlew, top, number):
 
 
 def test_who_is_ended_by_two_signals_leaves_the_line(curlew, top):
-    """As a window that is closed sends them, and timeout(1)."""
+    """Closing a terminal window sends two signals, and so does timeout(1)."""
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     second = curlew.start('lock', top, 'true')
@@ -292,7 +293,7 @@ def test_who_is_ended_by_two_signals_leaves_the_line(curlew, top):
 
 
 def test_who_is_ended_needs_no_answer(start, tmp_path):
-    """Where no node answers to whom the place could be given back."""
+    """No node answers the request that removes the entry from the queue."""
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
     first = curlew.start('lock', '/a', '--', 'sh', '-c', 'echo in; read line')
@@ -332,7 +333,7 @@ def test_nobody_waits_for_what_shall_live_on(curlew, top):
 
 
 def test_what_lives_on_keeps_no_lock(curlew, relay, top, tmp_path):
-    """It has the connection of a place that could not be given back."""
+    """The process inherits the connection of a lock entry that curlew could not delete."""
     relay.refuses, relay.refusal = b'DELETE /v1/locks', 403
     process = Curlew(relay.url, home=tmp_path).start(
         'lock', '-t', '4s', top, '--', 'sh', '-c', 'setsid sleep 600 >/dev/null 2>&1 & echo $!; read line')
@@ -365,7 +366,7 @@ def test_locks_of_two_clusters_go_together(curlew, start, top, tmp_path):
 
 
 def test_writes_end_with_the_lock(curlew, top, tmp_path):
-    """The late write is made outside of the command, which is killed two seconds after the lock is lost."""
+    """The test makes the late write itself, because a command is killed two seconds after its lock is lost."""
     script = f'{program()} put {top}/a 1; echo $CURLEW_LOCK $CURLEW_FENCE'
     late = Curlew(curlew.environ['CURLEW_URL'], home=tmp_path)
     late.environ['CURLEW_LOCK'], late.environ['CURLEW_FENCE'] = curlew('lock', f'{top}/lock', '--', 'sh', '-c', script).split()
@@ -386,7 +387,7 @@ def test_a_leader_stands_again(curlew, top):
 
 
 def test_a_leader_stands_again_however_long_he_has_led(curlew, top):
-    """The time for which he waits begins anew."""
+    """The time limit for waiting starts again."""
     answer_s = leisure(5)
     process = curlew.start('elect', '--wait', f'{answer_s:.0f}s', '-w', '100ms', top, '--', 'sh', '-c', 'echo "$CURLEW_FENCE"; exec sleep 60')
     first = int(process.stdout.readline())
@@ -398,7 +399,7 @@ def test_a_leader_stands_again_however_long_he_has_led(curlew, top):
 
 
 def test_a_leader_who_is_ended_stands_no_more(curlew, top):
-    """Also where he loses the lock while his command ends."""
+    """This holds even if it loses the lock while its command is ending."""
     process = curlew.start('elect', top, '--', 'sh', '-c', 'trap "echo ending; sleep 600; exit" TERM; echo "$CURLEW_FENCE"; while :; do sleep 0.1; done')
     token = int(process.stdout.readline())
     process.terminate()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which node is asked, what is done when one fails, and that a change is made once, however often it is sent."""
+"""How `curlew` chooses a node and fails over to the next. A change is applied once, however often it is sent."""
 import http.server
 import json
 import re
@@ -26,7 +26,7 @@ def swallower(daemon):
 
 @pytest.fixture
 def nobody():
-    """A port of which nobody takes connections."""
+    """The URL of a port that refuses connections."""
     with socket.socket() as taken:
         taken.bind(('127.0.0.1', 0))
         yield f'http://127.0.0.1:{taken.getsockname()[1]}'
@@ -50,7 +50,7 @@ def test_who_has_no_room_is_passed_over(daemon, top, tmp_path):
 def test_where_nobody_has_room_one_is_told_at_once(daemon, top, tmp_path):
     relays = [Relay(daemon.port), Relay(daemon.port)]
     for relay in relays:
-        relay.refuses, relay.refusal = b'PUT /v1/znodes', 507  # the first time: whoever asks again is let through
+        relay.refuses, relay.refusal = b'PUT /v1/znodes', 507  # refuses only once, so a retry would succeed
     try:
         assert Curlew(*(relay.url for relay in relays), home=tmp_path).run('put', top, 'x').returncode == 69
     finally:
@@ -115,7 +115,8 @@ def tell_of(curlew, text):
 
 @pytest.fixture
 def tell_clusters():
-    """Starts servers that give these answers to all requests, and returns their URLs."""
+    """Returns a function that starts one fake node for each answer and returns their URLs. A node replies to every
+    GET with its answer."""
     servers = []
 
     def start(*answers):
@@ -211,7 +212,7 @@ def test_who_hangs_is_passed_over(cluster, tmp_path):
 
 @pytest.fixture
 def hanging():
-    """A node that takes connections and says nothing."""
+    """The URL of a fake node that accepts connections and never replies."""
     with socket.create_server(('127.0.0.1', 0), backlog=100) as server:
         yield f'http://127.0.0.1:{server.getsockname()[1]}'
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How `curlew watch` starts before its token or the service, waits out outages, and ends as process 1."""
+"""`curlew watch` waits for its token and for the service, survives outages, and ends on a signal as process 1."""
 import os
 import pathlib
 import signal
@@ -16,7 +16,7 @@ AGAIN, OVER = 'trying again until the cluster answers', 'the cluster answers aga
 
 
 class Watch:
-    """`curlew watch PATH` in the background, with its output in files."""
+    """Runs `curlew watch -r PATH` in the background, with its output in files."""
 
     def __init__(self, site, path, *words):
         self.site, self.path, self.out, self.err = site, path, site.home / 'out', site.home / 'err'

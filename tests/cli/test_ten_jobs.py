@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The ten jobs that people come with, each one command, while one of three nodes restarts again and again."""
+"""The most common jobs take one command each, and work while one of three nodes restarts repeatedly."""
 import contextlib
 import json
 import re
@@ -15,7 +15,7 @@ PAUSE_S = 0.2
 
 @contextlib.contextmanager
 def restarting(node):
-    """Ends the node and starts it, until the block is left."""
+    """Kills and restarts the node repeatedly until the block ends."""
     over, failures = threading.Event(), []
 
     def loop():
@@ -23,7 +23,7 @@ def restarting(node):
             while not over.wait(PAUSE_S):
                 node.kill()
                 node.start()
-        except Exception as error:  # told by the thread that waits
+        except Exception as error:  # the main thread reports it
             failures.append(error)
 
     thread = threading.Thread(target=loop)
@@ -38,7 +38,7 @@ def restarting(node):
 
 @pytest.fixture
 def curlew(cluster, tmp_path):
-    """Asks the node that restarts first."""
+    """The command, with the restarting node first in its list of URLs."""
     return Curlew(*(f'{node.host}:{node.port}' for node in cluster), home=tmp_path)
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A token that is replaced while `curlew` runs, and nodes that answer 429."""
+"""`curlew` while its token is replaced, and while nodes answer 429."""
 import json
 import os
 import re
@@ -84,7 +84,7 @@ def test_command_that_hangs_is_ended_even_after_curlew(site, top):
 
 @pytest.mark.parametrize('cluster', [(), ('@site',)], ids=['file', 'command'])
 def test_lock_is_confirmed_with_the_new_token(site, top, cluster):
-    # The second run of the command would take the input of the job if it could.
+    # The second run of the token command would consume the job's standard input if it had access to it.
     site.use_command(f'mkdir {site.home}/ran || cat >/dev/null; cat {site.file}')
     process = site.curlew.start(*cluster, 'lock', '-t', f'{leisure(6):.0f}s', top, '--', 'sh', '-c', 'echo in; read line; echo $line')
     assert process.stdout.readline() == b'in\n'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew undo, and the zxids of curlew log."""
+"""curlew undo, and the zxids and times that curlew log shows for it."""
 import contextlib
 import json
 import time
@@ -56,7 +56,7 @@ def test_to_takes_the_zxid_that_log_shows(curlew, api, top):
 
 
 def test_to_takes_the_time_that_log_shows(curlew, api, top):
-    hours = 12 - time.gmtime().tm_hour  # about noon, so that the day does not end during the test
+    hours = 12 - time.gmtime().tm_hour  # a time zone near noon, so that the date does not change during the test
     curlew.environ['TZ'] = f'AAA{-hours}'
     second = api.put(top, 'good').json['stat']['mtime'] // 1000
     shown = log(curlew, top)[0][0]

@@ -19,7 +19,7 @@ def relay(daemon):
 
 
 def enter(curlew, resource, path, value, more=''):
-    """Adds an entry that needs no connection, and returns its token."""
+    """Adds a lock entry or group member with a TTL, which needs no connection. Returns its token."""
     return curlew('api', 'POST', f'/v1/{resource}{path}?ttl=10m{more}', value).strip()
 
 

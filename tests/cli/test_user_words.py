@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew user, token and whoami on a node that asks who comes."""
+"""curlew user, token and whoami, on a node that requires tokens."""
 import contextlib
 import json
 
@@ -11,7 +11,8 @@ from relay import Relay
 
 @pytest.fixture
 def known(start, tmp_path):
-    """Makes the command known by the token in a file."""
+    """Starts a node that requires tokens. Returns (`by`, the root token): `by(token)` is the command with that
+    token, or without any for None."""
     node = start('--access', 'closed')
 
     def by(token):

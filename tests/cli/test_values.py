@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew get, put, rm, ls, tree and api against one node: what they print, and what their exit status says."""
+"""curlew get, put, rm, ls, tree and api against one node: their output and exit statuses."""
 import contextlib
 import json
 import os
@@ -56,7 +56,7 @@ def test_a_value_that_comes_after_the_look_is_not_emptied(daemon, api, top, tmp_
 @pytest.mark.parametrize('line', ['$0 put $1 <file', 'cat file | $0 put $1'])
 def test_data_on_standard_input_is_not_passed_over(curlew, api, top, tmp_path, line):
     (tmp_path / 'file').write_text('text')
-    os.mkfifo(tmp_path / 'written')  # the pipe has its data before the command begins
+    os.mkfifo(tmp_path / 'written')  # makes sure that the pipe has its data before curlew starts
     line = line.replace('cat file | ', '{ cat file; : >written; } | { : <written; ') + ('; }' if '|' in line else '')
     ended = subprocess.run(['sh', '-c', line, command(), top], env=curlew.environ, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert ended.returncode == 64 and 'give - ' in ended.stderr and api.stat(top) is None
@@ -227,7 +227,7 @@ def test_what_cannot_be_written_is_an_error(curlew, top):
     ['put', '', 'x'], ['get', ''], ['import', '--delete', '.', ''], ['lock', '', 'true'], ['lock', '/', 'true'], ['lock', '-N', 0, '/a', 'true'],
     ['lock', '-N', -1, '/a', 'true'], ['lock', '-E', 300, '/a', 'true']])
 def test_what_cannot_be_meant_is_refused(curlew, words):
-    """An empty path mostly comes from a variable that is not set, and would be the root."""
+    """An empty path usually comes from an unset variable, and would otherwise mean the root."""
     assert curlew.run(*words).returncode == 64
 
 

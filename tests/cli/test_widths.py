@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Values that are cut to fit on a line follow the width of the terminal. A pipe has no width."""
+"""Long values are truncated to the width of the terminal. In a pipe, a fixed limit applies."""
 import contextlib
 import termios
 

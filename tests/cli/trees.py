@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Subtrees as dictionaries: the path below the top, and the value."""
+"""Helpers for subtrees as dictionaries that map relative paths to values."""
 import base64
 import json
 
@@ -7,7 +7,7 @@ from client import expect, target
 
 
 def api_lines(api, top):
-    """The export of the API, as curl would save it."""
+    """Returns the API's export of the subtree as JSON lines, as curl would save it."""
     url = target(top, {'view': 'tree', 'detail': 'data'})
     return expect(api.request('GET', url, headers={'Accept': 'application/x-ndjson'}, check=False), 200).body
 

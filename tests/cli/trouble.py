@@ -23,7 +23,7 @@ def site_fixture(closed, tmp_path):
 
 @pytest.fixture(name='node')
 def node_fixture(tmp_path):
-    """It is not started yet, and always has the same address."""
+    """A node that is not started yet. It keeps its address across restarts."""
     address = loopback_address()
     made = Daemon(tmp_path / 'data', listen=f'{address}:2191', host=address)
     yield made
