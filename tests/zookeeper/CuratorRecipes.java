@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Two programs with Curator's recipes, in one process: java CuratorRecipes.java HOSTS
-// Prints the name of each recipe that did what it promises. Then what it holds stays until there is a line to read.
+// Runs Curator's recipes with two clients in one process: java CuratorRecipes.java HOSTS
+// Prints the name of each recipe that passed. Then keeps its sessions open until it reads a line.
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +37,7 @@ import org.apache.curator.x.discovery.ServiceInstance;
 import org.apache.zookeeper.CreateMode;
 
 public class CuratorRecipes {
-    static final int TIMES = 20; // that each of both does something
+    static final int TIMES = 20; // repetitions per client
     static final ExecutorService threads = Executors.newCachedThreadPool();
     static CuratorFramework first, second;
 

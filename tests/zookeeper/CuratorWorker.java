@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Takes a lock again and again with Curator, and each time makes and removes a file that must not be there: java CuratorWorker.java HOSTS LOCK FILE TIMES
+// Takes a lock repeatedly with Curator. While it holds the lock, it creates and deletes a file, which fails if another
+// holder has created it.
+// Usage: java CuratorWorker.java HOSTS LOCK FILE TIMES
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.apache.curator.framework.CuratorFramework;

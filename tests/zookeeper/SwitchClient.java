@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// One session of ZooKeeper's Java client for each line of the input: java SwitchClient.java
-//   NAME HOSTS write           creates sequential znodes below /writes, and prints each with its stat
-//   NAME HOSTS lock FILE       takes the lock /contended as kazoo does, and notes each turn in FILE
-//   NAME HOSTS watch PATH...   watches these znodes once, and reads /secret when one changes
-// Each line of the output begins with NAME. Each session creates the ephemeral /alive/NAME-N when it connects for the Nth time.
+// Runs one session of ZooKeeper's Java client per input line: java SwitchClient.java
+//   NAME HOSTS write          creates sequential znodes in /writes; prints each with its stat
+//   NAME HOSTS lock FILE      takes the lock /contended as kazoo does; logs each hold in FILE
+//   NAME HOSTS watch PATH...  watches these znodes once, and reads /secret when one changes
+// Each output line begins with NAME. Each session creates the ephemeral /alive/NAME-N when it connects for the Nth
+// time.
 import static java.nio.file.StandardOpenOption.APPEND;
 import static org.apache.zookeeper.ZooDefs.Ids.OPEN_ACL_UNSAFE;
 
@@ -33,7 +34,7 @@ public class SwitchClient implements Watcher {
 
     SwitchClient(String name, String hosts) throws Exception {
         this.name = name;
-        synchronized (this) { // events wait for the field
+        synchronized (this) { // process() must wait until `zk` is set
             zk = new ZooKeeper(hosts, TIMEOUT_MS, this);
             zk.addAuthInfo("digest", "ann:secret".getBytes());
         }
@@ -50,7 +51,7 @@ public class SwitchClient implements Watcher {
                 step.run();
                 return;
             } catch (KeeperException.ConnectionLossException lost) {
-                continue; // the next request waits in the client until it has tried to connect
+                continue; // the client delays the next request until it has tried to reconnect
             } catch (Exception failure) {
                 say("failed " + failure);
                 System.exit(1);
@@ -77,7 +78,7 @@ public class SwitchClient implements Watcher {
         Thread.sleep(PAUSE_MS);
     }
 
-    // The queue shows whether a request that lost its reply was applied, so this can begin again at any point.
+    // Can be restarted at any point, because the queue shows whether a request that lost its reply was applied.
     void lock(Path turns) throws Exception {
         Semaphore changed = new Semaphore(0);
         List<String> queue = zk.getChildren("/contended", event -> changed.release());
@@ -99,7 +100,7 @@ public class SwitchClient implements Watcher {
         try {
             zk.delete(entry, -1);
         } catch (KeeperException.NoNodeException deleted) {
-            return; // by an attempt that lost its reply
+            return; // deleted by an attempt that lost its reply
         }
     }
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""For the tests of how `curlewd adopt` reads files: runs the command, and compares trees."""
+"""Helpers for the tests of how `curlewd adopt` reads files: they run the command and compare trees."""
 import contextlib
 import json
 import random
@@ -18,7 +18,7 @@ from pace import patience
 
 GET_ACL, CHILDREN_WITH_STAT = 6, 12
 STAT = struct.Struct('>qqqqiiiQiiq')
-LONG_TIMEOUT_MS = 3600_000  # of sessions that must outlast a test
+LONG_TIMEOUT_MS = 3600_000  # for sessions that must outlast a test
 SUMMARY = re.compile(r'at zxid (0x[0-9a-f]+): (\d+) znodes? and (\d+) sessions?')
 
 
@@ -35,7 +35,7 @@ class Done(NamedTuple):
 
 
 def curlewd(*arguments, data=None):
-    """Empty containers get a day, so that none goes while a test compares."""
+    """Runs curlewd. Empty containers are kept for a day, so that none is deleted during a comparison."""
     done = subprocess.run([binary(), *map(str, arguments)], input=data, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           env=environment(CURLEW_CONTAINER_RETENTION='24h'), timeout=patience(60), check=False)
     text = done.stdout.decode(errors='replace')
@@ -48,7 +48,8 @@ def adopt(*arguments):
 
 
 def contents(directory):
-    """Every name below the directory, with the size and the time of the last change of each file. `lock` only holds a process id."""
+    """Returns every path below the directory, with each file's size and modification time. Ignores changes to
+    `lock`, which only holds a process id."""
     return {path: path.is_file() and path.name != 'lock' and (path.stat().st_size, path.stat().st_mtime_ns) for path in directory.rglob('*')}
 
 
@@ -62,7 +63,7 @@ def running(directory):
 
 
 def assert_refuses(status, sentence, directory, *arguments):
-    """Expects the refusal, and that it changes no file in the directory above --data-dir."""
+    """Expects `adopt` to refuse with this status and message, and to change no file in the parent of --data-dir."""
     before = contents(directory.parent)
     done = adopt(*arguments, '--data-dir', directory)
     assert done.status == status and re.search(sentence, done.text), done
@@ -88,7 +89,7 @@ class Shown(NamedTuple):
 
 
 class Fields:
-    """Takes a reply apart."""
+    """Parses the body of a reply."""
 
     def __init__(self, reply):
         assert reply.error == 0, reply
@@ -107,7 +108,7 @@ class Fields:
 
 
 def shown_tree(port):
-    """All znodes except /zookeeper. Their lists must give all clients `read` and `admin`."""
+    """Reads all znodes except /zookeeper. Their access lists must give all clients `read` and `admin`."""
     tree, paths = {}, ['/']
     with contextlib.closing(raw.Raw(port)) as connection:
         assert connection.hello(timeout_ms=LONG_TIMEOUT_MS)
@@ -125,7 +126,7 @@ def shown_tree(port):
 
 
 def shown_sessions(port):
-    """The timeout of each adopted session."""
+    """Returns the timeout of each adopted session."""
     with contextlib.closing(Client(port)) as api:
         page = expect(api.request('GET', '/v1/sessions?limit=1000'), 200).json
     assert 'next' not in page
@@ -133,7 +134,8 @@ def shown_sessions(port):
 
 
 def shown_kinds(port):
-    """What only the HTTP API shows of each znode: whether it is a container, its time to live, and its counter."""
+    """Returns what only the HTTP API shows of each znode: whether it is a container, its TTL, and its sequence
+    counter."""
     with contextlib.closing(Client(port, check=False)) as api:
         lines = expect(api.get('/', {'Accept': 'application/x-ndjson'}, view='tree', detail='data'), 200).body.splitlines()
     return {line['path']: (line.get('container', False), line.get('ttl_ms'), line.get('next_sequence', 0)) for line in map(json.loads, lines)}
@@ -161,7 +163,7 @@ def assert_same_tree(found, wanted):
 
 
 def assert_holds(directory, server):
-    """A node that starts from the directory has exactly what the model has."""
+    """Starts a node on the directory, and checks that its tree and sessions equal the model's."""
     with running(directory) as node:
         assert shown_sessions(node.port) == server.sessions
         assert_same_tree(shown_tree(node.port), model_tree(server))
@@ -169,7 +171,7 @@ def assert_holds(directory, server):
 
 
 def assert_adopts(server, directory, *arguments):
-    """Adopts the model's directory, or those that the arguments name, and expects the model."""
+    """Adopts the model's directory, or those that the arguments name, and compares the result with the model."""
     done = adopt(*(arguments or [server.directory]), '--data-dir', directory)
     assert done.summary[::2] == (server.zxid, len(server.sessions)), done.text
     assert_holds(directory, server)
@@ -177,12 +179,13 @@ def assert_adopts(server, directory, *arguments):
 
 
 def snapshots(directory):
-    """The newest first."""
+    """Returns the snapshot files, newest first."""
     return sorted((directory / 'version-2').glob('snapshot.*'), key=lambda file: -int(file.name.split('.')[1], 16))
 
 
 def assert_shows(directory, tree, sessions, *arguments):
-    """Adopts into the directory, expects the tree of a real server and its sessions with their passwords, and removes the directory."""
+    """Adopts into the directory, and checks the result against the tree, sessions and passwords of a real server.
+    Then removes the directory."""
     done = adopt(*arguments, '--data-dir', directory)
     assert done.status == 0, done.text
     with running(directory) as node:
@@ -199,7 +202,8 @@ def access_list(number):
 
 
 def catch_up_by_snapshot(server):
-    """The leader sends a snapshot with a change that is in no log of this server. Returns the file."""
+    """Models a catch-up: the leader sends a snapshot with a change that is in no log of this server. Returns the
+    file."""
     server.log = None
     server.create('/from-the-leader')
     server.log.unlink()
@@ -207,14 +211,15 @@ def catch_up_by_snapshot(server):
 
 
 class History:
-    """Makes random changes to a model. It uses few paths, so that each is deleted and comes back as another kind many times."""
+    """Makes random changes to a model. It uses few paths, so that each is often deleted and recreated as another
+    kind of znode."""
 
     def __init__(self, server, seed):
         self.server, self.random = server, random.Random(seed)
         self.staying = set()  # sessions that must not end
 
     def acl(self):
-        """Often one that no znode has, so that the table of a snapshot lacks it."""
+        """Often returns a list that no znode has yet, so that it is missing from a snapshot's table."""
         return self.random.choice([zk_files.OPEN, zk_files.OPEN, access_list(0), access_list(self.random.randrange(1000))])
 
     def data(self):
@@ -238,7 +243,7 @@ class History:
         self.server.delete(path, zk_files.DELETE if self.server.znodes[path].owner in (0, *self.server.sessions) else zk_files.DELETE_CONTAINER)
 
     def write(self, session):
-        """A change that may be part of a multi."""
+        """Makes a random change of a kind that may be part of a multi."""
         draw, path = self.random.random(), self.path()
         if draw < 0.7:
             self.create(session)
@@ -274,9 +279,10 @@ class History:
         return self.server
 
     def snapshot(self, ending='', fuzz=10):
-        """Up to `fuzz` steps happen before each znode is written.
+        """Writes a fuzzy snapshot: up to `fuzz` steps run before each znode is written.
 
-        If the record of a session's end names no paths, an older ephemeral could vanish without a trace. That case has its own test."""
+        If closeSession records list no paths, an older ephemeral could vanish without a trace. Its session is then
+        kept open, because that case has its own test."""
         if self.server.release < '3.6' or not self.server.paths_at_close:
             self.staying = {znode.owner for znode in self.server.znodes.values()}
         file = self.server.snapshot(ending, lambda: self.run(self.random.randint(0, fuzz)))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Random writes to a real ZooKeeper, sent without waiting so that its snapshots become fuzzy."""
+"""Sends random writes to a real ZooKeeper without waiting for each reply, so that its snapshots become fuzzy."""
 import random
 import struct
 
@@ -9,11 +9,11 @@ from adopt_checks import LONG_TIMEOUT_MS, access_list
 import zk_files
 
 BATCH = 40
-ENDS_OF_CONTAINERS = 'c'  # only such names become containers
+ENDS_OF_CONTAINERS = 'c'  # only names with this ending become containers
 
 
 class Load:
-    """A few sessions that write to the same paths. `release` says which requests the server knows."""
+    """A few sessions that write to the same paths. `release` determines which request types are used."""
 
     def __init__(self, ports, seed, release='3.8', names='ab', writes_root=True):
         self.ports, self.random, self.is_new = ports, random.Random(seed), release >= '3.5'
@@ -72,12 +72,12 @@ class Load:
         return [client.reply().error for _ in requests]
 
     def ballast(self, count):
-        """Znodes that make a snapshot take its time."""
+        """Creates znodes that make a snapshot take longer."""
         paths = [f'/{name}' for name in 'Am0z'] + [f'/{"Am0z"[number % 4]}/{number}' for number in range(count)]
         assert set(self.send([(raw.CREATE, raw.create(path, b'ballast')) for path in paths])) == {0}
 
     def run(self, rounds, batch=BATCH):
-        """In each round every session sends a batch, and one of them ends in the middle of the others' batches."""
+        """In each round, every session sends a batch, and one session closes while the other batches are in flight."""
         for _ in range(rounds):
             self.random.shuffle(self.clients)
             for client in self.clients:
@@ -91,7 +91,8 @@ class Load:
             self.clients[0] = self.connect()
 
     def settle(self):
-        """Gives each container a child, so that ZooKeeper changes nothing more by itself. Returns the open sessions, and drops their connections."""
+        """Gives each container a child, so that ZooKeeper deletes none by itself. Drops the connections, and returns
+        the passwords of their sessions by id."""
         self.send([(raw.CREATE, raw.create(f'{path}/kept')) for path in self.paths if path.endswith(ENDS_OF_CONTAINERS)])
         for client in self.clients:
             assert client.ask(raw.SYNC, raw.text('/')).error == 0

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One daemon for the tests of a file, and kazoo's clients of it."""
+"""Fixtures: one daemon per test file, and kazoo clients for it."""
 import itertools
 import logging
 import pathlib
@@ -22,7 +22,7 @@ numbers = itertools.count(1)
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    """With two workers also on a small machine, because more can go wrong between them."""
+    """Uses two workers even on a small machine, to expose bugs in how they interact."""
     server = Daemon(module_path / 'data', '--http-workers', 2).start()
     yield server
     server.stop()
@@ -37,7 +37,7 @@ def api(daemon):
 
 @pytest.fixture
 def connect(daemon):
-    """Makes clients of kazoo; of another port, or of several nodes, if that is given."""
+    """Returns a function that starts a kazoo client: of the daemon by default, or else of `port` or `hosts`."""
     started = []
 
     def start(port=None, hosts=None, **more):
@@ -73,7 +73,7 @@ def three(module_path):
 
 @pytest.fixture
 def cluster(three):
-    """All three, also after a test that has killed one."""
+    """The three-node cluster. Restarts the nodes that the test has killed."""
     yield three
     for node in three.nodes.values():
         if not node.alive():

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Intended differences between Curlew and ZooKeeper. Each has a row in docs/from-zookeeper.md that begins with its `told`."""
+"""Intended differences between Curlew and ZooKeeper. Each has a row in docs/from-zookeeper.md that begins with the
+text in `told`."""
 import re
 from collections import Counter
 from typing import Callable, NamedTuple
@@ -7,13 +8,13 @@ from typing import Callable, NamedTuple
 
 class Difference(NamedTuple):
     told: str
-    meant: Callable  # (requests of the step, what ZooKeeper says, what Curlew says) -> whether this is why they differ
-    parts: bool = False  # what the two know differs from then on
-    only: str = ''  # the version of ZooKeeper for which it is accepted, if not for both
+    meant: Callable  # (requests, ZooKeeper's answers, Curlew's answers) -> whether this explains the difference
+    parts: bool = False  # the servers' states diverge afterwards
+    only: str = ''  # the ZooKeeper version that it applies to; '' for both
 
 
 def words(requests):
-    """Those of a step, and those inside of transactions."""
+    """Yields the requests of a step, and the operations inside its transactions."""
     for name, *arguments in requests:
         yield name, *arguments
         if name in ('multi', 'multiRead'):
@@ -33,13 +34,13 @@ def ends_a_session(requests, theirs, ours):
 
 
 def goes_by_the_old_list(requests, theirs, ours):
-    """The server that prepares changes learns of a list only when it is committed."""
+    """ZooKeeper checks a write against the old access list until the setACL before it is committed."""
     followed = any(request[0] == 'setACL' for request in requests[:-1])
     return followed and any(('-102' in their) != ('-102' in our) for their, our in zip(theirs, ours))
 
 
 def lacks_the_stat(requests, theirs, ours):
-    """The replies are the same once each create of a transaction has type 1 and no stat."""
+    """The replies match once each create in a transaction is reduced to type 1 without a stat."""
     def plain(answers):
         return [re.sub(r'(?:(?<=ok )|(?<=; ))15 ("[^"]*") \[[^]]*]', r'1 \1', answer) for answer in answers]
     return any(name == 'multi' and has('create2')(rest[0], theirs, ours) for name, *rest in requests) and plain(theirs) == plain(ours)
@@ -57,7 +58,8 @@ def shows_the_unreadable(requests, theirs, ours):
 
 
 def reports_the_unreadable(requests, theirs, ours):
-    """ZooKeeper sends more events about znodes that exist. Scripts for 3.8 have hardly any unreadable znodes, so they check these events."""
+    """ZooKeeper sends extra events about existing znodes. Scripts for 3.8 have hardly any unreadable znodes, so they
+    still check these events."""
     rest = iter(theirs)
     return (any(request[0].startswith('setWatches') for request in requests) and all(answer in rest for answer in ours) and
             all(re.search(': event (created|changed|children) ', answer) for answer in Counter(theirs) - Counter(ours)))
@@ -69,7 +71,7 @@ DIFFERENCES = [
     Difference('`checkWatches`', has('checkWatches'), only='3.8'),
     Difference('the empty path', has_no_path),
     Difference('events of the end of a session', ends_a_session),
-    Difference('`exists` without the permission to read', shows_the_unreadable, parts=True, only='3.8'),  # sets a watch there
+    Difference('`exists` without the permission to read', shows_the_unreadable, parts=True, only='3.8'),  # 3.8 sets a watch
     Difference('`setWatches` without the permission to read', reports_the_unreadable, only='3.9'),
     Difference('`create2` in a transaction', lacks_the_stat, only='3.8'),
     Difference('a null access list in a transaction', has_a_null_list, only='3.9'),
@@ -77,5 +79,5 @@ DIFFERENCES = [
 
 
 def explain(step, theirs, ours, version):
-    """The known reason, or None."""
+    """Returns the known difference that explains the answers, or None."""
     return next((known for known in DIFFERENCES if known.only in ('', version) and known.meant(step.requests, theirs, ours)), None)

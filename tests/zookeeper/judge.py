@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Holds Curlew against a real ZooKeeper: both are told the same scripts, and must say the same.
+"""Compares Curlew with a real ZooKeeper: both run the same scripts, and must give the same answers.
 
-    tests/zookeeper/judge.py [--seed N] [--seconds N]     scripts by chance; one that differs is made as short as it goes
-    tests/zookeeper/judge.py --record FILE...             what ZooKeeper says to the scripts of transcripts, into the same files
+  tests/zookeeper/judge.py [--seed N] [--seconds N]
+      runs random scripts, and minimizes those whose answers differ
+  tests/zookeeper/judge.py --record FILE...
+      runs the scripts of these transcripts, and writes ZooKeeper's answers into them
 
 --zookeeper 3.8 or 3.9 selects the version; the default is 3.9."""
 import argparse
@@ -26,7 +28,7 @@ tops = itertools.count(1)
 
 
 def differ(steps, theirs, ours, version=VERSIONS[-1]):
-    """The first step that is answered otherwise without a known reason, as (number, step, theirs, ours), or None."""
+    """Returns the first step whose answers differ without a known reason, as (number, step, theirs, ours), or None."""
     for number, (step, (_, expected), (_, answers)) in enumerate(zip(steps, theirs, ours), 1):
         if expected == answers:
             continue
@@ -39,7 +41,7 @@ def differ(steps, theirs, ours, version=VERSIONS[-1]):
 
 
 def show(steps, difference):
-    """The script up to there, and what both say to its end."""
+    """Formats the script up to the differing step, and both servers' answers to that step."""
     number, _, theirs, ours = difference
     return '\n'.join([*(script.write_step(step) for step in steps[:number]), '  ZooKeeper:', *(f'    {line}' for line in theirs),
                       '  Curlew:', *(f'    {line}' for line in ours)])
@@ -54,7 +56,7 @@ class Judge:
         return differ(steps, *(script.play(port, top, steps) for port in self.ports), self.version)
 
     def shrink(self, steps):
-        """Fewer steps and requests that still differ."""
+        """Removes steps and requests as long as the answers still differ."""
         size = len(steps)
         while size > 0:
             at = 0
@@ -73,25 +75,26 @@ class Judge:
         return steps
 
     def report(self, steps, found):
-        """The shortest script that was found, with the difference; the whole one, if it does not differ each time."""
+        """Formats the shortest script found and its difference, or the original script if the difference is not
+        reproducible."""
         short = self.shrink(steps[:found[0]])
         return show(short, self.difference(short) or found) if len(short) < found[0] else show(steps, found)
 
 
 def record(port, path):
-    """Plays the script of a transcript and writes down what is said."""
+    """Runs the script of a transcript, and rewrites the file with the answers."""
     steps = [step for step, _ in script.read(path.read_text())]
     path.write_text(script.write(script.play(port, f'/{next(tops):07}', steps), script.comments(path.read_text())))
 
 
 def seeds_for(first, seconds):
-    """One after the other until the time is over."""
+    """Yields consecutive seeds until the time is up."""
     limit = time.monotonic() + seconds
     return itertools.takewhile(lambda _: time.monotonic() < limit, itertools.count(first))
 
 
 def hold(judge, seeds, most=20):
-    """Random scripts; returns how many of them differed."""
+    """Runs random scripts, and returns how many of them differed."""
     different = count = 0
     for seed in seeds:
         steps = random_script.make(seed, judge.version)

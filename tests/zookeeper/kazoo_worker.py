@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Takes a lock again and again with kazoo, and each time makes and removes a file that must not be there: kazoo_worker.py HOSTS LOCK FILE TIMES"""
+"""Takes a lock repeatedly with kazoo. While it holds the lock, it creates and deletes a file, which fails if another
+holder has created it.
+
+Usage: kazoo_worker.py HOSTS LOCK FILE TIMES"""
 import pathlib
 import sys
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What public monitoring tools take from a ZooKeeper. Each function reads an answer by the rules of its tool, and fails where the tool would."""
+"""Imitates how public monitoring tools read a ZooKeeper. Each function parses a reply by the rules of its tool, and
+fails where the tool would."""
 import json
 import re
 import urllib.request
@@ -27,7 +28,8 @@ def command(port, name, host='127.0.0.1'):
 
 
 def datadog_stat(text):
-    """Datadog's agent finds the version by its name, skips the clients, and takes all other values by their position. None: `inactive`."""
+    """Parses `stat` like Datadog's agent, which finds the version by name, skips the clients, and takes all other
+    values by position. None means `inactive`."""
     version = re.match('Zookeeper version: ([^,]+)', text)
     if not version:
         return None
@@ -39,13 +41,14 @@ def datadog_stat(text):
 
 
 def datadog_mntr(text):
-    """It skips the first line, and lines that do not have two words. All values but the state must be numbers."""
+    """Datadog skips the first line, and lines that do not have two words. All values except the state must be
+    numbers."""
     pairs = [line.split() for line in text.splitlines()[1:] if len(line.split()) == 2]
     return {name: value if name == 'zk_server_state' else int(float(value)) for name, value in pairs}
 
 
 def telegraf(text):
-    """Telegraf drops the whole answer if one line does not match. A field is an integer if its text is one."""
+    """Telegraf drops the whole reply if one line does not match. A field that has only digits becomes an integer."""
     pairs = [re.match(r'zk_(\w+)\s+([\w.\-]+)', line).groups() for line in text.splitlines()]
     return {name: int(value) if value.isdigit() else value for name, value in pairs}
 
@@ -58,6 +61,6 @@ def zabbix(port, host='127.0.0.1'):
 
 
 def mntr(node):
-    """The values of `mntr`; none if the node does not serve."""
+    """Returns the values of `mntr`, or an empty dict if the node is not serving."""
     text = word(node, 'mntr')
     return {} if text == f'{NOT_SERVING}\n' else telegraf(text)

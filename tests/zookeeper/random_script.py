@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Scripts by chance: few paths, so that requests meet, and now and then something that no client should say.
+"""Generates random scripts. They use few paths, so that requests interact, and occasionally contain invalid
+requests.
 
-ZooKeeper 3.8 has one kind of watch for each path and client, so in its scripts each path has a fixed kind. 3.9 and Curlew keep several,
-and scripts for 3.9 mix them. In a transaction, the type of a create always fits its mode."""
+ZooKeeper 3.8 keeps one kind of watch per path and client, so in its scripts each path has a fixed kind. 3.9 and
+Curlew keep several, and scripts for 3.9 mix them. In a transaction, the type of a create always matches its mode."""
 import base64
 import hashlib
 import random
@@ -18,10 +19,10 @@ DATA = [None, '', 'x', 'y', 'value', '\udcff\0', 2000]
 VERSIONS = [-1, -1, -1, -1, 0, 0, 1, 2, -2, 2**31 - 1]
 CREATES = [('create', 6), ('create2', 3), ('createContainer', 1), ('createTTL', 1)]
 MODES = {'createContainer': [4, 4, 4, 0], 'createTTL': [5, 6, 5, 6, 0]}
-TTLS = [3600000, 2**40 - 1, 2**40, 0, -1]  # none that ends while a script runs
+TTLS = [3600000, 2**40 - 1, 2**40, 0, -1]  # none expires while a script runs
 HEX = ['', '00', 'ffffffff', '00000001', '000000022f61', '7fffffff2f61', '000000022f6100000000', '000000022f6101', '000000022f61010203']
 ME = 'me:' + base64.b64encode(hashlib.sha1(b'me:secret').digest()).decode()
-READ = [1, 'world', 'anyone']  # in each: 3.8 shows and tells something of what may not be read
+READ = [1, 'world', 'anyone']  # in each list, because 3.8 leaks details of unreadable znodes
 ACLS = ['open'] * 20 + [
     None, [], [READ], [READ, [31, 'auth', '']], [READ, [30, 'digest', ME]], [READ, [30, 'digest', 'other:x']], [READ, [12, 'ip', '127.0.0.1']],
     [READ, [18, 'ip', '127.0.0.0/8']], [[5, 'world', 'anyone'], [10, 'auth', None]], [READ, [24, 'digest', ME], [24, 'digest', ME], [4, 'digest', ME]],
@@ -79,7 +80,7 @@ class Maker:
         return (*request, self.ttl(mode)) if name == 'createTTL' else request
 
     def ttl(self, mode):
-        """A negative one for a mode that has none is not said: it ends ZooKeeper 3.8."""
+        """Never returns a negative TTL for a mode without a TTL, because that crashes ZooKeeper 3.8."""
         ttl = self.one(TTLS if self.random.random() < self.odd else TTLS[:1])
         return ttl if mode in (5, 6) else max(ttl, 0)
 
@@ -105,7 +106,7 @@ class Maker:
         if name in ('exists', 'getData', 'getChildren', 'getChildren2'):
             return name, path, self.watch(path)
         if name == 'sync':
-            return name, self.one(PATHS)  # Java gives text that is no UTF-8 back as another one
+            return name, self.one(PATHS)  # Java does not echo invalid UTF-8 unchanged
         if name in ('getACL', 'getEphemerals', 'getAllChildrenNumber'):
             return name, path
         if name in ('multi', 'multiRead'):

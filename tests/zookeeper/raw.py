@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""ZooKeeper's protocol on a bare socket, for what no client library says or shows: order, limits, broken bytes."""
+"""ZooKeeper's protocol on a bare socket, to test what client libraries hide or cannot send: ordering, limits and
+malformed input."""
 import socket
 import struct
 from typing import NamedTuple
@@ -40,7 +41,7 @@ def watch(path, wanted=True):
 
 
 def ask(port, *parts, host='127.0.0.1', source=''):
-    """What a command of four letters is answered, which may be sent in several parts."""
+    """Sends a four-letter command, possibly in several parts, and returns the reply."""
     with socket.create_connection((host, port), timeout=patience(10), source_address=(source, 0)) as connection:
         for part in parts:
             connection.sendall(part)
@@ -87,7 +88,7 @@ class Raw:
         return self._take(struct.unpack('>i', self._take(4))[0])
 
     def hello(self, session=0, password=bytes(16), timeout_ms=10000, last_zxid=0, read_only=b'\0'):
-        """Greets and returns the timeout that was granted, 0 for a session that is over."""
+        """Performs the handshake. Returns the granted timeout, or 0 if the session has expired."""
         self.socket.sendall(text(struct.pack('>iqiq', 0, last_zxid, timeout_ms, session)
                                  + text(password) + read_only))
         reply = self.frame()
@@ -98,7 +99,7 @@ class Raw:
         return granted
 
     def send(self, *requests):
-        """Sends (xid, type, body) all at once."""
+        """Sends the requests, each (xid, type, body), in one write."""
         self.socket.sendall(b''.join(text(integer(xid) + integer(kind) + body)
                                      for xid, kind, body in requests))
 
@@ -111,7 +112,7 @@ class Raw:
         return self.reply()
 
     def ended(self):
-        """Waits for the end of the connection, and returns whether nothing came before it."""
+        """Returns True if the connection ends next, or False if data arrives instead."""
         try:
             return self.socket.recv(1) == b''
         except ConnectionResetError:

@@ -1,17 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Scripts of requests, and what a server says to them.
+"""Scripts of requests, and a server's answers to them.
 
     a create "/a" null "open" 0
     & getData "/a" true
     b setData "/a" "x" -1
 
-`a` and `b` are connections, each with a session of its own, which begins with its first request. `&` is sent in one piece with
-the request before it. After each step all connections are heard, so that it is certain which events came by then. Besides the
-requests of speech.py there are `again` (the same session on a new connection), `take "a"` (goes on in the session of that one, who does not
-know) and `mark` (for setWatches: the last zxid that was seen until then).
+`a` and `b` are connections. Each has its own session, which is opened for its first request. A request after `&` is
+sent in the same write as the previous one. After each step, all connections are synced and read, so that each event
+belongs to a definite step. Besides the requests of speech.py there are:
 
-Answers are indented: `a: ok ...`, `a: -101`, `a: event changed "/a"`, `a: closed`. Zxids appear as the number of the step that made them
-(`3`, or `3.1` for the request behind `&`), so servers that count differently can be compared."""
+    again     resumes the same session on a new connection
+    take "a"  takes over the session of connection `a`, which stays open
+    mark      remembers the last zxid seen so far, for setWatches
+
+Answers are indented: `a: ok ...`, `a: -101`, `a: event changed "/a"`, `a: closed`. A zxid appears as the number of
+the step that made the change (`@3`, or `@3.1` for the request after `&`), so that servers that count differently can
+be compared."""
 import bisect
 import itertools
 import json
@@ -53,7 +57,7 @@ def read_request(line):
 
 
 def read(text):
-    """Pairs of a step and what was answered to it, from a transcript or a bare script."""
+    """Parses a transcript or a bare script into (step, answers) pairs."""
     steps = []
     for line in text.splitlines():
         if line.startswith('    '):
@@ -69,7 +73,7 @@ def read(text):
 
 
 def comments(text):
-    """Lines with `#`, by the number of the step before which they stand."""
+    """Returns the `#` lines, keyed by the index of the step that follows them."""
     found, number = {}, 0
     for line in text.splitlines():
         if line.startswith('#'):
@@ -98,7 +102,7 @@ class Speaker:
         self.raw.hello(timeout_ms=TIMEOUT_MS)
         play.owners[self.raw.session] = name
 
-    # For speech.py:
+    # Callbacks for speech.py.
 
     def change(self, zxid):
         return self.play.change(zxid)
@@ -107,20 +111,21 @@ class Speaker:
         return self.play.owners.get(session, session)
 
     def note_time(self, zxid, time):
-        """All that changed at a zxid changed at one time."""
+        """Checks that all changes with the same zxid have the same time. Returns a remark if not."""
         return '' if self.play.times.setdefault(zxid, time) == time else f' time of {self.change(zxid)} differs'
 
     # ----
 
     def take(self, session):
-        """Goes on in the session of another connection."""
+        """Resumes a session on a new connection, and closes the previous connection."""
         before, self.raw = self.raw, self.play.connect()
         granted = self.raw.hello(session.session, session.password, TIMEOUT_MS, self.zxid)
         before.close()
         return 'ok' if granted == TIMEOUT_MS and self.raw.session == session.session else 'expired'
 
     def hear(self, expected):
-        """The next frame as text, and whether it was the expected reply."""
+        """Reads the next frame. Returns (text, None) for an event, or (remarks on its xid and zxid, reply) for a
+        reply."""
         reply = self.raw.reply()
         if reply.xid == -1:
             return f'event {speech.decode_event(self, reply)}', None
@@ -129,7 +134,7 @@ class Speaker:
         return ('' if reply.xid == expected else f'reply to {reply.xid} ') + late, reply
 
     def say(self, requests, answers):
-        """Adds what is answered to them."""
+        """Sends the requests, and appends the replies and events to `answers`."""
         sent = []
         for request in requests:
             self.xid += 1
@@ -145,7 +150,7 @@ class Speaker:
                 answers.append(shown)
 
     def listen(self, events):
-        """Adds the events of all that has happened by now, at any node."""
+        """Appends to `events` the events of all changes made so far through any node."""
         self.raw.send((HEARD, SYNC, text('/')), (HEARD, EXISTS, ROOT))
         for _ in range(2):
             reply = None
@@ -156,7 +161,8 @@ class Speaker:
 
 
 class Play:
-    """A script on its way over one server, or over several of a cluster, to which the connections go in turn. Its znodes lie below `top`."""
+    """One run of a script against a server, or against a cluster with connections assigned round-robin. Its znodes
+    are below `top`."""
 
     def __init__(self, ports, top, host):
         self.ports, self.top = itertools.cycle([ports] if isinstance(ports, int) else ports), speech.to_bytes(top)
@@ -173,20 +179,21 @@ class Play:
         return Raw(next(self.ports), self.host)
 
     def learn(self, number, kind, reply):
-        """A change that was made has the zxid of its reply."""
+        """Names the zxid in the reply to a successful write after the current step."""
         failed = reply.error != 0 or kind == 14 and reply.body.startswith(b'\xff\xff\xff\xff\0')
         if kind in (1, 2, 5, 14, 15, 19, 21, -11) and not failed and reply.zxid > self.zxids[-1]:
             self.names[reply.zxid] = f'@{self.step}.{number}' if number else f'@{self.step}'
             self.zxids.append(reply.zxid)
 
     def change(self, zxid):
-        """The step that made it, or between which it was made."""
+        """Returns the name of a zxid: the step that produced it, or "after" the closest earlier one."""
         if zxid in self.names:
             return self.names[zxid]
         return f'after {self.names[self.zxids[bisect.bisect(self.zxids, zxid) - 1]]}'
 
     def _attempt(self, speaker, act):
-        """What it has added to a list, and how the connection ended, if it did."""
+        """Runs `act`, and returns the answers that it collected, followed by "silent" or "closed" if the connection
+        failed."""
         answers = []
         try:
             act(answers)
@@ -211,7 +218,7 @@ class Play:
             speaker.say(requests, answers)
 
     def do(self, step):
-        """Returns what all connections are told in this step."""
+        """Runs a step, and returns the replies and events of all connections."""
         self.step += 1
         if step.who not in self.speakers:
             self.speakers[step.who] = Speaker(self, step.who)
@@ -224,7 +231,7 @@ class Play:
         return answers
 
     def end(self):
-        """Ends the sessions, so that the next script finds none of them."""
+        """Closes the sessions, so that they do not affect the next script."""
         for speaker in [*self.speakers.values(), *([self] if self.top else [])]:
             raw = speaker and (speaker.first if speaker is self else speaker.raw)
             if raw:
@@ -238,7 +245,7 @@ class Play:
 
 
 def play(ports, top, steps, host='127.0.0.1'):
-    """Pairs of the steps and what was answered to them."""
+    """Runs a script, and returns (step, answers) pairs."""
     course = Play(ports, top, host)
     try:
         return [(step, course.do(step)) for step in steps]

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""ZooKeeper's requests as lines of text, and its replies as text that two servers can be compared by. Nothing here is
-shared with the daemon's own reading of the protocol.
+"""Encodes ZooKeeper requests from text, and decodes replies into text that can be compared between servers. Shares
+no code with the daemon's implementation of the protocol.
 
-A request is a word and its arguments in JSON: `create "/a" "value" "open" 0`. Each script has a znode of its own, below which
-its paths lie; a path behind `^` is meant as it is."""
+A request is a name followed by its arguments in JSON: `create "/a" "value" "open" 0`. Paths are relative to the
+script's own top znode. A leading `^` turns this off: `^/a` is the server's `/a`."""
 import hashlib
 import json
 import struct
 
 from raw import integer, text
 
-LONG = 60  # bytes of data that are shown whole
+LONG = 60  # longer data is shown as length and hash
 OPEN = [[31, 'world', 'anyone']]
 EVENTS = {1: 'created', 2: 'deleted', 3: 'changed', 4: 'children'}
 
@@ -24,10 +24,10 @@ def to_json(value):
 
 
 # ---- Requests -----------------------------------------------------------------------------------
-# Each kind of argument as a function of the value and of the speaker, who knows where its znodes are.
+# One encoder per kind of argument. Each gets the value and the speaker, which knows the script's top znode.
 
 def place(speaker, path):
-    """The path on the server."""
+    """Translates a path of a script to the path on the server."""
     if path is None:
         return None
     if path.startswith('^'):
@@ -44,7 +44,7 @@ def put_paths(speaker, paths):
 
 
 def put_data(_, value):
-    """A number stands for so many bytes."""
+    """An integer stands for that many zero bytes."""
     return text(bytes(value) if isinstance(value, int) else None if value is None else to_bytes(value))
 
 
@@ -108,7 +108,7 @@ XIDS = {'ping': -2, 'auth': -4}
 
 
 def encode(speaker, name, arguments):
-    """The type and the body of a request; `raw` is one of any type with any bytes, in hexadecimal digits."""
+    """Returns the type and body of a request. `raw` takes any type, and any body in hexadecimal."""
     if name == 'raw':
         return arguments[0], put_hex(speaker, arguments[1])
     return REQUESTS[name][0], put_body(speaker, name, arguments)
@@ -117,7 +117,8 @@ def encode(speaker, name, arguments):
 # ---- Replies ------------------------------------------------------------------------------------
 
 class Reader:
-    """Takes a reply apart. What does not depend on the server is shown; what does is shown by what it stands for."""
+    """Parses a reply. Values that depend on the server, such as zxids and session ids, are replaced by symbolic
+    names."""
 
     def __init__(self, speaker, data):
         self.speaker, self.data = speaker, data
@@ -174,7 +175,7 @@ class Reader:
 
 
 def names(reader):
-    """In any order on the wire."""
+    """Sorts the names, because their order on the wire is unspecified."""
     return ' '.join(['children', *sorted(reader.list(reader.value))])
 
 
@@ -195,7 +196,7 @@ RESULTS = {
 
 
 def decode(speaker, kind, reply):
-    """A reply as text. What stands behind an error is read by nobody."""
+    """Returns a reply as text. Ignores the bytes after an error code, as clients do."""
     if reply.error:
         return str(reply.error)
     reader = Reader(speaker, reply.body)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Replaces real ZooKeepers with three closed nodes of Curlew at the same addresses, by an operator's steps. For tests and the bench."""
+"""Replaces real ZooKeepers with three Curlew nodes (--access closed) at the same addresses, as an operator would.
+Used by tests and benchmarks."""
 import contextlib
 import subprocess
 import time
@@ -15,7 +16,8 @@ STEP_DEADLINE_S = 300
 
 
 class Switch:
-    """Takes ZooKeepers that serve. At the end of its `with` block it ends all servers, and checks how the nodes ended."""
+    """Takes running ZooKeepers. At the end of the `with` block it stops all servers, and checks how the nodes
+    exited."""
 
     def __init__(self, directory, zookeepers, *options):
         self.zookeepers = zookeepers
@@ -35,7 +37,7 @@ class Switch:
         self.ending.close()
 
     def _assign_nodes(self):
-        """Node 1 gets the address of ZooKeeper's leader, and its data."""
+        """Node 1 gets the address and the data of ZooKeeper's leader."""
         self.leader, = (server for server in self.zookeepers if ensemble.state(server.port) in ('leader', 'standalone'))
         self.followers = [server for server in self.zookeepers if server is not self.leader]
         free = ensemble.free_ports(2 * NODES)
@@ -62,7 +64,8 @@ class Switch:
             server.process.wait(patience(STEP_DEADLINE_S))
 
     def run(self):
-        """Stops the ZooKeepers, adopts, and starts the nodes. Returns the seconds of each step; the last ends when node 1 serves."""
+        """Stops the ZooKeepers, adopts, and starts the nodes. Returns the seconds that each step took. The last step
+        ends when node 1 is ready."""
         began = time.monotonic()
         self.stop(*self.followers)
         self.stop(self.leader)
@@ -75,11 +78,11 @@ class Switch:
         return {'stop': stopped - began, 'adopt': self.adopted_at - stopped, 'start': time.monotonic() - self.adopted_at}
 
     def root(self, number=1):
-        """An HTTP client of this node, with its root token."""
+        """Returns an HTTP client of this node that uses its root token."""
         return Client(self.nodes[number].port, token=root_token(self.nodes[number]))
 
     def get(self, url, number=1):
-        """The JSON that this node replies to the root user."""
+        """Sends a GET to this node as the root user, and returns the JSON reply."""
         with contextlib.closing(self.root(number)) as api:
             return expect(api.request('GET', url), 200).json
 

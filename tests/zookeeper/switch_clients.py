@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients of kazoo, Java and C that work during a switch, and record what they see."""
+"""Clients in Python (kazoo), Java and C that keep working during a switch, and record what they see."""
 import collections
 import contextlib
 import pathlib
@@ -18,7 +18,7 @@ from pace import patience
 C_PROGRAM = pathlib.Path('/usr/lib/zookeeper/bin/cli_mt')
 C_WRITE = re.compile(r'name = (/writes/\S+)\n.*?czxid=(\w+)\n.*?mzxid=(\w+)\n\tversion=(\w+)\taversion=(\w+)\n\tephemeralOwner = (\w+)\n', re.S)
 C_FIELDS = ('czxid', 'mzxid', 'version', 'aversion', 'ephemeralOwner')
-TIMEOUT_S = 30  # of sessions, as in the programs of Java and C
+TIMEOUT_S = 30  # session timeout, as in the Java and C programs
 PAUSE_S = 0.01
 EAGER = {'max_tries': -1, 'delay': 0.05, 'max_delay': 0.5}
 
@@ -29,10 +29,10 @@ class Record:
     """What one client has seen."""
 
     def __init__(self):
-        self.sessions = []  # the id at each connection, without a sign
-        self.done = []  # the time of each acknowledged write, or turn at a lock
+        self.sessions = []  # the unsigned session id at each connect
+        self.done = []  # the time of each acknowledged write or lock release
         self.writes = []
-        self.events = []  # (path of a watch that fired, value of /secret as the client could read it then)
+        self.events = []  # (path of a watch that fired, value of /secret that the client then read)
         self.failures = []
         self.watching = False
         self.connected_at = 0
@@ -43,7 +43,7 @@ class Record:
 
 
 class Clients(contextlib.ExitStack):
-    """Starts clients, each with a name for its record. All end with the `with` block."""
+    """Starts clients, each with a name that is the key of its record. All stop at the end of the `with` block."""
 
     def __init__(self):
         super().__init__()
@@ -89,19 +89,19 @@ class Clients(contextlib.ExitStack):
         return {name: record.failures for name, record in self.records.items() if record.failures}
 
     def wait(self, condition, what, deadline_s=30):
-        """Waits for a condition, but only until a client fails."""
+        """Waits for a condition. Fails early if a client fails."""
         wait_until(lambda: self.failures() or condition(), deadline_s, what)
         assert not self.failures(), self.failures()
 
     def wait_for_work(self, names, count, deadline_s=30):
-        """Waits until each of these clients has done so much more."""
+        """Waits until each of these clients has completed `count` more operations."""
         for name, before in [(name, len(self.records[name].done)) for name in names]:
             self.wait(lambda: len(self.records[name].done) >= before + count, f'the work of {name}', deadline_s)
 
     # ---- kazoo -------------------------------------------------------------------------------------
 
     def kazoo(self, name, hosts, retry=EAGER, password='secret'):
-        """A client that is connected. With `retry=None` it waits between attempts as kazoo does by default."""
+        """Returns a connected client. `retry=None` selects kazoo's default back-off."""
         record = self.records[name]
         client = KazooClient(hosts, timeout=TIMEOUT_S, connection_retry=retry, command_retry=retry, auth_data=[('digest', f'ann:{password}')])
 
@@ -127,7 +127,7 @@ class Clients(contextlib.ExitStack):
                 record.done.append(time.monotonic())
                 try:
                     record.writes.append(Write(path, data, client.set(path, data)._asdict()))
-                except ConnectionLoss:  # the change may have been applied or not
+                except ConnectionLoss:  # the change may or may not have been applied
                     record.writes.append(Write(path, data, {'czxid': stat.czxid, 'ctime': stat.ctime}))
 
         self.repeat(name, write)
@@ -145,7 +145,7 @@ class Clients(contextlib.ExitStack):
         self.repeat(name, take_turn)
 
     def kazoo_watcher(self, name, hosts, *paths):
-        """kazoo forgets plain watches with the connection. Its recipe sets them again."""
+        """Uses the DataWatch recipe, because kazoo forgets plain watches when it loses the connection."""
         client, record = self.kazoo(name, hosts), self.records[name]
 
         def watch(path):
@@ -195,13 +195,14 @@ class Clients(contextlib.ExitStack):
     # ---- C -----------------------------------------------------------------------------------------
 
     def c(self, name, hosts, *watched):
-        """A client that watches these znodes once; without any, it writes."""
+        """Starts a client that watches these znodes once, or that writes if none is given."""
         native = Native(self.program(C_PROGRAM, '-h', hosts), self.records[name])
         self.thread(name, lambda: native.watch(watched) if watched else native.write())
 
 
 class Native:
-    """The program of the C client. It prints from two threads, so each request waits for the whole reply to the one before."""
+    """Drives the C client's program. It prints from two threads, so each request waits for the complete previous
+    reply."""
 
     def __init__(self, process, record):
         self.process, self.record = process, record
@@ -212,7 +213,7 @@ class Native:
         if not line or 'EXPIRED' in line:
             raise EOFError(f'the C program has ended: {line}')
         if 'CONNECTED_STATE' in line and 'SESSION_EVENT' in line and self.record.sessions:
-            self.record.connected(self.record.sessions[-1])  # it prints an id only if that is a new one
+            self.record.connected(self.record.sessions[-1])  # the program prints an id only when it changes
         elif found := re.search(r'new session id: 0x(\w+)', line):
             self.record.connected(int(found[1], 16))
         elif found := re.search(r'CHANGED_EVENT.* for path (\S+)', line):
@@ -220,7 +221,8 @@ class Native:
         return line
 
     def ask(self, command, last='ephemeralOwner'):
-        """The reply up to its line with `last`; None after a lost connection."""
+        """Sends a command, and returns the reply up to the line that contains `last`. Returns None if the connection
+        was lost."""
         print(command, file=self.process.stdin)
         reply = ''
         while last not in reply:

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Who ZooKeeper's clients are on a closed node: users, by `addauth digest NAME:TOKEN`."""
+"""Access control for ZooKeeper clients on a closed node. They authenticate as users with `addauth digest
+NAME:TOKEN`."""
 import json
 import re
 import struct
@@ -61,7 +62,7 @@ def test_stranger_has_a_session_and_nothing_more(daemon, closed):
 
 
 def test_strangers_leave_no_sessions(daemon, closed):
-    """Neither who is refused nor who goes before he is answered."""
+    """Covers clients that are refused, and clients that disconnect before the handshake reply."""
     sessions = lambda: {item['id'] for item in expect(closed.root.request('GET', '/v1/sessions'), 200).json['sessions']}  # noqa: E731
     before = sessions()
     for _ in range(20):
@@ -86,7 +87,7 @@ def test_strangers_are_not_told_who_is_connected(closed, connect):
 
 
 def written(asker):
-    """Bytes of the journal so far."""
+    """Returns the bytes written to the journal so far."""
     text = expect(asker.request('GET', '/metrics'), 200).body.decode()
     return float(re.search(r'^curlew_journal_written_bytes_total (\S+)', text, re.MULTILINE)[1])
 
@@ -133,7 +134,8 @@ def test_what_is_closed_is_not_counted(daemon, closed):
 
 
 def test_watches_do_not_tell_what_exists(daemon, closed):
-    """A watch that is taken up again was kept for a path where there is nothing, and spent where there is something."""
+    """setWatches normally keeps an exists watch for a missing znode and fires it for an existing one. For hidden
+    znodes, that would leak their existence."""
     wanted = bytes(8) + texts([]) + texts(['/secret', '/secret/no']) + texts([])
     stranger, reader = Raw(daemon.port), Raw(daemon.port)
     stranger.hello()
@@ -153,7 +155,7 @@ def test_who_is_deleted_is_cut_off(daemon, closed):
     assert client.ask(AUTH, integer(0) + text('digest') + text(credential(gone, 'gone'))).error == 0
     assert client.ask(GET, watch('/web', False)).error == 0
     expect(closed.root.request('DELETE', '/v1/users/gone'), 204)
-    with pytest.raises(ConnectionError):  # also if he only says that he lives
+    with pytest.raises(ConnectionError):  # even if the client only pings
         for _ in range(1000):
             assert client.ask(PING).error == 0
             time.sleep(0.01)
@@ -169,7 +171,7 @@ def test_who_is_deleted_cannot_keep_his_locks_by_coming_back(daemon, closed):
             assert first.ask(AUTH, integer(0) + text('digest') + text(credential(user, name))).error == 0
         assert first.ask(CREATE, create(f'/web/{name}', mode=1)).error == 0
         sessions[name] = Raw(daemon.port)
-        assert sessions[name].hello(first.session, first.password, 4000) > 0  # while he is there, he may
+        assert sessions[name].hello(first.session, first.password, 4000) > 0  # allowed while the user exists
     for name, client in sessions.items():
         expect(closed.root.request('DELETE', f'/v1/users/{name}'), 204)
         with pytest.raises(ConnectionError):
@@ -200,13 +202,13 @@ def test_anonymous_may_read_and_then_say_who_he_is(daemon, closed, connect):
 
 
 def test_strangers_keep_nobody_out(daemon, closed):
-    """A session comes first and the credential later, so everybody is a stranger at first."""
+    """The session is opened before the credential is sent, so every client starts out unauthenticated."""
     web = closed.user('comes', {'/web': 'write'})
     strangers = []
     with pytest.raises(ConnectionError):
-        for _ in range(1001):  # one more than there may be
+        for _ in range(1001):  # one more than the limit
             strangers.append(Raw(daemon.port))
-            strangers[-1].hello(timeout_ms=40000)  # nor does the first one end before the last one has come
+            strangers[-1].hello(timeout_ms=40000)  # long enough that none expires during the loop
     client = Raw(daemon.port, source='127.0.0.2')
     assert client.hello() == 10000
     assert client.ask(AUTH, integer(0) + text('digest') + text(credential(web, 'comes'))).error == 0

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Access lists as ZooKeeper's clients know them. The fixture's node is open, so who has shown nothing is nobody in particular."""
+"""Access lists through ZooKeeper's protocol. The fixture's node is open, so a client without credentials has no
+identity."""
 import json
 
 import pytest
@@ -35,7 +36,7 @@ def test_a_creator_keeps_his_znode(zk, owner, top, api):
     assert owner.set_acls(path, [mine, make_acl('world', 'anyone', read=True)], version=0).aversion == 1
     assert zk.get(path)[0] == b'1'
     assert entries(zk.get_acls(path)[0]) == [('digest', 'me:x', 31), ('world', 'anyone', 1)]
-    zk.delete(path)  # which is a matter of the parent's
+    zk.delete(path)  # the parent's list decides this
 
 
 def test_what_clients_are_told_in_which_order(zk, top):
@@ -121,11 +122,11 @@ def test_users_are_known_by_name_on_a_closed_node(module_path, connect):
     assert entries(client.get_acls('/web/a')[0]) == [('sasl', 'web', 31)]
     expect(other.get('/web/a'), 403, 'no-auth')
     assert web.data('/web/a') == b'x'
-    token = closed.token(closed.root, user='web')['token']  # another one of the same user
+    token = closed.token(closed.root, user='web')['token']  # another token of the same user
     assert connect(server.port, auth_data=[('digest', f'web:{token}')]).get('/web/a')[0] == b'x'
     root = connect(server.port, auth_data=[('digest', f'root:{closed.root.token}')])
     root.set('/web/a', b'y')
-    closed.user('anonymous', {'/web': 'write'})  # as for programs that bring passwords of their own
+    closed.user('anonymous', {'/web': 'write'})  # for programs that use their own passwords
     old = connect(server.port, auth_data=[('digest', 'old:password')])
     old.create('/web/old', b'x', acl=CREATOR_ALL_ACL)
     with pytest.raises(exceptions.NoAuthError):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlewd adopt` makes exactly the tree that ZooKeeper's files describe. The files come from a model, so no Java is needed."""
+"""`curlewd adopt` builds exactly the tree that ZooKeeper's files describe. The files come from a model, so no Java
+is needed."""
 import contextlib
 import shutil
 import subprocess
@@ -102,7 +103,8 @@ def test_the_log_ends_a_session_whose_path_the_snapshot_has_with_children(server
 
 
 def lose_an_ephemeral(server):
-    """Its session ends after the snapshot has taken the root and before it takes the ephemeral. The record names no paths."""
+    """Ends a session after the snapshot has written the root, but before it writes the session's ephemeral. The
+    closeSession record lists no paths."""
     server.paths_at_close = False
     session = server.open_session()
     server.create('/ephemeral', owner=session)
@@ -124,7 +126,7 @@ def test_an_ephemeral_that_left_no_trace_is_found_by_the_digest_and_an_older_sna
 
 @pytest.mark.parametrize('myid', [0, 127, 128, 200, 255])
 def test_sessions_of_any_server_number(tmp_path, target, myid):
-    """Those of server 255 look like a time to live."""
+    """The session ids of server 255 look like the owner field of a TTL znode."""
     server = Server(tmp_path / 'zookeeper', myid=myid)
     server.create('/in-snapshot', owner=server.open_session(LONG_TIMEOUT_MS))
     server.create('/ttl', owner=zk_files.ttl(10**9))
@@ -187,7 +189,7 @@ def test_new_zxids_are_above_the_old_ones(tmp_path, target, epoch):
 
 
 def test_new_zxids_do_not_meet_a_session_of_server_0(server, target):
-    """A new session is named by its zxid, and those begin at the time in seconds times 2^20."""
+    """A new session's id is its zxid, and zxids start at the time in seconds times 2^20."""
     session = server.open_session(LONG_TIMEOUT_MS, int(time.time()) + 86400 << 20)
     assert_adopts(server, target)
     with running(target) as node, contextlib.closing(Client(node.port)) as api:
@@ -273,7 +275,7 @@ def test_a_restart_and_a_backup_keep_the_tree(server, target, tmp_path):
 
 
 def test_the_first_start_does_without_the_checkpoint_and_writes_another(server, target):
-    """The checkpoint is cut, so a start that loaded it would refuse."""
+    """The checkpoint is truncated, so a start that loaded it would fail."""
     History(server, 1).run(100)
     assert adopt(server.directory, '--data-dir', target).status == 0
     checkpoint, = (target / 'checkpoint').iterdir()
@@ -307,7 +309,7 @@ def test_another_directory_ignores_the_database_for_the_first_start(server, targ
 
 @pytest.mark.parametrize('keep', [0, 100, 0.5])
 def test_a_damaged_database_costs_the_first_start_only_time(server, target, keep):
-    """Only the beginning of the file is left, as after a copy that was cut off."""
+    """The file is truncated, as after an interrupted copy."""
     History(server, 2).run(300)
     assert adopt(server.directory, '--data-dir', target).status == 0
     first = target / 'live' / 'first.mdb'
@@ -321,7 +323,7 @@ def test_a_damaged_database_costs_the_first_start_only_time(server, target, keep
 def test_a_dry_run_reports_the_same_and_writes_nothing(server, target, tmp_path):
     History(server, 5).run(100)
     before = contents(tmp_path)
-    with open(server.log, 'ab'):  # as a running server has it
+    with open(server.log, 'ab'):  # open, as by a running server
         summaries = [adopt(server.directory, '--dry-run', *more).summary for more in ([], ['--data-dir', target])]
     assert contents(tmp_path) == before
     assert summaries == [assert_adopts(server, target).summary] * 2
@@ -345,7 +347,7 @@ def assert_no_node_starts(directory):
 
 @pytest.mark.parametrize('number', range(6))
 def test_preparations_read_only_what_is_new(server, target, number):
-    """The snapshot and the first logs are gone when the later runs come."""
+    """The snapshot and the first logs are overwritten before the later runs."""
     history = History(server, number)
     history.run(100)
     history.snapshot(ENDINGS[number % 3])
@@ -434,7 +436,7 @@ def test_a_preparation_misses_no_session_that_only_a_snapshot_has(tmp_path, targ
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
 def test_a_preparation_of_another_zookeeper_is_not_used(tmp_path, target, release):
-    """Both have the same zxids at the same places of their logs."""
+    """Both servers have the same zxids at the same offsets in their logs."""
     servers = [Server(tmp_path / name, release=release, now=10**12 + ord(name)) for name in 'ab']
     for server in servers:
         server.create(f'/{server.directory.name}')
@@ -455,7 +457,8 @@ def test_another_zookeeper_whose_snapshot_has_the_same_name(tmp_path, target):
 
 @pytest.mark.parametrize('prepared_before', [False, True])
 def test_a_killed_preparation_does_no_harm(server, target, prepared_before):
-    """It is killed at some moment after it has changed the directory. Every moment must give the same result."""
+    """The preparation is killed at an arbitrary moment after it has changed the directory. The result must not
+    depend on that moment."""
     def sizes():
         with contextlib.suppress(FileNotFoundError):
             return {file: file.stat().st_mtime_ns for file in target.rglob('*.mdb')}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlewd adopt` on files that old releases of ZooKeeper wrote. old_files/make.py says how they were made."""
+"""`curlewd adopt` on files written by old ZooKeeper releases. old_files/make.py shows how they were made."""
 import ast
 import pathlib
 import subprocess
@@ -22,7 +22,7 @@ def shown(directory):
 
 
 def test_one_server_from_each_of_its_snapshots(unpacked):
-    """The last round has the empty snapshot of the first start, or for 3.4 none."""
+    """The last round has only the empty snapshot of the first start, or no snapshot for 3.4."""
     data = unpacked / 'alone/1/data'
     for file in snapshots(data):
         assert_shows(unpacked / 'adopted', *shown(unpacked / 'alone'), data)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlewd adopt` on the files of real ZooKeepers: Curlew then shows what they showed. CURLEW_SEED chooses other writes."""
+"""`curlewd adopt` on the files of real ZooKeepers: Curlew then serves the same tree and sessions. CURLEW_SEED
+selects other random writes."""
 import ast
 import concurrent.futures
 import contextlib
@@ -50,12 +51,12 @@ def last_zxid(server):
 
 
 def stop(servers, load):
-    """Returns the tree and the sessions, which all servers have when they are killed."""
+    """Kills the servers once they all have the same state. Returns the tree and the sessions."""
     sessions = load.settle()
     leader = next(server for server in servers if ensemble.state(server.port) != 'follower')
     tree = shown_tree(leader.port)
     wait_until(lambda: len({last_zxid(server) for server in servers}) == 1)
-    for server in servers:  # a server answers a sync after it has applied, but perhaps before it has logged
+    for server in servers:  # a server may answer a sync before it has logged what it applied
         wait_until(lambda: adopt(server.directory / 'data', '--dry-run', '--stopped-last').summary[0] >= last_zxid(server))
     for server in servers:
         server.stop()
@@ -63,7 +64,8 @@ def stop(servers, load):
 
 
 def assert_each_snapshot_serves(directory, keep=0):
-    """Removes the snapshots one by one, down to the `keep` oldest. ZooKeeper's digest checks the tree that each gives."""
+    """Removes the snapshots one by one, newest first, until only the oldest and `keep` more are left. Each dry run
+    must give the same summary, and checks the tree against ZooKeeper's digest."""
     wanted = adopt(directory, '--dry-run', '--stopped-last').summary
     for file in snapshots(directory)[:-1 - keep]:
         file.rename(directory / file.name)
@@ -96,7 +98,8 @@ def test_one_server(servers, tmp_path, version, encoding, settings):
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('writes_root', [False, True])
 def test_preparations_while_the_server_writes(servers, tmp_path, version, writes_root):
-    """They meet records and snapshots that are half written. While a write to the root waits in ZooKeeper's queue, it logs wrong digests."""
+    """The preparations see half-written records and snapshots. ZooKeeper also logs wrong digests while a write to
+    the root waits in its queue."""
     server, = servers(1, version)
     data, load = server.directory / 'data', Load([server.port], SEED, writes_root=writes_root)
     load.ballast(500)
@@ -114,7 +117,8 @@ def test_preparations_while_the_server_writes(servers, tmp_path, version, writes
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('catches_up_by', ['diff', 'snap'])
 def test_each_directory_of_an_ensemble(servers, tmp_path, version, catches_up_by):
-    """One follower misses writes and catches up. Then the leader is killed and comes back, so the logs have two epochs."""
+    """One follower misses writes and catches up. Then the leader is killed and restarted, so the logs have two
+    epochs."""
     settings = {'snapshotSizeFactor': -1, 'commitLogCount': 500} if catches_up_by == 'snap' else {'commitLogCount': 100000}
     three = servers(3, version, tickTime=500, initLimit=120, syncLimit=60, **settings)
     away, other, leader = sorted(three, key=lambda server: ensemble.state(server.port))

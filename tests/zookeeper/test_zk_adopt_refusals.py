@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlewd adopt` gives the right tree or a sentence, never a wrong tree. A refusal changes no file."""
+"""`curlewd adopt` gives either the right tree or an error message, never a wrong tree. A refusal changes no file."""
 import contextlib
 import os
 import re
@@ -46,7 +46,8 @@ def dry_run(server):
 
 
 def last_records(server):
-    """Writes three records. Returns what a dry run reports before them and after each, by the end of the log."""
+    """Writes three records. Returns the dry run's summary before them and after each one, keyed by the offset of the
+    log's end."""
     server.create('/first', b'value')
     summaries = {server.log_end: dry_run(server).summary}
     for write in (server.open_session, lambda: server.create('/a', b'B\0B\0', owner=server.next_session), lambda: server.delete('/first')):
@@ -74,7 +75,8 @@ def test_a_last_log_without_a_whole_record(server, target, length, zeros):
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
 def test_a_flipped_bit_in_the_log_loses_no_record(tmp_path, release):
-    """Each byte of the header and of the last two records, and each bit of their lengths: a longer record would end in the zeros, as a torn one does."""
+    """Flips a bit in the bytes of the header and of the last two records, and then each bit of their lengths. A
+    record with a larger length would end in the zero padding, like a torn one."""
     server = Server(tmp_path / 'zookeeper', release=release)
     ends = sorted(last_records(server))
     whole, wanted = server.log.read_bytes(), dry_run(server).summary
@@ -102,7 +104,7 @@ def test_zeros_in_the_place_of_a_record_are_not_the_end(server, target):
 
 
 def test_a_torn_record_that_the_next_log_repeats(server, target):
-    """The server was killed in a write, and started again."""
+    """The server was killed during a write, and restarted."""
     server.create('/a')
     with open(server.log, 'r+b') as log:
         log.seek(server.log_end)
@@ -124,7 +126,8 @@ def test_a_senseless_record_with_a_right_checksum(tmp_path, target, kind, body):
 
 @pytest.mark.parametrize('ending', ['', '.gz', '.snappy'])
 def test_a_damaged_snapshot_is_never_believed(tmp_path, ending):
-    """The log has only a later record without a digest, so there is no other way to the tree and no other check."""
+    """The log has only one later record, without a digest. So the snapshot is the only source of the tree, and
+    nothing else checks it."""
     server = Server(tmp_path / 'zookeeper', release='3.9')
     server.create('/a', b'value', access_list(1), server.open_session())
     server.log.unlink()
@@ -139,7 +142,7 @@ def test_a_damaged_snapshot_is_never_believed(tmp_path, ending):
         done = dry_run(server)
         assert done.summary == wanted if done.status == 0 else done.status == DAMAGED and 'snapshot' in done.text, done
         refused += done.status != 0
-    assert refused > len(whole) // 10  # the digest, and headers of the compressions, are not needed
+    assert refused > len(whole) // 10  # damage to the digest or to compression headers may be harmless
 
 
 @pytest.mark.parametrize('ending', ['', '.gz', '.snappy'])
@@ -206,7 +209,7 @@ def test_another_digest(server, target):
 
 @pytest.mark.parametrize('write', [lambda server: server.set('/', b'new'), lambda server: server.set_acl('/', access_list(0))])
 def test_an_earlier_digest_must_do_after_a_write_to_the_root(server, target, write):
-    """ZooKeeper then logs wrong digests for a while."""
+    """After such a write, ZooKeeper logs wrong digests for a while."""
     server.create('/a')
     write(server)
     server.digest += 1
@@ -241,7 +244,7 @@ def test_a_write_to_the_root_does_not_excuse_all_digests(server, target):
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
 def test_a_snapshot_that_is_ahead_of_its_log(tmp_path, target, release):
-    """It has half of a multi that the log has lost."""
+    """The snapshot contains half of a multi that is missing from the log."""
     server = Server(tmp_path / 'zookeeper', release=release)
     server.create('/a')
     server.create('/b')
@@ -333,7 +336,7 @@ def test_a_process_that_only_reads_the_log_is_no_server(server, target):
 
 @pytest.mark.parametrize('hidden', [False, True])
 def test_a_server_that_has_only_its_configuration(server, target, tmp_path, hidden):
-    """Root in a container usually lacks the right to look at the files of another user's process."""
+    """In a container, root usually may not inspect the open files of another user's process."""
     if hidden and os.geteuid() != 0:
         pytest.skip('NOT ROOT: no process of another user can be started')
     server.create('/a')
@@ -365,7 +368,8 @@ def test_a_refusal_keeps_a_preparation(server, target):
 
 
 def test_files_that_change(server, target):
-    """The writer is not seen, as if it ran on another host. A run that no write has met may succeed, and is repeated."""
+    """The writer cannot be detected, as if it ran on another host. A run that overlaps no write may succeed, and is
+    repeated."""
     server.create('/a')
     server.fill('/a', 20000)
     server.create('/b')
@@ -390,7 +394,7 @@ def test_files_that_change(server, target):
 
 
 def members(tmp_path, voters, observers=0, release='3.6'):
-    """Servers that have the same records in their logs."""
+    """Returns servers that have the same records in their logs."""
     servers = [Server(tmp_path / f'zookeeper{number}', release=release, voters=voters, observers=observers, myid=number, now=NOW_MS)
                for number in range(1, voters + observers + 1)]
     for server in servers:
@@ -550,7 +554,7 @@ def test_damage_in_the_newest_directory_does_not_choose_an_older_one(tmp_path, t
     assert_refuses(DAMAGED, 'is damaged', target, *directories(behind, newest))
 
 
-# ---- What cannot be kept -------------------------------------------------------------------------
+# ---- Znodes that cannot be kept ------------------------------------------------------------------
 
 LONG_NAME = '/' + 'n' * 8193
 LARGE = bytes(2 * 2**20 + 1)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three real ZooKeepers are replaced by three closed nodes while clients of kazoo, Java and C work. The clients only see a lost connection."""
+"""Three closed nodes replace three real ZooKeepers while kazoo, Java and C clients keep working. The clients see
+only a lost connection."""
 import contextlib
 import threading
 import time
@@ -24,14 +25,14 @@ pytestmark = [
 WRITERS = ('kazoo-1', 'kazoo-2', 'java-writer', 'c-writer')
 WORKERS = (*WRITERS, 'kazoo-locker-1', 'kazoo-locker-2', 'java-locker')
 WATCHERS = ('kazoo-watcher', 'java-watcher', 'c-watcher')
-GUEST_S = 10  # after which a closed node ends the session of a client that may do nothing
+GUEST_S = 10  # after this time, a closed node ends the session of a client without rights
 KILLED_TIMEOUT_S = 4
 SET_ACL, CREATE_CONTAINER, CREATE_TTL, GET_EPHEMERALS, COUNT_DESCENDANTS, ADD_WATCH = 7, 19, 21, 103, 104, 106
 CONTAINER, WITH_TTL = 4, 5
 
 
 class Contest:
-    """Two clients of kazoo that want the same thing. The first gets it, and keeps it until it is told to leave."""
+    """Two kazoo clients that compete for a lock or an election. The first wins, and holds on until `leave` is set."""
 
     def __init__(self, clients, hosts, name, run):
         self.clients, self.name = clients, name
@@ -77,7 +78,7 @@ def make_tree(admin):
 
 
 def start_work(clients, switch, turns):
-    """The watchers know only the address of one follower, so they are cut off when that stops."""
+    """The watchers know only one follower's address, so they are cut off when that follower stops."""
     follower = f'127.0.0.1:{switch.followers[0].port}'
     turns.touch()
     clients.java('java-writer', switch.hosts, 'write')
@@ -101,7 +102,7 @@ def anonymous(port, timeout_ms=30000):
 
 
 def check_anonymous_client(port, top):
-    """A client without any password may do all this, at ZooKeeper and at the closed nodes."""
+    """Checks what a client without a password may do. It must be the same on ZooKeeper and on the closed nodes."""
     only_read = integer(1) + integer(1) + text('world') + text('anyone')
     requests = [(CREATE, create(top)), (CREATE_CONTAINER, create(f'{top}/container', mode=CONTAINER)),
                 (CREATE_TTL, create(f'{top}/ttl', mode=WITH_TTL) + (60000).to_bytes(8, 'big')), (CREATE, create(f'{top}/list')),
@@ -114,7 +115,8 @@ def check_anonymous_client(port, top):
 
 
 def last_moments(switch):
-    """A change that the watchers miss, and the ephemeral of a client that never comes back. Returns that client's timeout in seconds."""
+    """Makes a change that the watchers miss, and an ephemeral whose client never reconnects. Returns that client's
+    session timeout in seconds."""
     switch.stop(switch.followers[0])
     timeout_ms = int(leisure(KILLED_TIMEOUT_S) * 1000)
     with anonymous(switch.leader.port, timeout_ms) as killed:
@@ -124,14 +126,14 @@ def last_moments(switch):
 
 
 def check_killed_client(switch, admin, timeout_s):
-    """Its whole timeout begins again with the new cluster."""
+    """The killed client's session gets its full timeout again in the new cluster."""
     wait_until(lambda: admin.retry(admin.exists, '/killed') is None, timeout_s + 20, 'the end of the killed client')
     with promised():
         assert time.monotonic() - switch.adopted_at >= timeout_s
 
 
 def check_watches(clients, admin):
-    """Each watcher reads /secret when a watch fires, so it has sent its password again."""
+    """Each watcher reads /secret when a watch fires, which proves that it has resent its password."""
     def wait_for(*paths):
         clients.wait(lambda: all(len(clients.records[name].events) >= len(paths) for name in WATCHERS), f'the events of {paths}')
         assert {name: clients.records[name].events for name in WATCHERS} == dict.fromkeys(WATCHERS, [(path, 'hidden') for path in paths])
@@ -150,7 +152,7 @@ def check_passwords(clients, switch, admin):
 
 
 def check_ephemerals(clients, admin, last_zxid):
-    """A client of each language has an ephemeral from before the switch, and one from after it."""
+    """A client in each language has one ephemeral from before the switch, and one from after it."""
     admin.create('/alive/admin-2', ephemeral=True)
     stats = {child: admin.exists(f'/alive/{child}') for child in admin.get_children('/alive')}
     for name in ('admin', 'java-watcher', 'c-watcher'):
@@ -170,7 +172,8 @@ def check_sessions(clients, switch, names):
 
 @promised()
 def check_turns(turns):
-    """Each holder of the contended lock has left before the next one came, and the numbers of their entries only rise."""
+    """Each holder of the contended lock released it before the next one got it, and the numbers of their entries
+    increase."""
     lines = [line.split() for line in turns.read_text().split('\n')[:-1]]
     holders = [entry for _, entry in lines[::2]]
     assert lines == [[word, entry] for entry in holders for word in ('in', 'out')][:len(lines)]
@@ -213,7 +216,7 @@ def test_clients_keep_all_that_they_had(tmp_path):
         guests_end = time.monotonic() + GUEST_S + 1
         check_watches(clients, admin)
         switch.wait_for_three_voters()
-        time.sleep(max(0, guests_end - time.monotonic()))  # the clients stay for longer than one without rights could
+        time.sleep(max(0, guests_end - time.monotonic()))  # wait until a client without rights would have lost its session
         killed.join()
         clients.wait_for_work(WORKERS, 10)
 

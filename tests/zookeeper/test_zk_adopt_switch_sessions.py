@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""An adopted session is one like any other, though its id is no zxid: it begins with the number of ZooKeeper's server, and may be above 2^63."""
+"""An adopted session behaves like any other, although its id is not a zxid: it begins with the number of the
+ZooKeeper server, and may be above 2^63."""
 import contextlib
 import json
 import pathlib
@@ -17,7 +18,7 @@ from switch import Switch
 pytestmark = pytest.mark.skipif(bool(ensemble.missing()), reason=str(ensemble.missing()))
 
 TIMEOUT_MS = 600000
-NUMBERS = (1, 200)  # a server that stands alone ignores its number
+NUMBERS = (1, 200)  # two servers, because a standalone one ignores its number
 EPHEMERAL_SEQUENTIAL = 3
 
 
@@ -26,7 +27,7 @@ def name(client):
 
 
 def queue_up(port, lock):
-    """A new session with an entry in the queue of this lock, as kazoo makes it."""
+    """Opens a session, and creates an entry in the queue of this lock as kazoo would."""
     with contextlib.closing(Raw(port)) as client:
         assert client.hello(timeout_ms=TIMEOUT_MS) == TIMEOUT_MS
         assert client.ask(CREATE, create(lock)).error == 0
@@ -48,7 +49,7 @@ def switch(module_path):
 
 @contextlib.contextmanager
 def resumed(node, old):
-    """The session on a new connection. Like any client it tries again if the node closes the connection."""
+    """Resumes the session on a new connection. Like any client, it retries if the node closes the connection."""
     def attempt():
         client = Raw(node.port)
         try:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What ZooKeeper's clients change, and what they are refused, stands in the audit log like what others do."""
+"""Changes by ZooKeeper clients, and their refused requests, appear in the audit log like those of HTTP clients."""
 import json
 
 import pytest
@@ -48,10 +48,10 @@ def test_changes_and_refusals_have_lines(daemon, audit):
 
 
 def test_strangers_do_not_drive_out_the_lines_of_others(daemon, audit):
-    """A line that was longer than all the room there is for lines was lost, with those behind it."""
+    """A line longer than the whole log buffer would be lost, together with the lines after it."""
     stranger = Raw(daemon.port)
     stranger.hello()
-    for byte in 'x', '\1':  # that one is written as six
+    for byte in 'x', '\1':  # the second is escaped as six bytes
         assert stranger.ask(GET, watch('/stranger' + 900000 * byte)).error == -102
     stranger.close()
 

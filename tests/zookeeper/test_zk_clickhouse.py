@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Two servers of ClickHouse with a replicated table, on three nodes that are killed meanwhile."""
+"""Two ClickHouse servers write to a replicated table while the three nodes are killed and restarted."""
 import concurrent.futures
 import contextlib
 import os
@@ -15,7 +15,7 @@ from pace import patience
 
 PROGRAM = shutil.which('clickhouse-server', path=f'{os.environ["PATH"]}:/usr/sbin')
 HTTP = 8123
-ROWS = 100  # that each server is given, each in a block of its own
+ROWS = 100  # rows inserted per server, each in its own block
 TABLE = "CREATE TABLE rows (day Date, name String) ENGINE = ReplicatedMergeTree('/clickhouse/rows', '{replica}', day, name, 8192)"
 SETTINGS = """<yandex>
   <logger><level>warning</level><log>{place}/log</log><errorlog>{place}/errors</errorlog></logger>
@@ -34,7 +34,7 @@ USERS = """<yandex>
 
 
 class ClickHouse:
-    """A server at an address of its own."""
+    """A ClickHouse server on its own loopback address."""
 
     def __init__(self, place, nodes):
         place.mkdir()
@@ -55,7 +55,7 @@ class ClickHouse:
             return self.query('SELECT 1') == ['1']
 
     def insert(self, name):
-        """Again until it is told that the row is there. The same block is taken once, which the table's znodes remember."""
+        """Retries until the insert is acknowledged. ClickHouse deduplicates blocks through the table's znodes."""
         def taken():
             with contextlib.suppress(OSError):
                 self.query(f"INSERT INTO rows VALUES ('2026-01-01', '{name}')")

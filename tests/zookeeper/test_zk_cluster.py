@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes, and clients that go on when one is killed."""
+"""Clients of a three-node cluster keep working when a node is killed."""
 import itertools
 
 import judge
@@ -42,7 +42,7 @@ def test_session_moves_when_its_node_is_killed(cluster, connect):
 
 
 def test_what_was_applied_is_what_was_sent_first(cluster, connect):
-    """A client that loses its node in the middle of many writes: none is missing between those that were made."""
+    """A client loses its node in the middle of many pipelined writes. The applied writes must have no gaps."""
     leader = cluster.leader()
     client = connect(hosts=cluster.nodes[leader].listen, timeout=4)
     client.create('/log')
@@ -60,7 +60,7 @@ def test_what_was_applied_is_what_was_sent_first(cluster, connect):
 
 @pytest.mark.parametrize('path', judge.TRANSCRIPTS, ids=lambda path: path.stem)
 def test_three_nodes_say_what_one_zookeeper_said(cluster, path):
-    """Each connection is at another node, and goes to the next one when it is lost."""
+    """Connections go to the nodes round-robin, so a reconnect goes to the next node."""
     told = script.read(path.read_text())
     steps = [step for step, _ in told]
     different = judge.differ(steps, told, script.play([node.port for node in cluster.nodes.values()], f'/told-{path.stem}', steps, cluster.nodes[1].host))

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Curator's recipes while nodes are killed, and what they have left as curl sees it on another node. Its lock is
-in test_zk_one_lock.py."""
+"""Runs Curator's recipes while nodes are killed, and checks their znodes over HTTP on another node.
+test_zk_one_lock.py covers Curator's lock."""
 import pathlib
 import shutil
 import subprocess

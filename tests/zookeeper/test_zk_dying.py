@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""kazoo's recipes while nodes are killed, and what they leave as curl sees it on another node. Not among them are
-those of kazoo 2.8 that stand still with ZooKeeper, too: a barrier that has lost its node, and a reader and a writer of one lock who wait for
-each other."""
+"""Runs kazoo's recipes while nodes are killed, and checks their znodes over HTTP on another node. Two cases are left
+out because kazoo 2.8 hangs in them with ZooKeeper too: a barrier that has lost its node, and a reader and a writer
+of one lock that wait for each other."""
 import concurrent.futures
 import threading
 
@@ -15,7 +15,7 @@ RETRY = {'max_tries': -1, 'delay': 0.05, 'max_delay': 0.5}
 
 
 class Room:
-    """For one at a time."""
+    """A critical section that fails if two threads are in it at the same time."""
 
     def __init__(self):
         self.place, self.visits = threading.Lock(), 0
@@ -33,7 +33,7 @@ def clients(cluster, connect):
 
 
 def take_turns(client, rooms):
-    """Each way to be alone, again and again."""
+    """Uses each mutual exclusion recipe repeatedly."""
     counter = client.Counter('/counter')
     for _ in range(TIMES):
         for recipe in ('Lock', 'WriteLock', 'Semaphore'):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The examples of docs/from-zookeeper.md, as they stand there but for the ports. The move begins at a real ZooKeeper where there is
-one, else at a node that speaks as one. tests/containers/test_takeover.py has the `bash` examples."""
+"""Runs the examples of docs/from-zookeeper.md, changing only the ports. The data is moved from a real ZooKeeper if
+one is installed, otherwise from a Curlew node. tests/containers/test_takeover.py runs the `bash` examples."""
 import os
 import pathlib
 import re

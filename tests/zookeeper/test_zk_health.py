@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the four-letter commands and the probes say while a cluster is not well, and how long a client waits then."""
+"""What the four-letter commands and the probes report while a cluster is degraded, and how long clients wait then."""
 import contextlib
 import json
 import pathlib
@@ -20,7 +20,7 @@ FAULTS = pytest.mark.parametrize('fault', [signal.SIGKILL, signal.SIGSTOP], ids=
 
 
 def roles(cluster):
-    """The numbers of the leader and of its followers, when all three are well."""
+    """Waits until all three nodes are healthy, and returns the numbers of the leader and of its followers."""
     def look():
         values = {number: mntr(node) for number, node in cluster.nodes.items()}
         return all(values.values()) and next((number for number in values if values[number].get('synced_followers') == 2), None)
@@ -30,7 +30,7 @@ def roles(cluster):
 
 
 def stands_still(process):
-    """Whether a signal has stopped or ended all its threads; that takes a moment."""
+    """Returns whether all threads of the process are stopped or dead. A signal takes a moment to do that."""
     try:
         return all(file.read_text().rpartition(')')[2].split()[0] in 'TZX' for file in pathlib.Path(f'/proc/{process.pid}/task').glob('*/stat'))
     except OSError:  # a thread has just ended
@@ -103,7 +103,7 @@ def test_a_leader_with_slow_heartbeats_does_not_wait_for_them(tmp_path):
 
 
 def test_a_healthy_cluster_with_slow_heartbeats_serves(tmp_path):
-    with own_cluster(tmp_path, '--heartbeat', '2s') as cluster:  # its states are always more than two seconds old
+    with own_cluster(tmp_path, '--heartbeat', '2s') as cluster:  # its status reports are always over two seconds old
         for number in roles(cluster):
             node = cluster.nodes[number]
             assert word(node, 'isro') == 'rw' and Raw(node.port, node.host).hello(timeout_ms=40000) == 40000
@@ -132,7 +132,7 @@ def test_a_node_that_tells_its_mode_takes_clients(tmp_path):
             if number == 1:
                 assert_does_not_serve(node)
         waiting, limit = list(nodes), time.monotonic() + patience(20)
-        while waiting:  # without a pause, to meet the first moment
+        while waiting:  # no sleep, to catch the first moment
             assert time.monotonic() < limit
             for node in [node for node in waiting if datadog_stat(word(node, 'stat'))]:
                 assert Raw(node.port, place).hello() == 10000
@@ -178,7 +178,7 @@ def test_requests_under_way_are_outstanding(cluster):
 
 
 def test_a_sync_that_waits_is_pending(cluster):
-    def look():  # the leader answers only until it misses its followers
+    def look():  # the leader serves only until it notices that its followers are gone
         leader, *followers = roles(cluster)
         node = cluster.nodes[leader]
         client = Raw(node.port, node.host)
@@ -210,7 +210,7 @@ def test_a_connected_client_leaves_a_node_without_a_majority_with_time_to_spare(
     with away(cluster, signal.SIGKILL, *others):
         began = time.monotonic()
         assert client.ended()
-        assert 2 < time.monotonic() - began < 7  # after a third of its timeout, not two
+        assert 2 < time.monotonic() - began < 7  # after one third of the timeout, not two thirds
 
 
 def test_a_new_client_waits_for_an_election(cluster):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Curlew says what a real ZooKeeper has said to the same requests, and what one says now, where there is one."""
+"""Curlew gives the same answers as a real ZooKeeper: compared with recorded transcripts, and with a running
+ZooKeeper if one is installed."""
 import os
 import pathlib
 import time
@@ -13,7 +14,7 @@ import ensemble
 
 HERE = pathlib.Path(__file__).parent
 LONG = os.environ.get('CURLEW_LONG')
-SCRIPTS = 300  # the same ones each time, so that no change is blamed for what it did not touch
+SCRIPTS = 300  # fixed seeds, so that an unrelated change does not fail by chance
 
 
 @pytest.mark.parametrize('path', judge.TRANSCRIPTS, ids=lambda path: path.stem)

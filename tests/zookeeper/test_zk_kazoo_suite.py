@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""kazoo's own tests, which Debian installs with it, on clusters of three nodes."""
+"""Runs kazoo's own tests, which Debian installs with it, against three-node clusters."""
 import contextlib
 import os
 import pathlib
@@ -16,17 +16,17 @@ from ensemble import free_ports
 from pace import patience
 
 TESTS = pathlib.Path(kazoo.__file__).parent / 'tests'
-# What docs/from-zookeeper.md lists as not supported.
+# Tests of features that docs/from-zookeeper.md lists as not supported.
 MISSING = {
-    'SASL': {'test_connect_sasl_auth', 'test_invalid_sasl_auth'},  # the second is refused as it should be, which kazoo may tell as a time-out
+    'SASL': {'test_connect_sasl_auth', 'test_invalid_sasl_auth'},  # the second is rightly refused, but kazoo may report a timeout
     'read-only mode': {'test_read_only'},
 }
-# This kazoo does not know the error by which ZooKeeper refuses it, and waits for ever.
+# This version of kazoo does not know the error with which ZooKeeper refuses reconfig, and waits forever.
 HANGS = 'Reconfig'
 
 
 def run(command, environ):
-    """What it prints. Nothing of it is left."""
+    """Runs the command and returns its output. Then kills its process group."""
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=environ, start_new_session=True)
     try:
         return process.communicate(timeout=patience(600))[0]
@@ -42,7 +42,7 @@ def run(command, environ):
 def test_kazoo(names, tmp_path):
     if not TESTS.is_dir():
         pytest.skip("NO TESTS OF KAZOO: Debian's python3-kazoo has them")
-    (tmp_path / 'mock.py').write_text('from unittest.mock import *\n', encoding='utf-8')  # it has moved since
+    (tmp_path / 'mock.py').write_text('from unittest.mock import *\n', encoding='utf-8')  # kazoo's tests import it by its old name
     environ = environment(CURLEWD=binary(), PATH=f'{pathlib.Path(__file__).parent}/kazoo_java:{os.environ["PATH"]}', PYTHONPATH=str(tmp_path),
                           TMPDIR=str(tmp_path), ZOOKEEPER_CLASSPATH='none', ZOOKEEPER_VERSION='3.9.5',
                           ZOOKEEPER_PORT_OFFSET=str(free_ports(30)[0]))

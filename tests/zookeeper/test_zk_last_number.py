@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A lock whose counter is at its end, shared by HTTP clients and kazoo, before and after the switch to format 19."""
+"""A lock whose sequence counter has reached its maximum, shared by HTTP clients and kazoo, before and after the
+switch to format 19."""
 import json
 
 import pytest

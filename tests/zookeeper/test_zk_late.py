@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients whose bytes come late, or are read late: which protocol a connection speaks is told by what it says alone."""
+"""Clients whose bytes arrive late, or are read late. The protocol of a connection is detected only from its bytes,
+never from their timing."""
 import signal
 import ssl
 import struct
@@ -14,7 +15,7 @@ from daemon import Daemon
 from pace import leisure
 
 THOUGHT_S = 0.4
-CROWD = 300  # more than a thread of the daemon hears in one turn
+CROWD = 300  # more than a daemon thread handles in one iteration
 
 
 def hello(timeout_s):
@@ -50,9 +51,9 @@ def test_who_begins_late_is_answered(daemon):
 
 
 def test_who_speaks_while_a_node_stands_still_is_answered(daemon):
-    """As behind a throttled container or a machine that is moved."""
+    """A node freezes like this in a throttled container, or while its virtual machine is migrated."""
     crowd = [Raw(daemon.port) for _ in range(CROWD)]
-    assert ask(daemon.port, b'ruok') == 'imok'  # so it has accepted those before
+    assert ask(daemon.port, b'ruok') == 'imok'  # proves that the earlier connections were accepted
     daemon.process.send_signal(signal.SIGSTOP)
     try:
         for client in crowd:

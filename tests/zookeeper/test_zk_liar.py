@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew import and diff with a server that says what no ZooKeeper would, or what one says only at a bad moment."""
+"""`curlew import` and `curlew diff` against a fake server. Its replies are either impossible for ZooKeeper, or need
+unlucky timing."""
 import contextlib
 import pathlib
 import socket
@@ -19,7 +20,8 @@ STAT = struct.pack('>qqqqiiiqiiq', 1, 1, 1, 1, 0, 0, 0, 0, 1, 0, 1)
 
 
 class Liar:
-    """Has znodes with these names below /top, all with the value `precious`. Those of `gone` end when their value has been told."""
+    """A fake server with znodes of these names below /top, all with the value `precious`. The paths in `gone` act as
+    if deleted right after their value was read."""
 
     def __init__(self, *names, gone=()):
         self.names, self.gone = names, gone
@@ -33,7 +35,7 @@ class Liar:
                 client, _ = self.listener.accept()
             except OSError:
                 return
-            with client, client.makefile('rb') as requests, contextlib.suppress(OSError, struct.error):  # who is told nonsense leaves
+            with client, client.makefile('rb') as requests, contextlib.suppress(OSError, struct.error):  # the client disconnects after a broken reply
                 self._talk(client, requests)
 
     def _talk(self, client, requests):
@@ -87,7 +89,7 @@ def test_no_name_leads_out_of_a_directory_or_moves_a_cursor(run, lie, top, name)
 
 
 def test_nobody_gets_what_is_deleted_before_its_list_is_told(run, lie, zk, top):
-    """Else it would be there for everybody."""
+    """Without its access list, the copy would be readable by all clients."""
     ended = run('import', lie('a', 'secret', gone=['/top/secret']), f'{top}/y')
     assert ended.returncode == 0 and ended.stdout == '2 znodes are the same on both sides\n', ended
     assert zk.get_children(f'{top}/y') == ['a']

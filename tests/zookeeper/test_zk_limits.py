@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What one client can take of the others."""
+"""Limits on how much time and memory one client can take from the others."""
 import pathlib
 import re
 import socket
@@ -16,13 +16,13 @@ from test_deep_paths import processor_s
 COUNT = 104  # GET_ALL_CHILDREN_NUMBER: a short request that walks a tree
 MULTI_READ = 22
 TOP = '/' + 499 * 'n'
-DEEP = 120 * TOP  # who watches the tree is told of 3.6 MB when it is made, and again when it is deleted
+DEEP = 120 * TOP  # a recursive watch gets 3.6 MB of events when this path is created, and again when it is deleted
 MIB = 1 << 20
 
 
 @pytest.fixture(scope='module')
 def daemon(module_path):
-    """Two threads, which get the connections in turn."""
+    """Two workers, which get connections alternately."""
     server = Daemon(module_path / 'data', '--http-workers', 2, '--max-bodies-bytes', '8MiB', '--zookeeper-timeout-max', '90s').start()
     yield server
     server.stop()
@@ -51,7 +51,7 @@ def test_others_have_their_turn_while_one_asks_for_a_lot(raw, zk, top):
         transaction.commit()
     greedy, _, other = raw(), raw(), raw()
     assert greedy.ask(COUNT, text(top)).body == (10000).to_bytes(4, 'big')
-    greedy.send(*[(i, COUNT, text(top)) for i in range(640)])  # ten turns of 64
+    greedy.send(*[(i, COUNT, text(top)) for i in range(640)])  # ten iterations of 64 requests
     greedy.socket.setblocking(False)
     left, answers = 640 * 24, 0
     while left > 0:
@@ -61,7 +61,7 @@ def test_others_have_their_turn_while_one_asks_for_a_lot(raw, zk, top):
             left -= len(greedy.socket.recv(65536))
         except BlockingIOError:
             pass
-    if answers < 6:  # one for each turn, if this process is not held up
+    if answers < 6:  # one per iteration, unless this process is delayed
         raise HeldUp(f'{answers} answers meanwhile')
 
 
@@ -72,12 +72,12 @@ def test_a_deep_path_costs_who_watches_a_tree_little(daemon, api, raw, top):
     expect(api.multi({'op': 'create', 'path': '/deep' + 8000 * '/a', 'parents': True}), 200)
     expect(api.put(top, 'x'), 200)
     assert client.reply().event == (3, top)
-    assert processor_s(daemon) - before < 3  # several times what it takes with a sanitizer, and a part of the cube's 11
+    assert processor_s(daemon) - before < 3  # several times the cost with a sanitizer; a cubic algorithm takes 11 s
 
 
 def test_nobody_takes_all_room_for_watches(raw):
     greedy, _, other = raw(), raw(), raw()
-    with pytest.raises(ConnectionError):  # an error would be overlooked
+    with pytest.raises(ConnectionError):  # clients would ignore an error reply
         for part in range(100):
             paths = [f'/{part:03}{i:05}' for i in range(5000)]
             assert greedy.ask(SET_WATCHES, bytes(8) + texts([]) + texts(paths) + texts([])).error == 0
@@ -97,7 +97,7 @@ def test_a_user_has_no_more_room_with_more_connections(module_path):
     tokens = {name: node.user(name, {'/': 'read'}).token for name in ('greedy', 'other')}
 
     def connect(name):
-        """On one and the same thread: the other gets every second connection."""
+        """Returns a connection that is always on the same worker: it opens two, because the two workers alternate."""
         opened.extend(Raw(server.port) for _ in range(2))
         for client in opened[-2:]:
             client.hello()
@@ -105,7 +105,7 @@ def test_a_user_has_no_more_room_with_more_connections(module_path):
         return client
 
     def fill(client):
-        """How many paths it may watch."""
+        """Sets watches until one is refused, and returns how many were accepted."""
         for i in range(20000):
             if client.ask(EXISTS, watch(f'/{opened.index(client):03}{i:05}')).error == -7:
                 return i
@@ -114,7 +114,7 @@ def test_a_user_has_no_more_room_with_more_connections(module_path):
     greedy = [connect('greedy') for _ in range(5)]
     counts = [fill(client) for client in greedy]
     assert 100 < counts[0] < 20000
-    assert 0 < counts[1] < counts[0] / 2  # another program of that user goes on
+    assert 0 < counts[1] < counts[0] / 2  # another program of the same user still gets some
     assert sum(counts) < 1.6 * counts[0]
     assert connect('other').ask(EXISTS, watch('/x')).error == -101
     for client in greedy:
@@ -133,14 +133,15 @@ def test_a_user_has_no_more_room_with_more_connections(module_path):
 
 
 def memory(server, name='RssAnon'):
-    """What it has now, without files; VmHWM: the most that it had, with them."""
+    """Returns bytes of memory. RssAnon is the current amount without file-backed pages; VmHWM is the peak, including
+    them."""
     status = pathlib.Path(f'/proc/{server.process.pid}/status').read_text(encoding='ascii')
     return int(re.search(rf'^{name}:\s+(\d+) kB$', status, re.M)[1]) << 10
 
 
 @pytest.mark.optimised
 def test_who_always_has_more_to_read_takes_no_more_memory(module_path):
-    """He reads as fast as he is told, but is always behind."""
+    """The client reads events as fast as they are produced, but always has a backlog."""
     server = Daemon(module_path / 'behind', '--max-bodies-bytes', '100MiB', '--zookeeper-timeout-max', '10m').start()
     api, reader = Client(server.port), Raw(server.port)
     reader.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, MIB)
@@ -151,7 +152,7 @@ def test_who_always_has_more_to_read_takes_no_more_memory(module_path):
         expect(api.multi({'op': 'create', 'path': DEEP, 'parents': True}), 200)
         expect(api.delete(TOP, recursive=True), 204)
 
-    change()  # more than the kernel holds
+    change()  # more than the socket buffers hold
     before = memory(server)
     for _ in range(30):
         change()
@@ -175,7 +176,7 @@ def test_what_many_are_told_of_one_transaction_is_counted(module_path):
     before = memory(server, 'VmHWM')
     expect(api.multi({'op': 'create', 'path': DEEP, 'parents': True}), 200)
     late = Raw(server.port)
-    late.hello()  # behind the events
+    late.hello()  # answered only after the events are queued
     assert memory(server, 'VmHWM') - before < 80 * MIB
     for client in (api, late, *watchers):
         client.close()
@@ -189,7 +190,7 @@ def test_who_does_not_read_is_not_heard_without_end(module_path):
     client = Raw(server.port)
     client.hello()
     read, end = integer(GET) + b'\0' + integer(-1) + watch('/big', False), integer(-1) + b'\1' + integer(-1)
-    client.send((1, MULTI_READ, 17 * read + end))  # more than the kernel holds
+    client.send((1, MULTI_READ, 17 * read + end))  # more than the socket buffers hold
     client.socket.settimeout(2)
     with pytest.raises(TimeoutError):
         client.socket.sendall(integer(0x7fffffff) + bytes(40 * MIB))

@@ -28,7 +28,7 @@ def daemon(module_path):
 
 @pytest.fixture
 def start(tmp_path):
-    """Starts nodes of a test's own, at format 18."""
+    """Starts nodes that only this test uses, in format 18."""
     started = []
 
     def run(name, *options):

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads that take longer than a turn of their thread: others are served meanwhile, and nobody sees a difference."""
+"""Reads that take more than one iteration of their worker. Other clients are served in between, and the results are
+the same."""
 import select
 import struct
 
@@ -15,7 +16,7 @@ LIST = integer(CHILDREN) + b'\0' + integer(-1) + watch('/big', False)
 
 
 def names_of(body):
-    """Of a list of children, and what stands behind it."""
+    """Parses a list of children. Returns the names, and the bytes after the list."""
     names, at = [], 4
     for _ in range(struct.unpack('>i', body[:4])[0]):
         length = struct.unpack('>i', body[at:at + 4])[0]
@@ -26,7 +27,7 @@ def names_of(body):
 
 @pytest.fixture(scope='module')
 def big(daemon):
-    """The names of what is in a large directory."""
+    """Creates /big with many children, and returns their names."""
     names = [f'{number:06}' for number in range(COUNT)]
     client = Raw(daemon.port)
     client.hello()
@@ -40,7 +41,7 @@ def big(daemon):
 
 @pytest.fixture
 def clients(daemon):
-    """Three: the threads take connections in turn, and there are two, so the first and the last have the same."""
+    """Three clients. The two workers get connections alternately, so the first and the last client share a worker."""
     made = [Raw(daemon.port) for _ in range(3)]
     for client in made:
         client.hello()
@@ -66,14 +67,14 @@ def test_others_are_served_during_a_long_read(big, clients):
 
 
 def test_others_are_served_while_many_watches_are_renewed(big, clients):
-    """And each of them is renewed once, though that takes several turns."""
+    """Each watch is also renewed exactly once, although that takes several iterations."""
     reader, _, other = clients
     last = other.ask(CREATE, create('/gone')).zxid
     paths = [f'/big/{name.decode()}' for name in big[:60_000]]
     assert other.ask(DELETE, text('/gone') + integer(-1)).error == 0
     request = text(integer(1) + integer(SET_WATCHES) + struct.pack('>q', last) + texts([*paths, '/gone']) + texts([]) + texts([]))
     reader.socket.sendall(request[:-1])
-    for _ in range(100):  # in each turn a part of it is read
+    for _ in range(100):  # each iteration reads a part of the request
         other.ask(PING)
     reader.socket.sendall(request[-1:])
     pings = 0
@@ -89,7 +90,7 @@ def test_others_are_served_while_many_watches_are_renewed(big, clients):
 
 
 def read_until(reader, kind, count):
-    """All frames up to the last of so many events of a kind."""
+    """Returns all frames up to and including the `count`th event of this kind."""
     frames = []
     while sum(frame.xid == -1 and frame.event[0] == kind for frame in frames) < count:
         frames.append(reader.reply())
@@ -119,7 +120,7 @@ def test_long_reads_of_many_at_once_are_all_answered(big, clients):
     for number, client in enumerate(clients):
         client.send(*[(xid, CHILDREN, watch('/big', False)) for xid in range(4)], (4, PING, b''))
         if number == 1:
-            client.close()  # it has not waited
+            client.close()  # disconnects without reading its replies
     for client in clients[0], clients[2]:
         for xid in range(4):
             reply = client.reply()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""curlew import, export and diff with a ZooKeeper at the other end: a real one, and a node that speaks as one."""
+"""`curlew import`, `export` and `diff` against a ZooKeeper: a real one, and a Curlew node in its role."""
 import functools
 import os
 import pathlib
@@ -16,7 +16,7 @@ from pace import patience
 
 @pytest.fixture(scope='module', params=['zookeeper', 'curlew'])
 def old(request, module_path):
-    """What is moved away from."""
+    """The server that the data is moved from."""
     if request.param == 'zookeeper' and ensemble.missing():
         pytest.skip(f'NO ZOOKEEPER: {ensemble.missing()}')
     server = (ensemble.quick if request.param == 'zookeeper' else Daemon)(module_path / request.param).start()
@@ -31,7 +31,7 @@ def source(old, connect):
 
 @pytest.fixture
 def run(daemon, old, tmp_path):
-    """The command; `@` in its arguments is the other end."""
+    """Runs `curlew`. `@` in an argument stands for the URL of the old server."""
     def start(*words, **more):
         words = [word.replace('@', f'zookeeper://127.0.0.1:{old.port}') for word in words]
         return subprocess.run([pathlib.Path(binary()).parent / 'curlew', *words], capture_output=True, text=True, errors='replace',
@@ -45,7 +45,7 @@ def succeed(ended):
 
 
 def tree(client, path):
-    """Values of all that is at and below a path; what is null is None."""
+    """Returns the values of a znode and all its descendants. A null value is None."""
     found = {'': client.get(path)[0]}
     for name in client.get_children(path):
         found |= {f'/{name}{below}': value for below, value in tree(client, f'{path}/{name}').items()}
@@ -84,7 +84,7 @@ def test_there_and_back(run, source, zk, top):
 
 
 def test_who_is_blank_deletes_nothing(run, source, zk, top):
-    """Every ZooKeeper and every cluster has a root, also one that was named by mistake."""
+    """An empty source may be a mistake: every ZooKeeper and every cluster has a root, even the wrong one."""
     source.create(f'{top}x/a', b'theirs', makepath=True)
     zk.create(f'{top}/y/a', b'ours', makepath=True)
     source.create(f'{top}blank')
@@ -123,13 +123,13 @@ READERS = make_acl('world', 'anyone', read=True)
 
 @pytest.fixture
 def as_root(run, daemon, tmp_path):
-    """The command, with the root token of Curlew and the passwords of both users of ZooKeeper."""
+    """Runs `curlew` with Curlew's root token and the passwords of both ZooKeeper users."""
     (tmp_path / 'root').write_text(root_token(daemon), encoding='utf-8')
     return functools.partial(run, CURLEW_TOKEN_FILE=str(tmp_path / 'root'), CURLEW_ZOOKEEPER_AUTH=BOTH)
 
 
 def lists(client, path):
-    """Access lists of all that is at and below a path."""
+    """Returns the access lists of a znode and all its descendants."""
     found = {'': client.get_acls(path)[0]}
     for name in client.get_children(path):
         found |= {f'/{name}{below}': acl for below, acl in lists(client, f'{path}/{name}').items()}
@@ -137,7 +137,7 @@ def lists(client, path):
 
 
 def guard(client, top):
-    """Znodes that nobody can read who has not the passwords of both."""
+    """Creates a tree that can be read completely only with the passwords of both users."""
     for name in ('ann', 'eve'):
         client.add_auth('digest', f'{name}:secret')
     client.create(top, b'top', acl=[ANN])
@@ -216,7 +216,7 @@ def test_lists_that_cannot_be_copied_change_nothing(run, as_root, source, zk, to
     ended = run('export', f'{top}/z', f'@{top}x/new')
     assert ended.returncode == 77 and 'has hidden digests' in ended.stderr and not source.exists(top + 'x/new')
     succeed(run('export', '--drop-acl', f'{top}/z', f'@{top}x/new'))
-    if isinstance(old, ensemble.ZooKeeper):  # nobody has told it of certificates
+    if isinstance(old, ensemble.ZooKeeper):  # this ZooKeeper has no x509 provider
         zk.create(f'{top}/w', b'', acl=[make_acl('x509', 'CN=web', read=True), READERS])
         ended = as_root('export', f'{top}/w', f'@{top}x/more')
         assert ended.returncode == 1 and '--drop-acl' in ended.stderr and not source.exists(top + 'x/more')

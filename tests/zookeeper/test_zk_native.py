@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""ZooKeeper's client library in C, through the program that comes with it."""
+"""ZooKeeper's C client library, driven through its command-line program."""
 import pathlib
 import subprocess
 import time
@@ -14,7 +14,7 @@ PROGRAM = pathlib.Path('/usr/lib/zookeeper/bin/cli_mt')
 
 
 class Native:
-    """The program at its prompt."""
+    """The running program, which reads commands from standard input."""
 
     def __init__(self, hosts, log):
         self.log = log
@@ -26,7 +26,7 @@ class Native:
         self.process.stdin.flush()
 
     def wait(self, line, count=1):
-        """Until it has printed that so often."""
+        """Waits until the program has printed `line` at least `count` times."""
         until = time.monotonic() + patience(20)
         while self.log.read_text(errors='replace').count(line) < count:
             assert time.monotonic() < until, f'no {line!r}:\n{self.log.read_text(errors="replace")}'
@@ -39,7 +39,7 @@ class Native:
 
 @pytest.fixture
 def node(tmp_path):
-    host = loopback_address()  # where nobody takes its port while it is away
+    host = loopback_address()  # its own address, so that its port stays free while it is down
     server = Daemon(tmp_path / 'data', listen=f'{host}:2181', host=host).start()
     yield server
     server.stop()

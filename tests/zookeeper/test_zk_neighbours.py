@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A node in a container whose port is published on 127.0.0.1. Docker before 28.0 lets neighbours in, too: they come with their own
-addresses, and clients of the container's own machine with that of its gateway."""
+"""A node in a container whose port is published on 127.0.0.1. Docker before 28.0 also lets in neighbours, that is,
+other machines on the host's network. They arrive with their own addresses, while clients on the host arrive with the
+address of the container's gateway."""
 import os
 import pathlib
 import re
@@ -20,7 +21,8 @@ NODE, NODE6, GATEWAY6, NEIGHBOUR6 = '172.30.0.5', 'fd30::5', 'fd30::1', 'fd31::2
 
 
 class Container:
-    """The network of a container. All that reaches it does so by its gateway, so one namespace has all their addresses."""
+    """The network of a container. All traffic reaches it through its gateway, so one outside namespace has the
+    addresses of all clients."""
 
     def __init__(self, directory):
         self.directory, self.nodes = directory, []
@@ -38,7 +40,7 @@ class Container:
             return self.nodes[-1].start()
 
     def put(self, node, source):
-        """A write of a client that has this address."""
+        """Sends a write from the address `source`."""
         with self.outside.entered():
             client = Client(node.port, host=NODE6 if ':' in source else NODE, source=source)
             try:
@@ -64,7 +66,8 @@ def container(tmp_path):
 
 
 def tells_neighbours():
-    """Whether the daemon tells clients apart here (tells_neighbours in server/entrance.c)."""
+    """Returns whether the daemon can distinguish clients by address on this machine (see `tells_neighbours` in
+    server/entrance.c)."""
     mapped_to = pathlib.Path('/proc/self/uid_map').read_text(encoding='ascii').split()[1]
     return mapped_to == '0' and not re.search('linuxkit|microsoft|orbstack', os.uname().release, re.I)
 

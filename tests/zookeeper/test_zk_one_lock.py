@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One lock for curl, Java and Python: whoever has it makes a file that must not be there, while nodes are killed. (Curator and kazoo do
-not see each other at one path, with ZooKeeper either, so each shares a lock with curl.)"""
+"""curl shares locks with Java and Python clients while nodes are killed. Each holder creates a file, which fails if
+another holder has created it. Curator and kazoo do not see each other's entries at one path, even on ZooKeeper, so
+each of them shares a separate lock with curl."""
 import concurrent.futures
 import itertools
 import pathlib
@@ -14,8 +15,8 @@ from promise import promised
 
 CURATOR = pathlib.Path('/usr/share/java/curator-recipes.jar')
 TIMES = 10
-TIMES_CURL = 5  # it frees a lock within a second after its job
-# As in the README; the job fails if its file is there.
+TIMES_CURL = 5  # fewer, because curl takes up to a second to release the lock
+# As in the README. The job fails if its file already exists.
 SHELL = """for i in $(seq $TIMES); do
     curl -fsNd curl "$LOCK?timeout=30s" | ( read -r token && set -C && : >"$FILE" && sleep 0.005 && rm "$FILE"; exit ) || exit
     echo "$i"
@@ -40,7 +41,8 @@ def python(hosts, lock, file):
 
 
 def watch_over(api, locks, workers, cluster):
-    """Kills one node after the other until all workers are done. Returns who was seen at the locks, as a node tells it that lives on."""
+    """Kills and restarts nodes 1 and 3 alternately until all workers are done. Returns the values of all lock
+    entries seen through `api`, whose node stays up."""
     seen = set()
     victims = itertools.cycle((1, 3))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Replies come in the order of the requests, and no event behind the reply that shows its change."""
+"""Replies come in the order of the requests, and an event comes before any reply that shows its change."""
 import pytest
 from raw import (CHANGED, CHILD, CHILDREN, CREATE, CREATED, DELETE, DELETED, EXISTS, GET, MULTI, PING, SET, SET_WATCHES,
                  SYNC, Raw, create, integer, put, text, texts, watch)
@@ -108,7 +108,7 @@ def test_what_is_not_served_ends_the_connection(raw, kind, error):
 
 
 def test_watches_that_cannot_be_read_are_not_renewed(raw, top):
-    """None of them, and the connection goes on."""
+    """Not even the well-formed part takes effect, and the connection stays open."""
     assert raw.ask(SET_WATCHES, struct.pack('>q', 0) + texts([top]) + texts([]) + integer(1)).error == -5
     assert raw.ask(SET, put(top, '1')).xid == 1
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How Patroni keeps the leader of PostgreSQL, through its own class for ZooKeeper: no death of a node changes the leader, and one who
-gives it up is followed at once."""
+"""Patroni's leader election for PostgreSQL, through Patroni's own ZooKeeper class. Killing a node never changes the
+leader, and a leader that steps down is replaced immediately."""
 import contextlib
 
 import pytest
@@ -8,13 +8,13 @@ import pytest
 from client import expect, wait_until
 
 ROUNDS = 30
-TTL_S = 30  # nobody may lead only because a busy machine was slow
+TTL_S = 30  # long, so that a busy machine does not cause a change of leader
 SCOPE = '/service/main'
 
 
 @pytest.fixture
 def member(cluster):
-    """Makes what one machine's Patroni has."""
+    """Returns a function that creates the ZooKeeper connection of one Patroni member."""
     dcs = pytest.importorskip('patroni.dcs', reason="Debian's package patroni is not installed")
     made = []
 
@@ -30,7 +30,7 @@ def member(cluster):
 
 
 def insist(act, *arguments):
-    """Again until it has worked, as Patroni does in its next round when it could not reach the nodes."""
+    """Retries until the call succeeds, as Patroni does in its next round if it cannot reach the nodes."""
     from patroni.exceptions import DCSError
 
     def done():
@@ -40,7 +40,7 @@ def insist(act, *arguments):
 
 
 def keep(leader, follower, position):
-    """One round of both."""
+    """Runs one round of Patroni's loop for both members."""
     for one, role in ((leader, 'master'), (follower, 'replica')):
         assert insist(one.get_cluster).leader_name == leader._name
         insist(one.touch_member, {'role': role, 'state': 'running', 'xlog_location': position})

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Quotas judge the transactions of ZooKeeper's clients like those of the HTTP API. kazoo does not know their error."""
+"""Quotas apply to transactions of ZooKeeper clients as to those of the HTTP API. The tests use raw sockets, because
+kazoo does not know the quota error."""
 import contextlib
 import struct
 
@@ -15,7 +16,7 @@ def header(kind, done=False, error=-1):
 
 
 def replace(client, old, *new):
-    """The reply to a multi that creates znodes and then deletes one."""
+    """Sends a multi that creates the znodes `new` and then deletes `old`. Returns the body of the reply."""
     creates = b''.join(header(CREATE) + create(path) for path in new)
     return client.ask(MULTI, creates + header(DELETE) + text(old) + integer(-1) + header(-1, True)).body
 

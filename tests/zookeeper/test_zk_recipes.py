@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""kazoo's recipes, several clients at a time."""
+"""kazoo's recipes, with several concurrent clients."""
 import threading
 
 from pace import patience

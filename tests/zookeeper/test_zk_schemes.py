@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Access lists of all schemes are taken, refused and shown as by a real ZooKeeper, and over HTTP as at its port."""
+"""Curlew accepts, refuses and shows access lists of all schemes like a real ZooKeeper, both in ZooKeeper's protocol
+and over HTTP."""
 import json
 
 import pytest
@@ -25,7 +26,7 @@ CASES = [(scheme, id_) for scheme, ids in IDS.items() for id_ in ids]
 
 @pytest.fixture(scope='module')
 def theirs(module_path):
-    """One that knows all schemes."""
+    """A real ZooKeeper with all schemes enabled."""
     if ensemble.missing():
         pytest.skip(f'no real ZooKeeper to compare with: {ensemble.missing()}')
     server = ensemble.quick(module_path / 'zookeeper')
@@ -37,7 +38,7 @@ def theirs(module_path):
 
 
 def told(client, path, scheme, id_):
-    """The list as it is kept; what clients are told if it is not."""
+    """Creates a znode with this identity in its list. Returns the stored list, or the name of the error."""
     try:
         client.create(path, b'', acl=[ACL(31, Id(scheme, id_)), ACL(21, Id('world', 'anyone'))])
     except exceptions.KazooException as refusal:
@@ -56,5 +57,5 @@ def test_all_schemes(connect, theirs, top, api):
         answer = api.request('PUT', f'/v1/acl{top}', body)
         if isinstance(kept, str):
             expect(answer, 400, 'invalid-acl')
-        elif scheme != 'auth':  # who has shown nothing over HTTP
+        elif scheme != 'auth':  # the HTTP client has no identity for `auth` to expand to
             assert [(acl.id.scheme, acl.id.id, acl.perms) for acl in ours.get_acls(top)[0]] == kept

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sessions outlive connections, belong to one at a time, and are the same as those of HTTP."""
+"""A session outlives its connections, belongs to one connection at a time, and is also a session of the HTTP API."""
 import pytest
 from raw import CHILDREN, CLOSE, CREATE, EXISTS, GET, PING, Raw, create, watch
 
@@ -98,5 +98,5 @@ def test_who_does_not_read_does_not_hold_up_the_end_of_a_node(module_path):
     client.send(*[(i, GET, watch('/big', False)) for i in range(30)])
     assert client.socket.recv(1) == b'\0'
     api.close()
-    server.stop()  # has 20 s
+    server.stop()  # fails after 20 s
     client.close()

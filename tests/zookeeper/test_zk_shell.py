@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""zkCli.sh, ZooKeeper's own shell, prints the same whether Curlew answers or a real ZooKeeper."""
+"""zkCli.sh, ZooKeeper's own shell, prints the same with Curlew as with a real ZooKeeper."""
 import pathlib
 import re
 import subprocess
@@ -11,7 +11,7 @@ from client import expect
 from pace import patience
 
 PROGRAM = pathlib.Path('/usr/share/zookeeper/bin/zkCli.sh')
-# All its commands but those of quotas.
+# All commands of the shell, except those for quotas.
 COMMANDS = """\
 version
 create /app hello
@@ -76,12 +76,12 @@ ls /
 nonsense
 quit
 """
-# What differs from one run to the next.
+# Output that differs from run to run.
 PASSING = re.compile(r'(?<=Zxid = )0x\w+|(?<=time = ).*|127\.0\.0\.1:\d+')
 
 
 def told(port, logs):
-    """What the shell prints, without order: watches tell of events while it goes on."""
+    """Returns the shell's output lines, sorted because watch events are printed asynchronously."""
     done = subprocess.run([PROGRAM, '-server', f'127.0.0.1:{port}'], input=COMMANDS, capture_output=True, text=True, timeout=patience(60),
                           env={'PATH': '/usr/bin:/bin', 'ZOO_LOG_DIR': str(logs)}, check=False)
     return sorted(PASSING.sub('', line) for line in (done.stdout + done.stderr).splitlines())
@@ -136,7 +136,7 @@ quit
 
 
 def quotas_told(port, version):
-    """What the shell of this version prints, in order."""
+    """Runs the quota commands in the shell of this version, and returns the relevant output lines in order."""
     jars = f'{ensemble.class_path(version)}:/usr/share/java/commons-cli.jar'
     done = subprocess.run(['java', '-XX:TieredStopAtLevel=1', '-cp', jars, 'org.apache.zookeeper.ZooKeeperMain', '-server', f'127.0.0.1:{port}'],
                           input=QUOTA_COMMANDS, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=patience(60), check=False)
@@ -144,7 +144,8 @@ def quotas_told(port, version):
 
 
 def with_one_limit(line):
-    """Curlew shows its limit as the soft and as the hard one. The commands above set only one of them at a time."""
+    """Converts a line of ZooKeeper to what Curlew prints: one limit as both the soft and the hard one. The commands
+    above set only one of the two at a time."""
     found = re.fullmatch(r'(Output quota for \S+) count=(.*),bytes=(.*)=;byteHardLimit=(.*);countHardLimit=(.*)', line)
     if found is None:
         return line

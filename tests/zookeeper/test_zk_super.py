@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`addauth digest super:TOKEN` with a root token is root. With anything else, `super` is a name like any other."""
+"""`addauth digest super:TOKEN` with a root token authenticates as root. With any other password, `super` is an
+ordinary name."""
 import pytest
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
@@ -43,7 +44,7 @@ def test_super_is_root_and_no_token_is_written_down(daemon, closed, login, locke
         client = login(f'super:{token}')
         assert client.get(locked)[0] == b'secret'
         mine = client.create(f'{top}/mine{number}', acl=[make_acl('auth', '', all=True)])
-        assert client.get_acls(mine)[0] == [make_acl('sasl', 'root', all=True)]  # and no digest of the token
+        assert client.get_acls(mine)[0] == [make_acl('sasl', 'root', all=True)]  # not a digest of the token
         with pytest.raises(NoAuthError):
             login(f'superb:{token}').set(locked, b'')
     audit = module_path / 'audit'

@@ -7,7 +7,8 @@ import threading
 from raw import CREATE, GET, SET, SYNC, Raw, create, put, text, watch
 from unreadable import preloading
 
-# The apply thread commits late, and a worker pauses with a view that it has just opened. A pause of 20 ms would end its turn.
+# Makes the apply thread commit late, and a worker pause right after it opens a view. The pause is short, because one of
+# 20 ms would end the worker's iteration.
 SLOW_THREADS = r"""
 #define _GNU_SOURCE
 #include <dlfcn.h>

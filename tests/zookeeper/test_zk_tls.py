@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""ZooKeeper's protocol under TLS, on the same port."""
+"""ZooKeeper's protocol over TLS, on the same port."""
 import pytest
 from raw import Raw, ask
 

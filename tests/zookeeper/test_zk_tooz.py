@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""tooz, by which OpenStack's services agree, and its own tests, which Debian installs with it."""
+"""Runs the tests of tooz, OpenStack's coordination library. Debian installs them with the library."""
 import importlib.util
 import os
 import pathlib
@@ -12,7 +12,7 @@ from pace import patience
 
 TOOZ = importlib.util.find_spec('tooz')
 NAMES = ['test_coordination.py', 'test_partitioner.py::TestPartitioner']
-TIMEOUT_S = 30  # of sessions: processes that are started on a busy machine are silent for seconds
+TIMEOUT_S = 30  # session timeout: on a busy machine, new processes are silent for seconds
 
 
 @pytest.mark.long

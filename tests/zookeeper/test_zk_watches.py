@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Watches that stay, and what else newer clients ask for."""
+"""Persistent watches, and the other requests of newer clients."""
 import struct
 
 import pytest

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlew export --delete` leaves in a real ZooKeeper what Curlew could not have taken from it."""
+"""`curlew export --delete` keeps those znodes of a real ZooKeeper that Curlew could not have imported."""
 import contextlib
 import pathlib
 import subprocess
@@ -41,7 +41,7 @@ def daemon(tmp_path):
 
 
 def command(daemon, old, tmp_path):
-    """The command, as root; `@` in its arguments is the ZooKeeper."""
+    """Returns a function that runs `curlew` as root. `@` in an argument stands for the URL of the ZooKeeper."""
     (tmp_path / 'root').touch(0o600)
     (tmp_path / 'root').write_text(root_token(daemon))
 
@@ -110,7 +110,7 @@ def test_lists_stay(run, theirs, zk, top):
     assert {name: theirs.get_acls(f'{top}/{name}')[0] for name in lists} == lists
     assert [theirs.get(f'{top}/{name}')[0] for name in lists] == [b'new', b'new', b'new', b'old']
     assert f'kept the access list of {top}/odd: ' in ended.stderr and f'kept {top}/missing: Curlew cannot store its access list' in ended.stderr
-    run('export', '--delete', '--drop-acl', top, f'@{top}')  # an import with that option takes the znode
+    run('export', '--delete', '--drop-acl', top, f'@{top}')  # an import with this option would have copied the znode
     assert not theirs.exists(f'{top}/missing')
 
 

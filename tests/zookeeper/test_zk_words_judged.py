@@ -1,20 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The names and the order of lines and members, compared with real ZooKeepers."""
+"""Compares the four-letter commands and /commands with real ZooKeepers: the names and order of lines, and the JSON
+members."""
 import ensemble
 import pytest
 from client import wait_until
 from monitors import command, datadog_mntr, datadog_stat, mntr, word, zabbix
 
 pytestmark = pytest.mark.optimised
-# Debian's zookeeper.jar does not name these, and its AdminServer does not start without them.
+# Debian's zookeeper.jar omits these from its class path, but its AdminServer needs them.
 SERVLETS = '-Xbootclasspath/a:/usr/share/java/servlet-api.jar:/usr/share/java/jetty9-util-ajax.jar'
-MOVED = ('zk_looking_count', 'zk_snap_count')  # 3.8 and 3.9 have them in different places
+MOVED = ('zk_looking_count', 'zk_snap_count')  # 3.8 and 3.9 print them at different positions
 COMMANDS = 'monitor mntr server_stats srvr stats stat connections cons configuration conf environment envi is_read_only isro leader lead ruok'.split()
 
 
 @pytest.fixture(scope='module', params=ensemble.VERSIONS)
 def real(request, module_path):
-    """Mode -> a ZooKeeper, which has the port of its AdminServer as `admin`."""
+    """Maps each mode to a ZooKeeper in that mode. Its `admin` attribute is the port of its AdminServer."""
     if ensemble.missing(request.param):
         pytest.skip(ensemble.missing(request.param))
     ports = iter(ensemble.free_ports(13))
@@ -62,7 +63,7 @@ def test_lines(pair):
 
 
 def kinds(document):
-    """The type of each member, also of those in `server_stats`."""
+    """Returns the type of each member, including those in `server_stats`."""
     return {**{name: type(value) for name, value in document.items()},
             **{f'.{name}': type(value) for name, value in document.get('server_stats', {}).items()}}
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What kazoo writes curl reads, and the other way round; errors are those that its recipes expect."""
+"""kazoo and HTTP clients see each other's znodes, and errors are those that kazoo's recipes expect."""
 import pytest
 from kazoo import exceptions
 

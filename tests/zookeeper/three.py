@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes, any of which may be killed."""
+"""A cluster of three nodes, any of which may be killed."""
 import concurrent.futures
 import contextlib
 import itertools
@@ -11,11 +11,11 @@ from examples import loopback_address
 from pace import patience
 
 DEAD_S = 1
-ALIVE_S = 2  # all three, between two deaths
+ALIVE_S = 2  # how long all three run between two kills
 
 
 class Cluster:
-    """On an address of its own: nobody takes the port of a node that is away."""
+    """Uses its own loopback address, so that no other process takes the port of a node that is down."""
 
     def __init__(self, directory, *options):
         place = loopback_address()
@@ -45,13 +45,14 @@ class Cluster:
         return None
 
     def hosts(self, first):
-        """All nodes, in this order: `first` and the others."""
+        """Returns a connect string of all nodes that begins with node `first`."""
         order = [first, *(n for n in self.nodes if n != first)]
         return ','.join(self.nodes[n].listen for n in order)
 
     @contextlib.contextmanager
     def killing(self, *victims):
-        """Ends one of these nodes after the other as `kill -9` does, and starts it again, for as long as the block takes, and once at least."""
+        """Kills (SIGKILL) and restarts these nodes one after the other while the `with` block runs, and at least
+        once."""
         over = threading.Event()
 
         def kill():

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Makes RELEASE.tar.xz for test_zk_adopt_old.py: make.py RELEASE CLASS-PATH
+"""Creates RELEASE.tar.xz for test_zk_adopt_old.py: make.py RELEASE CLASS-PATH
 
-The archives here come from servers that javac compiled from ZooKeeper's tags release-3.4.14, release-3.5.10 and release-3.6.4.
-Each has the dataDir of a server that stood alone and those of an ensemble of three, all killed after random writes.
-`shown` has the tree that the servers showed last, and the open sessions with their passwords."""
+The archives here come from servers compiled with javac from ZooKeeper's tags release-3.4.14, release-3.5.10 and
+release-3.6.4. Each contains the dataDir of a standalone server and those of an ensemble of three, all killed after
+random writes. The file `shown` contains the last tree that the servers served, and the open sessions with their
+passwords."""
 import pathlib
 import sys
 import tarfile
@@ -35,7 +36,7 @@ def record(directory, release, class_path, count):
         sessions = load.settle()
         tree = {path: tuple(shown) for path, shown in shown_tree(ports[0]).items()}
         (directory / 'shown').write_text(repr((tree, sessions)))
-        time.sleep(1)  # the slowest server writes its log
+        time.sleep(1)  # let the slowest server write its log
     finally:
         for server in servers:
             server.stop()
