@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures of the console's tests: three nodes, a browser that does what it is told, and a tab in it."""
+"""Fixtures for the tests of the console: three nodes, a remote-controlled browser, and its tabs."""
 import itertools
 import pathlib
 import sys
@@ -13,13 +13,13 @@ import proxies  # noqa: E402
 from client import Client, expect  # noqa: E402
 from daemon import Daemon  # noqa: E402
 
-HOST = 'console.example'  # over plain HTTP no secure context, as most people will have it
+HOST = 'console.example'  # over plain HTTP this is not a secure context, as in most installations
 numbers = itertools.count(1)
 
 
 @pytest.fixture(scope='session')
 def nodes(tmp_path_factory):
-    """Three nodes; a test that ends one starts it again."""
+    """Three nodes that all tests share. A test that stops one must start it again."""
     running = proxies.cluster(tmp_path_factory.mktemp('nodes'), '--allowed-host', HOST)
     yield running
     for node in running:
@@ -35,7 +35,7 @@ def browser(nodes, tmp_path_factory):
 
 @pytest.fixture
 def api(nodes):
-    """A client of the second node: the browser is at the first one."""
+    """A client of the second node. The browser uses the first one."""
     client = Client(nodes[1].port, host=nodes[1].host)
     yield client
     client.close()
@@ -51,7 +51,8 @@ def top(api):
 
 @pytest.fixture
 def look(nodes, browser):
-    """Opens the console at a place. No page may complain, of its policy least of all."""
+    """Returns a function that opens the console at the URL fragment `place`. The test fails if a page reports an
+    error, such as a violation of its content policy."""
     opened = []
 
     def open_tab(place, host=HOST, **more):
@@ -69,7 +70,8 @@ def look(nodes, browser):
 
 @pytest.fixture
 def alone(tmp_path, browser):
-    """Starts a node of the test's own, with these options. Its `look` opens the console there, without the cookies of other tests."""
+    """Returns a function that starts a node for this test only, with the given options. The node's `look` opens its
+    console, without the cookies of other tests."""
     context = browser.call('Target.createBrowserContext')['browserContextId']
     started, opened = [], []
 

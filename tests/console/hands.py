@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a person does with a page: looks for something, clicks it, writes, goes from control to control."""
+"""Helpers that act on a page as a person would: find something, click it, type, and move between controls."""
 import json
 
-CONTROLS = 200  # that a page has at most
+CONTROLS = 200  # the most controls that a page has
 
 
 def shows(text):
@@ -18,20 +18,21 @@ def labelled(text):
 
 
 def button(tab, text):
-    """Clicks what has this text."""
+    """Clicks the first button or link whose text starts with `text`."""
     tab.wait(labelled(text))
     tab.run(f'{labelled(text)}.click()')
 
 
 def write(tab, text):
-    """Replaces what is in the text field."""
+    """Replaces the content of the text field."""
     tab.wait(has('textarea.field'))
     tab.run(f'(() => {{ const field = {has("textarea.field")}; field.focus(); field.select(); }})()')
     tab.type(text)
 
 
 def fail_once(tab, part):
-    """The page's next request to an address with this part gets no answer; `failed` is true then."""
+    """Makes the page's next request to a URL that contains `part` fail without an answer. The page's `failed` then
+    becomes true."""
     tab.run('''(() => {
         const {fetch} = self;
         self.failed = false;
@@ -44,8 +45,9 @@ def fail_once(tab, part):
 
 
 def hold(tab, method, part):
-    """The page's requests with this method to addresses with this part wait in `held` for release(). DevTools' Fetch.enable
-    begins to hold them some time after it has answered."""
+    """Holds the page's requests with this method to URLs that contain `part`. They wait in `held` until the page's
+    release() is called. DevTools' Fetch.enable cannot do this, because it takes effect only some time after it has
+    answered."""
     tab.run('''(() => {
         const {fetch} = self;
         self.held = [];
@@ -61,7 +63,7 @@ def hold(tab, method, part):
 
 
 def reach(tab, text):
-    """Goes to a control with the Tab key alone, and presses Enter."""
+    """Moves to a control with the Tab key alone, and presses Enter."""
     tab.wait(labelled(text))
     for _ in range(CONTROLS):
         if tab.run(f'document.activeElement.textContent.startsWith({json.dumps(text)}) && document.activeElement.matches("a, button")'):
@@ -72,7 +74,8 @@ def reach(tab, text):
 
 
 def strike(tab, text):
-    """Types a text on the page, key by key. The page's timers wait meanwhile, as they do for a quick typist on an idle machine."""
+    """Types a text on the page, key by key. The page's timers are held back until the end, so that typing appears
+    fast even on a slow machine."""
     tab.run('self.timers = []; self.realTimeout = setTimeout; self.realClear = clearTimeout;'
             'self.setTimeout = (...what) => -self.timers.push(what); self.clearTimeout = (id) => id < 0 ? delete self.timers[-id - 1] : realClear(id); true')
     for key in text:
@@ -90,7 +93,7 @@ def click(tab, element):
 
 
 def copied(tab, act):
-    """What the page puts on the clipboard when `act` is called."""
+    """Calls `act`, and returns the text that the page puts on the clipboard."""
     tab.run('self.copied = null; addEventListener("copy", (event) => { self.copied = event.clipboardData.getData("text/plain"); }, {once: true})')
     act()
     tab.wait('copied !== null')

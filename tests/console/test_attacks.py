@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What pages of others try while somebody is logged in: from another port of the same machine, whose requests have his cookie,
-from another site, and under a name that was led to the node afterwards."""
+"""Attacks by other web pages while a user is logged in. They come from another port of the same host (whose requests
+carry the user's cookie), from another site, and through DNS rebinding."""
 import contextlib
 import http.server
 import json
@@ -12,11 +12,12 @@ from client import Client, expect
 from closed import Closed
 from daemon import Daemon
 
-STRANGE_HOST = 'evil.example'  # this machine, as conftest.py tells the browser
+STRANGE_HOST = 'evil.example'  # conftest.py makes the browser resolve it to 127.0.0.1
 SECRET = 'precious'
-VALUE = f'window.stolen = "{SECRET}"'  # runs where it is taken for a script
+VALUE = f'window.stolen = "{SECRET}"'  # runs if a page loads the value as a script
 
-# Each tells what it has learnt; a form and a frame are answered once what they asked for has come.
+# JavaScript helpers for the attacks. Each returns what the page could learn. `framed` and `posted` resolve when their
+# frame has loaded.
 TOOLS = '''
 const changed = async (target, options) =>
     (await fetch(api + target, {credentials: 'include', ...options})).status;
@@ -46,7 +47,7 @@ WRITES = {
     'multi as text': "changed('/multi', {...simple, body: deletion})",
     'beacon': "changed('/znodes' + top + '/beacon', {...simple, keepalive: true, body: 'x'})",
     'form': "posted('/znodes' + top + '/form', 'a', 'x')",
-    # What a form sends is name=value: the sign stands in the text of a znode.
+    # A form sends name=value. The "=" ends up inside the znode's data, so the body is valid JSON.
     'form as JSON': """posted('/multi', `{"ops":[{"op":"set","path":"${top}/victim","data":"`, '"}]}')""",
 }
 READS = {
@@ -68,7 +69,7 @@ READS = {
 
 
 class Blank(http.server.BaseHTTPRequestHandler):
-    """An empty page."""
+    """Serves an empty page."""
 
     def do_GET(self):
         body = b'<!doctype html><title>page</title><body>'
@@ -84,7 +85,7 @@ class Blank(http.server.BaseHTTPRequestHandler):
 
 @pytest.fixture(scope='module')
 def strange_port():
-    """Another server of this machine, with pages of whoever it may be."""
+    """The port of another web server on this machine, which serves the attacker's page."""
     server = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Blank)
     thread = threading.Thread(target=server.serve_forever)
     thread.start()
@@ -96,7 +97,7 @@ def strange_port():
 
 @contextlib.contextmanager
 def logged_in(directory, browser, *options):
-    """A closed node, and a browser that has the cookie of somebody who may do everything there."""
+    """Yields a node that requires tokens. The browser has the login cookie of a user with admin rights there."""
     node = Closed(Daemon(directory, '--access', 'closed', *options).start())
     user = node.user('somebody', {'/': 'admin'})
     tab = browser.open(f'http://127.0.0.1:{node.server.port}/console/')
@@ -117,7 +118,7 @@ def node(module_path, browser):
 
 @pytest.fixture(scope='module')
 def trusting(module_path, browser, strange_port):
-    """The pages of that other port are named to it."""
+    """A node that trusts the attacker's origin (--cors-origin)."""
     with logged_in(module_path / 'trusting', browser, '--cors-origin', f'http://127.0.0.1:{strange_port}') as made:
         yield made
 
@@ -162,7 +163,8 @@ def test_a_strange_page_learns_nothing(node, page, name):
 
 
 def test_the_same_attacks_succeed_where_they_are_allowed(trusting, browser, strange_port):
-    """Else they would prove nothing. A value is neither a script nor a page, whoever asks for it."""
+    """Otherwise their failure would prove nothing. Even a trusted origin cannot load a value as a script or read it
+    from a frame."""
     tab = browser.open(f'http://127.0.0.1:{strange_port}/')
     tab.wait('document.title === "page"')
     for name, expression in WRITES.items():
@@ -184,13 +186,13 @@ def test_nobody_is_logged_out_or_gets_a_key(node, page):
 
 
 def test_the_console_is_in_no_frame(node, page):
-    """Or somebody would be made to click there without seeing it."""
+    """Otherwise a page could trick the user into clicking in a hidden console (clickjacking)."""
     attack(page, node, "framed((frame) => { frame.src = api.replace('/v1', '/console/'); })")
     page.wait_complaint('frame-ancestors')
 
 
 def test_a_name_that_was_led_here_is_not_ours(module_path, browser):
-    """DNS rebinding: for the browser the page and the node are one origin, and an open node asks for no token."""
+    """After DNS rebinding the browser sees the page and the node as one origin, and an open node requires no token."""
     open_node = Daemon(module_path / 'open').start()
     api = Client(open_node.port)
     expect(api.put('/t', VALUE), 201)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The editor's checks of JSON and YAML, and the comparison of lines, against other implementations."""
+"""Tests the editor's JSON and YAML checks against other parsers, and tests its line diff."""
 import json
 import random
 
@@ -94,7 +94,7 @@ def mutated(dice, text, signs):
 
 
 def mistaken(dice, text):
-    """The text with a mistake that people make. It may be valid by chance."""
+    """Returns the text with one typical human mistake. The result may still be valid."""
     lines = text.split('\n')
     at = dice.randrange(len(lines))
     line = lines[at]
@@ -104,7 +104,7 @@ def mistaken(dice, text):
 
 
 def is_yaml(text):
-    """PyYAML accepts a key twice, which YAML forbids."""
+    """Returns whether the text is valid YAML. Also checks for duplicate keys, which YAML forbids but PyYAML accepts."""
     def unique(node, seen):
         if id(node) in seen or isinstance(node, yaml.ScalarNode):
             return True
@@ -122,7 +122,8 @@ def is_yaml(text):
 
 @pytest.fixture
 def apply(look):
-    """Applies a function of the page to each item. It can use the exports of check.js and text.js."""
+    """Returns a function that maps a JavaScript function over a list, in the page. The JavaScript can use the
+    exports of check.js and text.js."""
     tab = look('cluster')
     tab.wait(shows('nodes agree'))
     tab.run('Promise.all([import("./check.js"), import("./text.js")]).then((all) => { Object.assign(self, ...all); })')

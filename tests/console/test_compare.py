@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Comparing a subtree with another path, a file or another cluster, and taking lines from there."""
+"""Comparing a subtree ("here") with another path, a file or another cluster ("there"), and taking lines from there."""
 import json
 import urllib.parse
 
@@ -37,7 +37,7 @@ def api(near):
 
 @pytest.fixture
 def visit(browser, near):
-    """Opens a console. No page may complain."""
+    """Returns a function that opens a console. The test fails if a page reports an error."""
     tabs = []
 
     def open_tab(place, port=near.port):
@@ -74,7 +74,7 @@ def status(tab):
 
 
 def take(tab, text, section='section'):
-    """Clicks the button of the first row or heading with this text."""
+    """Clicks the button of the first row or heading that contains `text`."""
     tab.run(f'[...document.querySelectorAll(".compare {section} > *")].find((row) => row.querySelector("button") && '
             f'row.textContent.includes({json.dumps(text)})).querySelector("button").click()')
 
@@ -98,7 +98,7 @@ def give_file(tab, file):
 
 
 def window_of(tab):
-    """The window that a tab has opened."""
+    """Returns the window that `tab` has opened."""
     browser = tab.browser
     tab.wait(shows('Agree in the other window'))
     found = [each['targetId'] for each in browser.call('Target.getTargets')['targetInfos'] if each.get('openerId') == tab.target]

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The editor: line numbers, questions, the difference before saving, and drafts that survive a reload or a node."""
+"""The editor: line numbers, confirmations, the diff before saving, and drafts that survive a reload or the failure
+of a node."""
 import contextlib
 import json
 import signal
@@ -21,7 +22,7 @@ DRAFTS = 'Object.keys(sessionStorage).filter((key) => key.startsWith("draft")).l
 
 @pytest.fixture
 def edit(api, top, look):
-    """Stores a value at `top`, and opens its editor."""
+    """Returns a function that stores a value at `top` and opens its editor."""
     def open_editor(value):
         expect(api.put(top, value), 200)
         tab = look(top)
@@ -37,19 +38,19 @@ def save(tab):
 
 
 def reload(tab):
-    """Without the browser's question, which would stop the page."""
+    """Reloads the page without the browser's confirmation dialog, which would block it."""
     tab.run('self.old = true; dispatchEvent(new Event("beforeunload")); Event.prototype.preventDefault = () => {}; location.reload()')
     tab.wait('!self.old')
 
 
 @contextlib.contextmanager
 def opened_by(tab, expression):
-    """The tab that a click opens."""
+    """Runs `expression` as a user gesture, and yields the tab that it opens."""
     browser = tab.browser
     known = {each['targetId'] for each in browser.call('Target.getTargets')['targetInfos']}
     tab.call('Runtime.evaluate', expression=expression, userGesture=True)
     until = time.monotonic() + patience(10)
-    # A tab has no page to ask until it has loaded one.
+    # A new tab cannot be used until it has loaded its page.
     while not (found := [each for each in browser.call('Target.getTargets')['targetInfos']
                          if '/console/' in each['url'] and each['type'] == 'page' and each['targetId'] not in known]):
         assert time.monotonic() < until, 'no tab was opened'
@@ -184,7 +185,7 @@ def test_the_editor_opens_at_a_word_with_its_line_number(look):
 @pytest.mark.parametrize('value', ['some word ' * 99000, ''.join(f'line {i}\n' for i in range(100000))[:999000], json.dumps([{'id': i} for i in range(65000)])],
                          ids=['one line', 'many lines', 'json'])
 def test_a_long_value_is_edited_in_parts(api, top, edit, value):
-    """A browser needs a quarter of a second for each key if the field holds a megabyte."""
+    """A browser needs a quarter of a second per keystroke if the field holds a megabyte."""
     tab = edit(value)
     tab.run(f'{has("[type=range]")}.focus()')
     tab.press('End')
@@ -284,7 +285,7 @@ def test_a_draft_goes_on_at_another_node_and_is_saved_once(api, nodes, top, edit
 
 
 def test_a_draft_waits_for_the_token_and_shows_the_stored_value(tmp_path, top, edit):
-    """The other node has the same ETag with another value, so the draft is wrong about the old value."""
+    """The other node has a different value with the same ETag, so the old value in the draft is wrong there."""
     node = Closed(Daemon(tmp_path / 'closed', '--access', 'closed').start())
     user = node.user('ann', {'/': 'write'})
     etag = expect(node.root.put(top, 'stored'), 201).etag

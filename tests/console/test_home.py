@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The first page: health, locks that are waited for, and the changes of a day."""
+"""The home page: health, locks with waiting clients, and the changes of the last day."""
 import contextlib
 import datetime
 import json
@@ -27,7 +27,7 @@ def take(api, path, label='', more=''):
 @pytest.mark.parametrize('new_format', [False, True])
 @pytest.mark.parametrize('by', ['keys', 'mouse'])
 def test_the_first_page_says_why_a_job_does_not_run_and_what_changed(alone, by, new_format):
-    """Locks, a heartbeat and a queue do not push the one change that matters out of sight."""
+    """Frequent changes of locks, a heartbeat and a queue must not push the one important change off the screen."""
     node = alone()
     if new_format:
         node.switch_format()

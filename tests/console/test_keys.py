@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The console without a mouse and without eyes: each job with keys alone, and what a screen reader is told."""
+"""Accessibility of the console: every task works with the keyboard alone, and a screen reader gets names and roles."""
 import os
 
 import pytest
@@ -7,7 +7,7 @@ import pytest
 from client import expect
 from hands import has, hold, reach, shows, write
 
-CHILDREN = 100000 if os.environ.get('CURLEW_LONG') else 10000  # making them takes most of the time
+CHILDREN = 100000 if os.environ.get('CURLEW_LONG') else 10000  # creating them takes most of the test's time
 CONTROLS = ('button', 'link', 'textbox', 'checkbox', 'combobox', 'treeitem', 'tab')
 
 
@@ -90,14 +90,14 @@ def test_one_types_on_to_a_name_in_a_long_folder(api, look):
 
 
 def test_a_long_folder_is_read_once_at_a_time(api, top, look):
-    """Also while it changes all the time."""
+    """This holds even while the folder keeps changing."""
     for _ in range(2):
         expect(api.multi(*[{'op': 'create', 'path': f'{top}/n-', 'sequential': True}] * 1000), 200)
     tab = look(top)
     tab.wait(has('.cursor[aria-selected=true]'))
     hold(tab, 'GET', f'/znodes{top}?view=children&limit=10000')
     tab.press('l')
-    tab.wait('held.length')  # the rest of the names
+    tab.wait('held.length')  # the request for the remaining names
     for i in range(5):
         expect(api.put(f'{top}/{i}'), 201)
         tab.run('new Promise((done) => setTimeout(done, 100))')

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Pages that stay open: many of them, hidden ones, while nodes end and start again."""
+"""Pages that stay open for long: many pages, hidden pages, and restarts of nodes."""
 import time
 
 from client import Client, expect
 from hands import fail_once, has, shows, write
 from pace import patience
 
-POLL_S = 2  # at which a page that is seen asks for the cluster
-# Keeps what a page tells its worker, and lets it wait for its answers.
+POLL_S = 2  # a visible page polls the cluster's status at this interval
+# Records the messages that a page sends to its worker, and delays its requests for znodes by 300 ms.
 SLOW = """
 self.wishes = [];
 const {postMessage} = MessagePort.prototype;
@@ -30,7 +30,7 @@ def test_more_windows_than_connections_follow(api, top, look):
 
 
 def test_a_page_listens_from_where_it_has_read(api, top, look):
-    """A slow one, too: else the node goes through its whole history for each page that opens."""
+    """This holds even if the read is slow. Otherwise the node would scan its whole history for each page that opens."""
     expect(api.put(top, 'late'), 200)
     tab = look('about:blank')
     tab.call('Page.addScriptToEvaluateOnNewDocument', source=SLOW)
@@ -41,7 +41,7 @@ def test_a_page_listens_from_where_it_has_read(api, top, look):
 
 def test_a_hidden_tab_sends_nothing(api, nodes, top, look, browser):
     def asked():
-        """What node 1 was asked by others than this test."""
+        """Returns how many requests node 1 has served, according to its metrics."""
         text = expect(node.request('GET', '/metrics'), 200).body.decode()
         return sum(float(line.rsplit(' ', 1)[1]) for line in text.splitlines() if line.startswith('curlew_request_duration_seconds_count'))
 
@@ -91,7 +91,7 @@ def test_a_change_is_shown_although_it_could_not_be_read_at_once(api, top, look)
 
 
 def test_what_came_late_is_followed(api, top, look):
-    """As of a znode that somebody opens while the node starts again."""
+    """This happens if a user opens a znode while the node restarts."""
     tab = look('/')
     tab.wait(shows('Happening now'))
     fail_once(tab, f'/znodes{top}')
@@ -102,7 +102,7 @@ def test_what_came_late_is_followed(api, top, look):
 
 
 def test_a_folder_above_is_read_although_it_could_not_be_at_once(api, top, look):
-    parent = f'/0{top[1:]}'  # the first row, which is in sight
+    parent = f'/0{top[1:]}'  # sorts first, so its row is visible
     expect(api.put(f'{parent}/leaf', parents=True), 201)
     tab = look('/')
     tab.wait(shows('Happening now') + ' && ' + has('[role=treeitem]'))
@@ -116,7 +116,7 @@ def test_a_worker_belongs_to_the_build_of_its_page(api, nodes, look, browser):
     tab.wait(shows('nodes agree'))
     build = Client(nodes[0].port, host=nodes[0].host).request('GET', '/console/app.js', headers={'Accept-Encoding': 'gzip'}).etag
     workers = [target for target in browser.call('Target.getTargets')['targetInfos'] if target['type'] == 'shared_worker']
-    assert {worker['title'] for worker in workers} == {build}  # one that ends may still be there
+    assert {worker['title'] for worker in workers} == {build}  # a set, because an exiting worker may still be listed
 
 
 def test_a_lost_majority_is_no_silence(nodes, top, look):
@@ -134,7 +134,7 @@ def test_a_lost_majority_is_no_silence(nodes, top, look):
 
 def test_who_cannot_be_reached_is_told(nodes, top, look):
     tab = look(top)
-    tab.resize(390, 800)  # where there is least room for it
+    tab.resize(390, 800)  # a phone has the least room for the message
     tab.wait(shows('Version 0'))
     tab.wait(shows('nodes agree'))
     nodes[0].kill()

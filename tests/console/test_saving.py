@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Values that several change at once, from pages and from elsewhere, and while the cluster loses its leader."""
+"""Saving a value while other pages or clients change it, and while the cluster loses its leader."""
 import json
 
 from client import expect
@@ -53,7 +53,7 @@ def test_a_line_inserted_beside_a_changed_line_is_a_conflict(api, top, look):
 
 
 def test_what_is_there_already_is_saved(api, top, look):
-    """As behind a save whose answer never came."""
+    """This happens after a save whose answer was lost."""
     tab = look(top)
     tab.wait(shows('Version 0'))
     tab.press('e')
@@ -149,7 +149,7 @@ def test_a_change_is_saved_once_while_the_leader_is_lost(api, nodes, top, look):
 
 
 def test_nothing_is_typed_while_it_is_saved(api, top, look):
-    """It would be gone with the field, and saved nowhere."""
+    """Such text would not be saved, and would be lost when the field closes."""
     tab = look(top)
     tab.wait(shows('Version 0'))
     tab.press('e')
@@ -165,7 +165,7 @@ def test_nothing_is_typed_while_it_is_saved(api, top, look):
 
 
 def test_who_left_while_it_was_saved_is_not_called_back(api, top, look):
-    """Nor does he lose what he writes elsewhere by now."""
+    """It also must not discard what the user has since typed for another znode."""
     expect(api.put(f'{top}/other', 'elsewhere'), 201)
     tab = look(top)
     tab.wait(shows('Version 0'))
@@ -208,7 +208,7 @@ def test_a_member_that_both_have_added_is_a_conflict(api, top, look):
     tab.press('e')
     write(tab, before.replace('{', '{\n  "retries": 5,'))
     api.put(top, before.replace('250000,', '250000,\n  "retries": 9,'))
-    tab.run('document.activeElement.blur()')  # the key works outside the field too
+    tab.run('document.activeElement.blur()')  # Ctrl-S also works outside the field
     tab.press('s', control=True)
     tab.wait(shows('saved first'))
     assert not tab.run(shows('Take both'))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What people see and do in the console, in a real browser against three real nodes."""
+"""The screens of the console, in a real browser against three real nodes."""
 import json
 import subprocess
 
@@ -28,7 +28,7 @@ def test_the_tree_shows_a_value_and_what_others_make_of_it(api, top, look):
 
 
 def test_a_row_can_be_clicked_while_a_lot_happens(api, top, look):
-    """It is the same one after each change that does not concern it."""
+    """The row stays the same DOM element after a change that does not affect it."""
     tab = look(top)
     tab.wait(has('.cursor[aria-selected=true]') + ' && ' + has(f'.feed a[title="{top}"]'))
     tab.run(f'self.row = {has(".cursor[aria-selected=true]")}; true')
@@ -41,7 +41,7 @@ def test_a_button_stays_while_there_is_nothing_new(look):
     tab = look('cluster')
     tab.wait(labelled('Let n'))
     tab.run(f'self.control = {labelled("Let n")}; self.axis = {has(".axis")}; true')
-    tab.wait('!axis.isConnected')  # drawn anew each second, as it has times
+    tab.wait('!axis.isConnected')  # the axis shows times, so it is redrawn every second
     assert tab.run('control.isConnected')
 
 
@@ -77,14 +77,14 @@ def test_a_subtree_is_found_by_its_name_and_deleted_after_a_question(api, top, l
 
 
 def test_what_is_deleted_is_what_was_asked_about(api, top, look):
-    """Also when somebody has gone on to another znode meanwhile."""
+    """This holds even if the user has moved to another znode while the dialog was open."""
     for name in 'ab':
         expect(api.put(f'{top}/{name}'), 201)
     tab = look(f'{top}/a')
     tab.wait(shows('Version 0'))
     button(tab, 'Delete…')
     tab.wait(shows('Its value is deleted too'))
-    tab.run(f'location.hash = "#{top}/b"')  # as the way back of the browser does
+    tab.run(f'location.hash = "#{top}/b"')  # as the browser's Back button does
     tab.wait('document.title.includes("/b ·")')
     button(tab, f'Delete {top}/a')
     wait_until(lambda: api.stat(f'{top}/a') is None)
@@ -93,7 +93,7 @@ def test_what_is_deleted_is_what_was_asked_about(api, top, look):
 
 
 def test_who_deletes_one_znode_deletes_no_child(api, top, look):
-    """That has come while he was asked."""
+    """The child is created while the confirmation dialog is open."""
     tab = look(top)
     tab.wait(shows('Version 0'))
     button(tab, 'Delete…')
@@ -105,7 +105,7 @@ def test_who_deletes_one_znode_deletes_no_child(api, top, look):
 
 
 def test_what_a_session_owns_is_told_as_it_is_now(api, top, look):
-    """Where it is looked at, and in the question before it ends."""
+    """This applies to the session's page and to the confirmation dialog for ending it."""
     session = expect(api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}'), 201).json
     owner = {'Curlew-Session': session['credential']}
     tab = look(f'sessions/{session["id"]}')
@@ -156,7 +156,7 @@ def test_who_only_looks_is_offered_no_change(api, top, look):
     tab.wait(shows('New child'))
     tab.run('localStorage.changes = "off"; location.reload()')
     tab.wait(shows('Version 0') + ' && !' + shows('New child'))
-    for key in ('e', 'Tab'):  # the second key ends the wait for another letter
+    for key in ('e', 'Tab'):  # Tab ends the wait for another letter
         tab.press(key)
     tab.run('import("./edit.js").then(() => new Promise((done) => setTimeout(done)))')
     assert not tab.run(shows('Delete')) and not tab.run(f'Boolean({has("textarea.field")})')
@@ -191,7 +191,7 @@ def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
         beside.show()
         beside.wait(shows('once more') + ' && ' + shows('Happening now') + ' && ' + has('.feed a'))
         button(tab, 'Log out')
-        # Nor is the next one told what happens, or what he has seen.
+        # The other tab must not show the next user new changes, or data that the previous user saw.
         beside.wait(has('.login') + ' && !' + has('.feed a') + ' && !' + shows('once more'))
         expect(api.put('/later', 'x', headers=headers), 201)
         tab.show()
@@ -207,7 +207,7 @@ def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
 
 
 def test_what_one_may_no_longer_read_is_gone(tmp_path, browser):
-    """And what one may read is followed."""
+    """Znodes that the user may still read continue to be updated."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('somebody', {'/': 'read'})
     expect(node.root.put('/a', 'precious'), 201)
@@ -219,7 +219,7 @@ def test_what_one_may_no_longer_read_is_gone(tmp_path, browser):
         tab.press('Enter')
         tab.wait(shows('precious'))
         node.user('somebody', {'/': 'read', '/a': 'none'})
-        tab.wait(shows('somebody may not read /a') + ' && !' + shows('precious'), 20)  # a stream looks every 5 s who listens
+        tab.wait(shows('somebody may not read /a') + ' && !' + shows('precious'), 20)  # a stream rechecks its user's rights every 5 s
         expect(node.root.put('/later'), 201)
         tab.wait('[...document.querySelectorAll("[role=treeitem]")].some((row) => row.title === "later")')
     finally:
@@ -228,7 +228,7 @@ def test_what_one_may_no_longer_read_is_gone(tmp_path, browser):
 
 
 def test_whose_token_has_ended_is_asked_on_every_screen(tmp_path, browser):
-    """Also on one that asks for nothing itself: it would go on showing what was."""
+    """This includes a screen that sends no requests of its own, which would otherwise keep showing old data."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('somebody', {'/': 'read'})
     tab = browser.open(f'http://127.0.0.1:{node.server.port}/console/#cluster')
@@ -239,14 +239,14 @@ def test_whose_token_has_ended_is_asked_on_every_screen(tmp_path, browser):
             tab.type(user.token)
             tab.press('Enter')
             tab.wait(shows('serves alone') + ' && !' + has('.login'))
-            tab.run('fetch("../v1/login", {method: "DELETE"}).then(() => true)')  # as its cookie goes after twelve hours
+            tab.run('fetch("../v1/login", {method: "DELETE"}).then(() => true)')  # like the cookie expiring after twelve hours
     finally:
         tab.close()
         node.server.stop()
 
 
 def test_events_are_shown_where_the_user_may_read(tmp_path, browser):
-    """Elsewhere the page says why it shows none."""
+    """For other paths the page says why it shows no events."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('web', {'/web': 'read'})
     expect(node.root.put('/web'), 201)
@@ -265,7 +265,7 @@ def test_events_are_shown_where_the_user_may_read(tmp_path, browser):
 
 
 def test_who_comes_back_is_told_what_has_happened(tmp_path, browser):
-    """Whose token ended while he looked at another tab."""
+    """The login ends while the user is looking at another tab."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('somebody', {'/': 'read'})
     expect(node.root.put('/a'), 201)
@@ -284,7 +284,7 @@ def test_who_comes_back_is_told_what_has_happened(tmp_path, browser):
                 tabs.append(browser.open('about:blank'))
                 tabs[1].show()
                 tab.wait('document.hidden')
-                tabs[1].run('new Promise((done) => setTimeout(done, 500))')  # until its worker has ended the stream
+                tabs[1].run('new Promise((done) => setTimeout(done, 500))')  # wait for its worker to end the stream
                 tab.show()
     finally:
         for each in tabs:
@@ -309,23 +309,23 @@ def test_a_screen_that_comes_late_covers_no_other(look):
     tab.run('location.hash = "#sessions"')
     tab.wait(shows('Open: '))
     wait_until(lambda: tab.run('true') and paused, what='the request for the other screen')
-    tab.call('Fetch.disable')  # lets it go
+    tab.call('Fetch.disable')  # releases the paused request
     tab.run('import("./events.js").then(() => new Promise((done) => setTimeout(done, 300)))')
     assert tab.run(shows('Open: '))
 
 
 def test_what_happens_begins_with_the_newest(api, top, look):
-    """Also right behind a transaction of more changes than are shown in a second."""
+    """This holds even directly after a transaction with more changes than the page shows in a second."""
     expect(api.multi(*({'op': 'create', 'path': f'{top}/{i}'} for i in range(100))), 200)
     expect(api.put(f'{top}/newest'), 201)
     tab = look('/')
-    tab.wait(has(f'.feed li a[title="{top}/newest"]'))  # before which the end of somebody's lock may come
-    tab.run('location.hash = "#events"')  # which does not wait for the next change
+    tab.wait(has(f'.feed li a[title="{top}/newest"]'))  # another test's lock may end and be listed above it
+    tab.run('location.hash = "#events"')  # this screen must not wait for the next change
     tab.wait(shows('Live, up to 20 events per second') + ' && ' + shows(f'{top}/newest'))
 
 
 def test_events_begin_with_the_newest_whatever_the_page_knew(api, top, look):
-    """It asks where the cluster is every two seconds, and not at all while nobody looks."""
+    """The page polls the cluster's position only every two seconds, and not at all while it is hidden."""
     tab = look('cluster')
     tab.wait(shows('nodes agree'))
     expect(api.multi(*({'op': 'create', 'path': f'{top}/{i}'} for i in range(100))), 200)
@@ -335,7 +335,7 @@ def test_events_begin_with_the_newest_whatever_the_page_knew(api, top, look):
 
 
 def test_a_page_that_breaks_its_policy_is_noticed(look):
-    """Else `look` would prove nothing."""
+    """Otherwise the check for errors in `look` would prove nothing."""
     tab = look('/')
     tab.wait(shows('Happening now'))
     tab.run('document.body.append(Object.assign(new Image(), {src: "data:image/gif;base64,R0lGODlhAQABAAAAACw="}))')

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The search field, and typing on the page."""
+"""The search field, and starting a search by typing anywhere on the page."""
 import json
 
 import pytest
@@ -28,7 +28,7 @@ def test_a_typed_name_begins_a_search_and_does_nothing_else(top, look, name):
     tab.wait(shows('Version 0'))
     strike(tab, name)
     tab.wait(DONE)
-    tab.run('new Promise((done) => setTimeout(done, 450))')  # longer than a shortcut waits
+    tab.run('new Promise((done) => setTimeout(done, 450))')  # longer than the delay of a shortcut key
     assert tab.run('document.activeElement.value') == name
     assert tab.run(labelled('Pause') + ' && !document.querySelector("textarea, .name, .brief")')
 

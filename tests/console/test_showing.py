@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Values, names and figures are shown as they are: current, whole or marked as cut, and in the right order."""
+"""The console shows values, names and figures correctly: up to date, complete or marked as truncated, and in the
+right order."""
 import json
 import subprocess
 import urllib.parse
@@ -14,7 +15,7 @@ ROWS = '[...document.querySelectorAll("[role=treeitem]")]'
 
 
 def test_each_of_twenty_tabs_is_current_when_it_comes_to_the_front(alone, browser):
-    """The tabs read at the same zxid, because nothing else writes."""
+    """All tabs read at the same zxid, because no other client writes."""
     node = alone()
     api = Client(node.port)
     expect(api.put('/a/value', 'first', parents=True), 201)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What znodes were: who changed what, then beside now, and the way back."""
+"""The history of znodes in the console: the authors of changes, comparing versions, and restoring old ones."""
 import json
 import subprocess
 
@@ -19,7 +19,7 @@ def kept(api, top):
 
 @pytest.fixture(scope='session')
 def maria(nodes):
-    """The headers of somebody with a name."""
+    """The request headers of a user named maria."""
     token = subprocess.run([binary(), 'token', '--data-dir', str(nodes[1].directory)], env=environment(),
                            capture_output=True, text=True, check=True).stdout.strip()
     from client import Client
@@ -60,7 +60,7 @@ def test_nothing_is_undone_that_was_not_asked_about(api, kept, look):
 
 
 def test_who_is_at_a_button_stays_at_it(api, kept, look):
-    """When a newer version comes the one above would restore another one."""
+    """A new version shifts the rows, so the button at the same position would restore a different version."""
     for value in ('one', 'two', 'three'):
         expect(api.put(kept, value), 200)
     tab = look(kept)
@@ -73,7 +73,7 @@ def test_who_is_at_a_button_stays_at_it(api, kept, look):
 
 
 def test_an_event_tells_what_has_changed(api, kept, look):
-    """Line by line; elsewhere, where no old values are kept, it tells just that."""
+    """It shows the change line by line."""
     api.put(f'{kept}/limits', '{"daily": 100, "notify": "oncall", "weekly": 500}')
     tab = look('events')
     tab.wait(shows('Live'))
@@ -88,7 +88,7 @@ def test_an_event_tells_what_has_changed(api, kept, look):
 
 
 def test_a_change_is_shown_with_the_value_just_before_it(api, top, look):
-    """Also where no old values are recorded, and if the page saw an older value last."""
+    """This holds even where no old values are recorded, and even if the page last saw an older value."""
     seen = []
     for value in ('one', 'two', 'three'):
         expect(api.put(top, value), 200)
