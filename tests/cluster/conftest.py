@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures of the cluster tests. CURLEW_LONG=1 makes them go on for longer, CURLEW_SEED repeats what was
-random in one."""
+"""Fixtures of the cluster tests. CURLEW_LONG=1 makes the tests run longer, and CURLEW_SEED repeats the random
+choices of a run."""
 import os
 import pathlib
 import random
@@ -15,13 +15,13 @@ import netns  # noqa: E402
 import powerloss  # noqa: E402
 from cluster import Cluster, knows_peers  # noqa: E402
 
-USUAL_SEED = 2008  # with which test_mix.py sees most kinds of faults
+USUAL_SEED = 2008  # gives test_mix.py most kinds of faults
 
 
 @pytest.fixture
 def seed():
-    """Decides everything that is random in a test; printed, and so shown when the test fails. The same each time, so that
-    no change is blamed for what it did not touch, but in long runs."""
+    """The seed for all random choices of a test. It is printed, so pytest shows it when the test fails. It is random
+    only in long runs: otherwise a change could be blamed for a failure that it did not cause."""
     is_long = os.environ.get('CURLEW_LONG') == '1'
     value = int(os.environ.get('CURLEW_SEED') or (random.SystemRandom().randrange(1 << 32) if is_long else USUAL_SEED))
     print(f'repeat with CURLEW_SEED={value}')
@@ -30,7 +30,7 @@ def seed():
 
 @pytest.fixture(scope='session')
 def namespaces():
-    """Skips what needs network namespaces where none can be made."""
+    """Skips the test if network namespaces cannot be created."""
     reason = netns.why_not()
     if reason is not None:
         pytest.skip(f'NO NETWORK NAMESPACES, THE CLUSTER WAS NOT TESTED: {reason}')
@@ -38,7 +38,7 @@ def namespaces():
 
 @pytest.fixture
 def network(namespaces):
-    """Three nodes that are not there, and the network between them."""
+    """A network for three nodes, without their processes."""
     made = netns.Network(3)
     yield made
     made.close()
@@ -46,7 +46,7 @@ def network(namespaces):
 
 @pytest.fixture
 def make_cluster(namespaces, tmp_path):
-    """Makes clusters that are gone after the test, however it ends."""
+    """Returns a function that creates clusters. They are shut down after the test, even if it fails."""
     made = []
 
     def make(size, *options, **more):
@@ -63,7 +63,7 @@ def make_cluster(namespaces, tmp_path):
 
 @pytest.fixture
 def library(tmp_path):
-    """The preload library that loses what was not synced."""
+    """The preload library that simulates a power loss by dropping writes that were not synced."""
     path = powerloss.build(tmp_path)
     if path is None:
         pytest.skip('NO C COMPILER: power loss was not tested')

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One bad place on the leader's disk, in a part that only others need: they get something else that is whole."""
+"""The leader's disk is damaged in a part that only other nodes need. They catch up from an intact source instead."""
 import shutil
 
 import pytest
 
 from unreadable import BadPlaces
 
-PLACE = 13_000_000  # in the oldest file of the journal; what comes first may have been read already
+PLACE = 13_000_000  # offset in the oldest journal segment; the beginning may have been read already
 VALUE = bytes(900_000)
 
 
@@ -29,7 +29,7 @@ def flip(path, offset):
 
 
 def begin(make_cluster, disks):
-    # With slow heartbeats the leader stays, even if large values make a busy machine stand still.
+    # Slow heartbeats keep the leader in place, even if large values stall a busy machine.
     cluster = make_cluster(3, '--checkpoint-journal-bytes', '1GiB', '--heartbeat', '500ms')
     for node in cluster:
         node.environ = disks.environment()
@@ -40,7 +40,7 @@ def begin(make_cluster, disks):
 
 @pytest.mark.parametrize('kind', ['unreadable', 'wrong'])
 def test_a_node_that_returns_does_not_end_the_leader(make_cluster, disks, kind):
-    """What it missed stands in a journal that is damaged."""
+    """The entries that the returning node missed are in the damaged part of the journal."""
     cluster, leader, away = begin(make_cluster, disks)
     away.terminate()
     write(leader, 45)
@@ -58,7 +58,7 @@ def test_a_node_that_returns_does_not_end_the_leader(make_cluster, disks, kind):
 
 @pytest.mark.parametrize('kind', ['unreadable', 'wrong'])
 def test_a_blank_node_gets_another_checkpoint(make_cluster, disks, kind):
-    """The newest one of the leader is damaged, and nobody writes."""
+    """The leader's newest checkpoint is damaged, and no client writes."""
     cluster, leader, lost = begin(make_cluster, disks)
     write(leader, 3)
     assert leader.ask('GET', '/v1/snapshot').status == 200

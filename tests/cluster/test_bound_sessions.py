@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sessions that hang on a connection, over several nodes: whoever serves the stream, whoever leads."""
+"""Sessions that are tied to a connection work whichever node serves the stream and whichever node leads."""
 import contextlib
 import json
 import time
@@ -7,7 +7,7 @@ import time
 from pace import HeldUp, again_if_held_up, leisure
 
 LONG_MS = 3600000
-AT_ONCE_S = 10  # on a loaded machine, a change of leader included
+AT_ONCE_S = 10  # on a loaded machine, including a change of leader
 
 
 class Bound:
@@ -15,8 +15,8 @@ class Bound:
 
     def __init__(self, node, timeout_ms, path):
         timeout_ms = round(leisure(timeout_ms))
-        self.asked = time.monotonic()         # when it was certain to live
-        self.time_left_s = timeout_ms / 1000  # from then on, without a stream
+        self.asked = time.monotonic()         # when the session was last known to be alive
+        self.time_left_s = timeout_ms / 1000  # how long it lives after `asked` without a stream
         reply = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms}))
         assert reply is not None and reply.status == 201, reply
         self.timeout_s, self.path = timeout_ms / 1000, path
@@ -27,14 +27,14 @@ class Bound:
         self._check(reply.status, 201)
 
     def _check(self, status, wanted):
-        """Whoever was held up may come too late."""
+        """Checks the status. Raises HeldUp if the test was so slow that the session may have expired."""
         if status == 410 and time.monotonic() - self.asked >= self.time_left_s:
             raise HeldUp('the session had ended before')
         assert status == wanted
 
     @contextlib.contextmanager
     def stream(self, node, grace_s=0):
-        """A connection on which the session hangs; the client leaves at the end."""
+        """Ties the session to a connection, and closes the connection at the end of the block."""
         connection = node.connection(timeout_s=20)
         answer = connection.begin('GET', f'/v1/sessions/{self.id}/stream?grace={grace_s * 1000:.0f}ms',
                                   {**self.headers, 'Accept': 'application/x-ndjson'})
@@ -50,7 +50,7 @@ class Bound:
             connection.close()
 
     def lives(self, node):
-        """Whether its znode exists; None if nobody can tell."""
+        """Returns whether the session's znode exists, or None if the node cannot answer."""
         reply = node.ask('GET', f'/v1/znodes{self.path}?view=stat', timeout_s=15)
         return None if reply is None or reply.status not in (200, 404) else reply.status == 200
 
@@ -58,8 +58,8 @@ class Bound:
         cluster.wait(lambda: self.lives(node) is False, 'the session ends', deadline_s)
 
     def check_last_renewal(self, node_went):
-        """The session has ended, and its node renewed it until then: a third of the timeout before, or more where a
-        busy machine held it up."""
+        """Checks that the node renewed the ended session until `node_went`. The last renewal is normally at most a
+        third of the timeout before that, but may be earlier on a busy machine."""
         if time.monotonic() - node_went < 0.5 * self.timeout_s:
             raise HeldUp('the last renewal was late, or the session has ended early')
 
@@ -121,7 +121,7 @@ def test_the_death_of_the_node_leaves_the_session_to_another_stream(make_cluster
         follower.kill()
         with session.stream(other):
             session.live_for(leader, 1.5 * session.timeout_s)
-            follower.spawn()  # it has forgotten the stream and does nothing about it
+            follower.spawn()  # after the restart it does not know the stream, and leaves the session alone
             cluster.wait_ready()
             session.live_for(follower, 1.5 * session.timeout_s)
     session.await_end(cluster, follower)
@@ -151,7 +151,7 @@ def test_a_grace_is_kept_by_a_stream_to_another_node(make_cluster):
         pass
     with session.stream(second) as newer:
         session.live_for(third, leisure(3))
-        with session.stream(third):  # it takes over at once; the older one is told
+        with session.stream(third):  # this stream takes over immediately; the older one gets "replaced"
             line = newer.readline()
             while json.loads(line)['event'] == 'heartbeat':
                 line = newer.readline()
@@ -163,7 +163,8 @@ def test_a_grace_is_kept_by_a_stream_to_another_node(make_cluster):
 
 @again_if_held_up
 def test_a_node_that_is_cut_off_cannot_hold_a_session(make_cluster):
-    """The client is there and its node too, but the leader hears nothing of it. The node tells when it does."""
+    """The client and its node are alive, but no renewal reaches the leader. After the partition, the node reports
+    the expiry."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     follower, other = cluster.others(leader)

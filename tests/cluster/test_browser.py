@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A page of another origin, with a plain EventSource in a real browser, sees every change once while all
-nodes behind the name that it knows are restarted one after the other."""
+"""A cross-origin page with a plain EventSource in a real browser sees every change once, during a rolling restart of
+all nodes behind its URL."""
 import contextlib
 import http.server
 import itertools
@@ -15,9 +15,9 @@ from tcp_relay import TcpRelay
 from watchers import Projection, comparable, difference, whole_story
 from workload import Workload
 
-REPORT_S = 60  # by which the page must have seen everything
+REPORT_S = 60  # time limit for the page to see all changes
 
-# It tells what it has seen whenever it has seen more; EventSource does all the rest.
+# The page posts all its events whenever it has new ones. It leaves reconnecting to EventSource.
 PAGE = '''<!doctype html><title>page</title><script>
 const seen = [], source = new EventSource(%s);
 let opened = 0, sent = -1;
@@ -37,7 +37,7 @@ tell();
 
 
 class Page(http.server.BaseHTTPRequestHandler):
-    """Serves the page and takes what it tells."""
+    """Serves the page and receives its reports."""
 
     def do_GET(self):
         body = self.server.page.encode()
@@ -83,7 +83,8 @@ def reacher(node):
 
 
 def changes(told):
-    """What the page has seen, and how often a transaction came again because it had been cut."""
+    """Returns the events that the page has seen, without repeats, and the number of transactions that were
+    interrupted and sent again."""
     whole, cuts = [], set()
     for event in told['seen']:
         if event['event'] == 'bookmark':
@@ -97,7 +98,7 @@ def changes(told):
 
 
 def sees(server, zxid):
-    """Whether the page knows everything up to there."""
+    """Returns whether the page has seen all changes up to `zxid`."""
     told = server.told
     assert told['state'] != 2, 'the EventSource has given up for good'
     return told['seen'] and told['seen'][-1]['zxid'] >= zxid

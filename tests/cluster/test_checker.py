@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The checkers themselves: they accept what a linearizable service can answer and refuse the rest. What
-they are worth is shown by histories with one fault each, and by random ones beside a brute force."""
+"""Tests of the checkers: they accept the histories that a linearizable service can produce, and reject all others.
+The tests use histories with one fault each, and compare random histories with a brute-force search."""
 import itertools
 import random
 
@@ -13,7 +13,7 @@ from linearizable import IMPOSSIBLE, LINEARIZABLE, UNDECIDED, VIOLATION, check_k
 
 
 def found(text):
-    """'a 3 17': value a, version 3, mzxid 17; with a fourth word the czxid."""
+    """Parses 'a 3 17' as value a, version 3, mzxid 17. An optional fourth word is the czxid."""
     if text is None:
         return None
     value, *numbers = text.split()
@@ -83,7 +83,7 @@ GOOD = {
         get(5, 6, 'a 1 3', 3), put(7, 8, 'b', 'b 2 4', key='/l')],
 }
 
-# name: (history, whether the search sees it, whether the zxids show it)
+# name: (history, whether the search detects the fault, whether the check of zxids detects it)
 BAD = {
     'a stale read': ([FIRST, put(3, 4, 'b', 'b 1 2'), get(5, 6, 'a 0 1', 1)], True, True),
     'a stale read that lies about its position': (
@@ -187,11 +187,11 @@ def test_a_saved_history_is_the_same(tmp_path):
     assert load(tmp_path / 'history.jsonl') == ops
 
 
-# ---- Random histories of a true register, and what becomes of them when one reply is changed --------
+# ---- Random histories of a correct register, with and without one falsified reply ----------------
 
 class Register:
-    """A linearizable znode: every operation takes effect somewhere between request and reply, one
-    without a reply at any time after the request, or never."""
+    """Simulates a linearizable znode. Every operation takes effect between its request and its reply. An operation
+    without a reply takes effect at any time after its request, or never."""
 
     def __init__(self, chance, count, clients=3):
         self.chance, self.state, self.mzxid, self.czxid, self.zxid = chance, None, 0, 0, 0
@@ -217,7 +217,7 @@ class Register:
         self.ops.append(Op(client, kind, '/k', self.now, value, version))
         self.waiting.append(self.ops[-1])
         if kind != 'get' and self.chance.random() < 0.2:
-            self.idle.add(client)  # it got no answer and goes on
+            self.idle.add(client)  # the client gets no reply and continues
             self.ops[-1].status = 504
 
     def _go_on(self, at):
@@ -248,7 +248,7 @@ class Register:
 
 
 def brute_force(ops):
-    """Whether any order of any subset that holds every answered operation fits."""
+    """Returns whether some order of the answered operations, plus any of the unanswered ones, explains the replies."""
     def explore(state, left):
         if all(op.returned is None for op in left):
             return True
@@ -264,7 +264,7 @@ def brute_force(ops):
 
 
 def lie(chance, ops):
-    """Changes what one reply shows."""
+    """Falsifies one reply. Returns False if no reply shows a znode."""
     told = [op for op in ops if op.found is not None]
     if not told:
         return False
@@ -297,7 +297,7 @@ def test_the_search_agrees_with_brute_force(first):
 
 
 def test_a_long_history_takes_seconds():
-    """As long as one znode's in a run of minutes, with many more unknown outcomes."""
+    """The history is as long as that of one znode in a run of several minutes, and has many more unknown outcomes."""
     ops = Register(random.Random(7), 5000, clients=8).ops
     assert linearizable.check(ops, limit_s=20) == []
     assert witness.check(ops) == []

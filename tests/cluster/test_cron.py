@@ -23,7 +23,7 @@ WORDS = {'hostname': 'echo $MACHINE', 'date': 'echo $MINUTE', 'report': 'echo $M
 
 
 class Machine:
-    """What has cron, a name and a clock of its own."""
+    """A machine that runs cron jobs, with its own name and clock."""
 
     def __init__(self, cluster, directory, number):
         self.name, self.directory = f'machine{number}', directory
@@ -32,7 +32,7 @@ class Machine:
         self.job = None
 
     def run(self, minute, chance):
-        """It may ask any node first."""
+        """Starts the recipe, with the nodes in random order."""
         line = f"nodes='{' '.join(chance.sample(self.nodes, len(self.nodes)))}' {RECIPE}"
         self.job = subprocess.Popen(
             [*self.space.prefix(), 'dash', '-c', line], cwd=self.directory, pass_fds=[self.space.descriptor],
@@ -40,7 +40,7 @@ class Machine:
                                                     PATH=f'{self.directory}:{os.environ["PATH"]}'))
 
     def die(self):
-        """Without a word to anybody."""
+        """Kills the job without closing its connections: the link goes down first."""
         self.space.run('ip', 'link', 'set', 'client', 'down')
         os.killpg(self.job.pid, signal.SIGKILL)
 
@@ -50,7 +50,8 @@ class Machine:
 
 
 def strike(cluster, machines, chance):
-    """Kills or ends a node, most often the one that leads, or a machine. Returns the machine."""
+    """Kills or terminates a node (most often the leader), kills a machine, or does nothing. Returns the killed
+    machine, or None."""
     what = chance.choice(['kill', 'terminate', 'machine', 'nothing'])
     victim = chance.choice([cluster.leader(), *cluster]) if what != 'machine' else chance.choice(machines)
     time.sleep(chance.random() * 0.1)
@@ -64,7 +65,7 @@ def strike(cluster, machines, chance):
 
 @pytest.mark.long
 def test_a_job_runs_on_one_machine_each_minute(make_cluster, tmp_path, seed):
-    """Nodes and machines die. A minute lasts until all ten machines are done with it."""
+    """Nodes and machines die. A simulated minute lasts until the jobs of all ten machines have ended."""
     for word, text in WORDS.items():
         (tmp_path / word).write_text(f'#!/bin/sh\n{text}\n')
         (tmp_path / word).chmod(0o755)
@@ -94,7 +95,7 @@ JOBS = [('short', 5, 3.5, 0), ('long', 15, 13, 10), ('overlong', 15, 5, 10)]
 
 
 def start_job(machine, minute, job, minute_s):
-    """The line of the crontab. The job notes when it begins and ends."""
+    """Runs the crontab line. The job logs when it begins and ends."""
     name, _, keep, duration = job
     script = f'echo begin {minute} >>{name}; sleep {max(0.01, duration * minute_s)}; echo end {minute} >>{name}'
     return subprocess.Popen(
@@ -106,7 +107,7 @@ def start_job(machine, minute, job, minute_s):
 
 @pytest.mark.long
 def test_jobs_with_keep_run_exactly_once_for_an_hour(make_cluster, tmp_path, seed):
-    """The clocks of the machines differ by up to half a minute, and a node restarts in each quarter of the hour."""
+    """The clocks of the machines differ by up to half a minute, and the leader restarts every quarter of an hour."""
     cluster, chance, minute_s = make_cluster(3).start(), random.Random(seed), leisure(2)
     machines = [Machine(cluster, tmp_path, number) for number in range(MACHINES)]
     for machine in machines:

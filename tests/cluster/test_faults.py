@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One fault at a time, of which it is known what must go on meanwhile. Every test ends with the verdict
-about all that its clients were told."""
+"""One fault at a time, with a check of what must keep working during it. Tests with a workload end by checking all
+replies that its clients received."""
 import contextlib
 import random
 import re
@@ -18,8 +18,8 @@ from pace import patience
 from powerloss import PowerLoss
 from workload import Workload
 
-FAILOVER_S = 10   # until somebody serves again; how long it takes is for the bench
-BIG = 20000       # bytes of a value on a narrow link
+FAILOVER_S = 10   # time limit until the cluster serves again; the benchmarks measure the real time
+BIG = 20000       # size in bytes of the values sent over a narrow link
 PLAIN = {Client.get: 40, Client.put: 40, Client.compare_and_set: 20}
 
 
@@ -36,7 +36,7 @@ def three(make_cluster, seed):
 
 @pytest.fixture
 def calm(make_cluster, seed):
-    """Three nodes, and clients of whom none may fail."""
+    """Three nodes, with a workload in which no request may fail."""
     return at_work(make_cluster(3), seed, calm=True)
 
 
@@ -46,7 +46,7 @@ def five(make_cluster, seed):
 
 
 def serves_without(cluster, workload, node):
-    """The others agree on one of them, and take writes."""
+    """Checks that the other nodes elect one of themselves and accept writes."""
     others = cluster.others(node)
     assert cluster.leader(among=others, deadline_s=FAILOVER_S) is not node
     for other in others:
@@ -54,7 +54,7 @@ def serves_without(cluster, workload, node):
 
 
 def goes_on_with_all(cluster, workload):
-    """Every node is ready and takes writes again."""
+    """Checks that every node is ready and accepts writes again."""
     cluster.wait_ready()
     for node in cluster:
         workload.wait_progress([node], writes=5, deadline_s=FAILOVER_S)
@@ -100,7 +100,7 @@ def test_a_lost_follower_changes_nothing(three, fault):
 
 
 def test_a_leader_that_is_asked_to_end_hands_over(calm):
-    """Nobody who asks another node sees a failure."""
+    """No request to another node fails."""
     cluster, workload = calm
     for _ in range(3):
         leader = cluster.leader()
@@ -138,7 +138,7 @@ def test_all_nodes_in_restart_loops(three, seed):
 
 
 def test_a_rolling_restart_is_not_noticed(calm):
-    """Each node in turn, the leader too, and clients ask the ones that live: nothing fails."""
+    """Every node restarts, including the leader, while clients use the other nodes."""
     cluster, workload = calm
     for node in list(cluster):
         workload.leave(node)
@@ -200,7 +200,7 @@ def test_a_follower_with_one_way_links_stops_nobody(three, fault):
 
 
 def test_a_cut_off_leader_does_not_answer_from_the_past(three):
-    """Its clients still reach it; a linearizable read there must not tell what was true before."""
+    """Clients still reach the old leader, but its data is out of date."""
     cluster, workload = three
     leader = cluster.leader()
     others = cluster.others(leader)
@@ -218,7 +218,7 @@ def test_a_cut_off_leader_does_not_answer_from_the_past(three):
 
 @pytest.mark.long
 def test_one_broken_link_deposes_nobody(three):
-    """The leader and a follower do not reach each other; both reach the third."""
+    """The leader and a follower cannot reach each other, but both reach the third node."""
     cluster, workload = three
     leader = cluster.leader()
     before = leader.status()['ballot']
@@ -234,7 +234,7 @@ def test_one_broken_link_deposes_nobody(three):
 @pytest.mark.long(30)
 @pytest.mark.parametrize('middle_leads', [True, False])
 def test_a_bridge_between_two_sides(five, middle_leads):
-    """Five nodes, two majorities, and one node in both."""
+    """Five nodes form two majorities, which have one node in common."""
     cluster, workload = five
     leader = cluster.leader()
     others = cluster.others(leader)
@@ -248,7 +248,7 @@ def test_a_bridge_between_two_sides(five, middle_leads):
 
 @pytest.mark.long
 def test_the_only_node_that_reaches_a_quorum_leads(five):
-    """A star: the leader reaches only the centre, and so does everybody else."""
+    """The network is a star: the leader and all other nodes reach only the centre."""
     cluster, workload = five
     leader = cluster.leader()
     centre, *others = cluster.others(leader)
@@ -283,7 +283,8 @@ def test_lost_packets_slow_it_down_and_no_more(three, share, writes):
 
 @pytest.mark.long(30)
 def test_what_killed_processes_have_said_comes_late(make_cluster, seed):
-    """Behind what their successors say; and no log tells of an older copy of a directory."""
+    """They arrive after messages of the restarted process. No node may mistake that for an older copy of a data
+    directory."""
     cluster = make_cluster(5).start()
     with lost(cluster, 0.35, cluster.network.links()), contextlib.ExitStack() as stack:
         for number in (1, 2):
@@ -316,8 +317,8 @@ def test_a_leader_that_comes_and_goes(three, seed):
 @pytest.mark.long
 @pytest.mark.parametrize('who', ['follower', 'leader'])
 def test_a_narrow_link(make_cluster, seed, who):
-    """1 Mbit/s and values of 20 kB: what is in front of a heartbeat takes long to pass, and deposes
-    nobody for long."""
+    """With 1 Mbit/s and values of 20 kB, data that is queued before a heartbeat delays it. This must not leave the
+    cluster without a leader for long."""
     cluster = make_cluster(3).start()
     workload = Workload(cluster, seed, mix=PLAIN, padding=BIG).begin()
     workload.wait_progress()
@@ -340,13 +341,13 @@ def test_late_packets_that_overtake_each_other(three, delay_ms, jitter_ms, repea
 
 
 def is_quick(workload, writes, limit_ms):
-    """Whether half of so many writes take less, at least once: what has to wait for something slow never does, and all
-    others may have to wait for the machine."""
+    """Returns whether the median write takes less than `limit_ms` in at least one of three tries. Writes that wait
+    for a slow node fail every try; other writes may fail one because the machine is busy."""
     return any(median_ms(workload, writes) < limit_ms for _ in range(3))
 
 
 def median_ms(workload, writes):
-    """How long a write takes from now on, over so many."""
+    """Waits for `writes` more writes, and returns their median duration."""
     begin_ns = time.monotonic_ns()
     workload.wait_progress(writes=writes, deadline_s=30)
     return statistics.median((op.returned - op.invoked) / 1e6 for client in workload.clients
@@ -356,7 +357,7 @@ def median_ms(workload, writes):
 
 @pytest.mark.long
 def test_one_far_node_slows_nobody_down(three):
-    """The quorum is near; a follower 50 ms away is not waited for."""
+    """The two near nodes are a quorum, so writes do not wait for a follower that is 50 ms away."""
     cluster, workload = three
     far = cluster.others(cluster.leader())[0]
     workload.leave(far)
@@ -371,7 +372,7 @@ def test_one_far_node_slows_nobody_down(three):
 # ---- Slow disks ----
 
 def slow_down(node, library, flush_ms):
-    """From its next start on each flush of this node takes so long."""
+    """Makes each flush of the node take `flush_ms`, from its next start on."""
     disk = PowerLoss(library, node.directory, node.cluster.directory / f'unsynced{node.number}',
                      delay_us=flush_ms * 1000)
     node.environ = disk.environment()
@@ -380,7 +381,7 @@ def slow_down(node, library, flush_ms):
 
 @pytest.mark.long
 def test_slow_disks_depose_nobody(make_cluster, library, seed):
-    """Flushes of 100 ms, as on a bad day in a cloud: heartbeats do not wait for them."""
+    """Flushes take 100 ms, as on a slow cloud disk. Heartbeats do not wait for them."""
     cluster = make_cluster(3)
     for node in cluster:
         slow_down(node, library, 100)
@@ -408,7 +409,7 @@ def test_a_follower_with_a_slow_disk_slows_nobody_down(three, library):
 
 
 def test_a_follower_that_is_stuck_is_not_ready(three, library):
-    """Its disk hangs. It hears of the leader as before, and not much is missing."""
+    """The follower's disk hangs. It still receives the leader's heartbeats, and is not far behind."""
     cluster, workload = three
     stuck = cluster.others(cluster.leader())[0]
     disk = slow_down(stuck, library, 1)
@@ -438,8 +439,8 @@ def says_that_it_is_stuck(node):
 @pytest.mark.long
 @pytest.mark.parametrize('restarts', [False, True])
 def test_a_follower_that_missed_much_catches_up(make_cluster, seed, restarts):
-    """What it missed is no longer in the others' journals: it goes on from a checkpoint, also if it is
-    killed again and again meanwhile."""
+    """The other nodes have trimmed the missed entries from their journals. The follower catches up from a
+    checkpoint, even if it is killed repeatedly while it does so."""
     cluster = make_cluster(3, '--checkpoint-journal-bytes', 1 << 20).start()
     workload = Workload(cluster, seed, mix=PLAIN, padding=100000, think_s=(0, 0.01)).begin()
     workload.wait_progress()
@@ -457,7 +458,7 @@ def test_a_node_that_is_asked_to_end_answers_the_reads_that_wait(make_cluster):
     cluster = make_cluster(3).start()
     follower = cluster.others(cluster.leader())[0]
     connection = follower.connection(timeout_s=1)
-    with pytest.raises(Lost):  # it waits
+    with pytest.raises(Lost):  # the read waits for min_zxid
         connection.request('GET', '/v1/znodes?consistency=local&min_zxid=99', None, {'Prefer': 'wait=30'})
     began = time.monotonic()
     follower.terminate()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A full disk on one node, or on all: nothing acknowledged is lost, nobody ends, and it clears by
-itself."""
+"""The disk of one node, or of all nodes, is full. No acknowledged write is lost, no node exits, and the cluster
+recovers by itself when there is space again."""
 import os
 import subprocess
 
@@ -9,7 +9,7 @@ import pytest
 from cluster import tail
 from workload import Workload
 
-pytestmark = pytest.mark.xdist_group('much disk')  # one at a time
+pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 
 MIB = 1 << 20
 RESERVE = 16 * MIB
@@ -32,14 +32,14 @@ class Disk:
         return status.f_bavail * status.f_frsize
 
     def fill(self, left=LEFT):
-        """Takes nearly all that is free."""
+        """Fills the file system until only `left` bytes are free."""
         with open(self.place / 'ballast', 'ab') as file:
             while (more := self.free_bytes() - left) > 0:
                 file.write(bytes(min(more, MIB)))
                 file.flush()
 
     def has_spares(self):
-        """Whether the node has made the segments of its journal that it keeps ready."""
+        """Returns whether the node has created its spare journal segments."""
         return len(list((self.place / 'data' / 'journal').glob('[0-9]' * 16))) == 3
 
     def clear(self):
@@ -64,7 +64,7 @@ def disks(tmp_path):
 
 @pytest.fixture
 def cluster(make_cluster, disks, tmp_path):
-    """Its nodes each have a small disk; their volatile trees lie elsewhere."""
+    """A cluster whose nodes each have a small disk. Their databases are on another file system."""
     cluster = make_cluster(3, '--disk-reserve-bytes', RESERVE, '--checkpoint-journal-bytes', 4 * MIB,
                            place=lambda number: disks[number].place / 'data')
     for node in cluster:
@@ -86,7 +86,7 @@ def goes_on_with_all(cluster, workload):
 
 
 def full_disks(node):
-    """Whose disks are full, as the node knows."""
+    """Returns the numbers of the members whose disks are full, according to `node`."""
     status = node.status() or {'members': []}
     return {member['id'] for member in status['members'] if member['disk_full']}
 
@@ -115,8 +115,8 @@ def test_a_follower_with_a_full_disk_stops_nobody(full, disks):
 
 @pytest.mark.long
 def test_a_leader_with_a_full_disk(full, disks):
-    """Whether the others go on or writes are refused until there is room: no node ends, and what was
-    acknowledged is there."""
+    """Another node may take over, or writes may be refused until there is space. In both cases no node exits, and no
+    acknowledged write is lost."""
     cluster, workload = full
     leader = cluster.leader()
     disks[leader.number].fill()
@@ -131,7 +131,7 @@ def test_a_leader_with_a_full_disk(full, disks):
 
 @pytest.mark.long
 def test_all_disks_full(full, disks):
-    """Writes are refused and deletes are not; with room everything goes on."""
+    """All disks are full. Writes succeed again when there is space."""
     cluster, workload = full
     for disk in disks.values():
         disk.fill()
@@ -171,7 +171,7 @@ def test_restarts_with_full_disks(full, disks, all_of_them):
 
 @pytest.mark.long
 def test_who_returns_ends_nobody_whose_disk_is_full(cluster, disks):
-    """He is noted, without a byte that is free."""
+    """The nodes record the peer's new start although their disks have no free byte."""
     cluster.wait(lambda: all(disk.has_spares() for disk in disks.values()), 'nobody makes files any more')
     for disk in disks.values():
         disk.fill(left=0)
@@ -188,7 +188,7 @@ def test_who_returns_ends_nobody_whose_disk_is_full(cluster, disks):
 
 
 def test_checkpoint_without_room_for_its_tree_is_refused(make_cluster, disks):
-    """A node that was far behind stays so and lives until there is room; then it catches up."""
+    """A node that is far behind keeps running, and catches up when there is space."""
     cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', MIB)
     disk, node = disks[3], cluster[3]
     disk.grow(10)

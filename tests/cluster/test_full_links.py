@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that want all that the links between the nodes carry."""
+"""Clients saturate the links between the nodes."""
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -10,13 +10,13 @@ from cluster import journal_bytes
 from test_large_writes import PATIENCE_S, write_often
 from test_sessions import Session
 
-pytestmark = pytest.mark.xdist_group('much disk')  # one at a time
+pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 
 LINKS = '100mbit'
 
 
 class Asker(threading.Thread):
-    """Asks one thing again and again until it is stopped; its name is what the answers were."""
+    """Repeats one request until it is stopped. Its str() summarises the replies."""
 
     def __init__(self, what, ask):
         super().__init__(daemon=True)
@@ -48,7 +48,7 @@ def narrow(cluster):
 
 
 def test_reads_and_renewals_are_answered_beside_large_writes(make_cluster):
-    """A lock is worth nothing to a holder who cannot prove it because others write large values."""
+    """A lock is useless if large writes of other clients keep its holder from confirming it."""
     cluster = make_cluster(3).start()
     narrow(cluster)
     assert cluster[1].ask('PUT', '/v1/znodes/small', b'x').status == 201
@@ -56,7 +56,7 @@ def test_reads_and_renewals_are_answered_beside_large_writes(make_cluster):
     askers = [Asker(f'{node} reads', lambda node=node: node.ask('GET', '/v1/znodes/small', timeout_s=PATIENCE_S))
               for node in cluster]
     askers += [Asker(f'{node} renews', lambda node=node: sessions[node].renew(node)) for node in cluster]
-    patient = {'Prefer': f'wait={PATIENCE_S - 5}'}  # beside other tests, the disk can add seconds to the links' three
+    patient = {'Prefer': f'wait={PATIENCE_S - 5}'}  # the links need 3 s; with other tests running, the disk can add more
     with ThreadPoolExecutor(12) as pool:
         written = [pool.submit(write_often, cluster[1 + i % 3], f'/v1/znodes/large{i}', bytes([i]) * 1000000, 5, patient)
                    for i in range(12)]
@@ -70,7 +70,7 @@ def test_reads_and_renewals_are_answered_beside_large_writes(make_cluster):
 
 @pytest.mark.long
 def test_what_is_forwarded_stands_in_the_log_once(make_cluster):
-    """However long it waits: to send it again would make all others wait longer."""
+    """A follower does not resend a write that waits long, because that would delay all other writes further."""
     cluster = make_cluster(3).start()
     for node in cluster:
         cluster.network.narrow(node.number, '20mbit')
@@ -85,7 +85,7 @@ def test_what_is_forwarded_stands_in_the_log_once(make_cluster):
 
 @pytest.mark.long(80)
 def test_a_node_returns_while_clients_fill_the_links(make_cluster):
-    """Else the cluster bears no further failure for as long as they do."""
+    """Otherwise the cluster would tolerate no further failure for as long as the load lasts."""
     cluster = make_cluster(3).start()
     for number in range(150):
         assert cluster[1].ask('PUT', f'/v1/znodes/state{number}', bytes(1000000)).status == 201

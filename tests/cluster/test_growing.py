@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One node becomes three: one that was founded alone, and one that was restored from a backup."""
+"""A cluster of one node grows to three. The first node was either created alone or restored from a backup."""
 import subprocess
 
 import pytest
@@ -9,7 +9,7 @@ from test_members import Writer, await_voters, let_in, voters, why
 
 
 def same_everywhere(cluster):
-    """The tree, once all nodes have the same."""
+    """Waits until all nodes have the same tree, and returns it."""
     return cluster.wait(lambda: cluster.same_state(cluster[1].status()['zxid']), 'all nodes have the same')
 
 
@@ -27,7 +27,7 @@ def test_a_cluster_of_one_becomes_one_of_three_under_load(make_cluster):
         cluster.wait(lambda node=node: 'not invited' in why(node), f'{node} says that it is not invited')
         let_in(cluster, first, node, number)
     written = 0
-    while len(voters(first)) == 1 or written < 100:  # and so while they begin to vote
+    while len(voters(first)) == 1 or written < 100:  # continue while the new nodes become voters
         written += 1
         assert second.ask('PUT', '/v1/znodes/through', str(written).encode()).status in (200, 201)
         assert int(third.ask('GET', '/v1/znodes/through?raw').body) == written
@@ -58,7 +58,7 @@ def test_a_backup_becomes_a_cluster_of_three(make_cluster, tmp_path):
     cluster = make_cluster(3)
     subprocess.run([binary(), 'restore', backup, '--data-dir', cluster[1].directory], check=True, timeout=60,
                    env=environment())
-    cluster.start()  # with the --peers of three: the others are blank
+    cluster.start()  # --peers lists all three nodes; the other two are new
     assert cluster[3].ask('PUT', '/v1/znodes/new', b'').status == 201
     after = same_everywhere(cluster)
     assert {path: data for path, (data, _) in after.items() if path != '/new'} == \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Parts of nodes that hang or are slow, while enough of the cluster is whole."""
+"""Parts of some nodes hang or are slow, while enough of the cluster works."""
 import contextlib
 import ctypes
 import os
@@ -14,12 +14,12 @@ from netns import libc
 from power import Power
 
 PTRACE_ATTACH, PTRACE_DETACH = 16, 17
-WALL = 0x40000000  # __WALL: of any thread
+WALL = 0x40000000  # __WALL: wait for any kind of child, including threads
 
 
 @contextlib.contextmanager
 def hanging(process, name):
-    """One thread of the process stands still, as if its file system did."""
+    """Stops the thread `name` of the process, as if its file system hung."""
     tasks = pathlib.Path(f'/proc/{process.pid}/task')
     found = [int(task.name) for task in tasks.iterdir() if (task / 'comm').read_text().strip() == name]
     assert len(found) == 1, f'{len(found)} threads are called {name}'
@@ -53,7 +53,7 @@ def test_a_leader_that_does_not_execute_gives_way(make_cluster):
 
 @pytest.mark.long
 def test_reads_need_nothing_but_heartbeats(make_cluster):
-    """Where the rest of what the leader sends is lost, and nobody writes."""
+    """All packets of the leader except heartbeats are dropped, and no client writes."""
     cluster = make_cluster(3).start()
     assert is_written(cluster[1])
     leader = cluster.leader()
@@ -67,7 +67,7 @@ def test_reads_need_nothing_but_heartbeats(make_cluster):
 
 @pytest.mark.long
 def test_a_hanging_disk_and_a_broken_link_leave_a_leader(make_cluster, library):
-    """Three of five are whole and reach each other, whoever campaigns first."""
+    """Three of five nodes work and reach each other. A leader is elected, whichever node campaigns first."""
     cluster = make_cluster(5)
     power = Power(cluster, library, random.Random(1))
     cluster.start()
@@ -83,7 +83,7 @@ def test_a_hanging_disk_and_a_broken_link_leave_a_leader(make_cluster, library):
 
 @pytest.mark.long(150)
 def test_slow_disks_everywhere_cost_no_leader(make_cluster, library):
-    """A flush takes 3 s on all of them: writes go through at that pace, and nobody calls elections without end."""
+    """A flush takes 3 s on every node. Writes succeed at that pace."""
     cluster = make_cluster(3)
     power = Power(cluster, library, random.Random(1))
     for node in cluster:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The harness on one node, where nothing but the harness can be wrong: it sees no fault where there is
-none, and it sees the one that is made on purpose."""
+"""Tests of the harness on a single node, where only the harness can be wrong. It reports no fault if there is none,
+and it detects a deliberate one."""
 import random
 import time
 
@@ -59,7 +59,7 @@ def test_a_delete_that_goes_behind_the_history_is_noticed(one):
 
 
 def test_a_disk_that_lies_is_noticed(make_cluster, library, seed):
-    """Acknowledged writes are lost, or the node refuses to start: never neither."""
+    """The harness must fail: either acknowledged writes are lost, or the node refuses to start."""
     chance = random.Random(seed)
     cluster = make_cluster(1)
     power = Power(cluster, library, chance, lie=True)

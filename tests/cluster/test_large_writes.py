@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Large values through followers, more at a time than the leader has room for in its log."""
+"""Clients write large values through followers, more at a time than fit into the leader's log."""
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-pytestmark = pytest.mark.xdist_group('much disk')  # one at a time
+pytestmark = pytest.mark.xdist_group('much disk')  # run these tests one at a time
 
 PATIENCE_S = 30
 
@@ -31,7 +31,7 @@ def test_large_writes_wait_for_each_other(make_cluster, length, writers, times):
 
 
 def test_large_writes_on_narrow_links_cost_no_leader(make_cluster):
-    """Heartbeats do not wait behind them, and what is on its way is not sent again."""
+    """Heartbeats do not queue behind the writes, and data in flight is not sent again."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     ballot = leader.status()['ballot']
@@ -46,7 +46,7 @@ def test_large_writes_on_narrow_links_cost_no_leader(make_cluster):
 
 
 def test_a_leader_returns_while_large_writes_go_on(make_cluster):
-    """It was in another ballot, and the log grows as fast as it is told of it."""
+    """Its entries are from an earlier ballot, and the log grows about as fast as it receives the new ones."""
     cluster = make_cluster(3).start()
     left = cluster.leader()
     others = cluster.others(left)
@@ -70,7 +70,7 @@ def test_a_leader_returns_while_large_writes_go_on(make_cluster):
 
 
 def test_a_leader_whose_large_packets_vanish_gives_way(make_cluster):
-    """As where some router on the way has a smaller MTU and says nothing: its heartbeats pass."""
+    """Simulates a router with a smaller MTU that drops packets silently. The leader's heartbeats still arrive."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     leader.space.run('nft', '-f', '-', input="""table inet hole {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Leadership goes to whom an operator names, whichever node he asks, and no request fails."""
+"""An operator can transfer leadership to a given node through any node, and no request fails."""
 import json
 import time
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`curlew lock` while processes are stopped and killed, machines are cut off and nodes fail: never two commands at a time, and
-none that is left behind. CURLEW_LONG=1 makes it a thousand rounds, CURLEW_ROUNDS=N any number."""
+"""Runs `curlew lock` while processes are stopped and killed, machines are cut off and nodes fail. Two commands never
+run at the same time, and none is orphaned. CURLEW_LONG=1 runs a thousand rounds, and CURLEW_ROUNDS=N runs N."""
 import collections
 import os
 import pathlib
@@ -16,8 +16,8 @@ from pace import leisure, patience
 
 ROUNDS = int(os.environ.get('CURLEW_ROUNDS') or (1000 if os.environ.get('CURLEW_LONG') else 20))
 WORKERS = 5
-ENDLESS = 0.2  # share of the commands that only a guard ends
-IMPATIENT = 0.1  # share of those that are asked to end while they wait
+ENDLESS = 0.2  # share of the commands that run until a guard ends them
+IMPATIENT = 0.1  # share of the `curlew` processes that may get SIGTERM while they wait for the lock
 
 
 def children(pid):
@@ -28,7 +28,7 @@ def children(pid):
 
 
 def relatives(home):
-    """All processes that have this home: those that were started, and what they have started."""
+    """Returns all processes with this HOME: those that the test started, and their descendants."""
     found = []
     for process in pathlib.Path('/proc').glob('[0-9]*'):
         try:
@@ -40,7 +40,7 @@ def relatives(home):
 
 
 class Worker(threading.Thread):
-    """A machine that runs the command under the lock again and again."""
+    """A machine that repeatedly runs the command under the lock."""
 
     def __init__(self, cluster, directory, rounds, chance):
         super().__init__(daemon=True)
@@ -76,7 +76,7 @@ class Worker(threading.Thread):
         self.process.kill()
 
     def orphans(self):
-        """Who still runs when the guards have had their time."""
+        """Gives the guards time to clean up, and returns the processes that still run."""
         limit = time.monotonic() + patience(20)
         while (left := relatives(self.home)) and time.monotonic() < limit:
             time.sleep(0.01)
@@ -84,7 +84,7 @@ class Worker(threading.Thread):
 
 
 class Trouble(threading.Thread):
-    """Does something again and again until it is over."""
+    """Repeats `act` until `over` is set."""
 
     def __init__(self, act):
         super().__init__(daemon=True)
@@ -105,7 +105,8 @@ def send(pid, number):
 
 
 def hurt_a_process(workers, chance, over):
-    """The program, its second guard or the command; one of them in each round, since each guards the others. Who waits is asked to end."""
+    """Kills or stops `curlew`, its second guard or the command. At most one of them is hit in a round, because each
+    guards the others. A `curlew` that still waits for the lock may get SIGTERM instead."""
     over.wait(chance.uniform(0, 0.3 * workers[0].timeout_s))
     worker = chance.choice(workers)
     family = children(worker.process.pid) if worker.process else []
@@ -127,7 +128,7 @@ def hurt_a_process(workers, chance, over):
 
 
 def hurt_the_cluster(cluster, workers, chance, over):
-    """Some machines are cut off, or a node fails."""
+    """Cuts off some machines, or stops or kills a node, for a random time."""
     over.wait(chance.uniform(0, workers[0].timeout_s))
     pause_s, node = chance.uniform(0, 2 * workers[0].timeout_s), chance.choice(list(cluster))
     what = chance.choice(['cut', 'cut', 'stop', 'kill'])
@@ -166,7 +167,7 @@ def test_the_command_of_a_lock_is_alone(make_cluster, tmp_path, seed):
     ends = sum((worker.ends for worker in workers), collections.Counter())
     print(f'{len(tokens)} commands ran, faults: {[trouble.count for trouble in troubles]}, ends: {ends}')
     assert len(tokens) > ROUNDS / 2
-    # 125: out of reach for longer than it waits for an answer.
+    # 125: the cluster was unreachable for longer than `curlew` waits for a reply.
     assert set(ends) <= {0, 123, 125, -signal.SIGKILL, 128 + signal.SIGKILL, -signal.SIGTERM, 128 + signal.SIGTERM}, \
         (tmp_path / 'errors').read_text(encoding='utf-8')
     cluster.check_logs()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Locks over several nodes: nobody loses one to a restart or a change of leader, and where a holder's node is cut off he is
-told before anybody else holds."""
+"""Locks in a cluster. No holder loses its lock in a restart or a change of leader. If a holder's node is cut off,
+the holder finds out before another client gets the lock."""
 import http.client
 import random
 import threading
@@ -18,13 +18,14 @@ BROKEN = (http.client.HTTPException, OSError, NotSent, Lost)
 
 
 def take(node, url, query='', headers=None):
-    connection = http.client.HTTPConnection(node.address)  # an open node answers to addresses only
+    connection = http.client.HTTPConnection(node.address)  # an open node would refuse an unknown name in Host
     connection.sock = node.connection(60).socket
     return Place(None, url, query=query, headers=headers, connection=connection)
 
 
 class Holder(threading.Thread):
-    """Comes back to his place by its key, at any node, for as long as that exists."""
+    """Holds a lock. After each disconnect it resumes its entry at any node, by its Idempotency-Key, as long as the
+    entry exists."""
 
     def __init__(self, cluster, number, chance):
         super().__init__(daemon=True)
@@ -52,7 +53,7 @@ class Holder(threading.Thread):
                 if line.strip():
                     self.tokens.append(int(line))
                     self.holds = True
-        self.tokens.append(None)  # it has ended
+        self.tokens.append(None)  # the stream has ended
 
 
 def test_a_rolling_restart_changes_no_holder(make_cluster, seed):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The disk of a voter is lost: the node is started again, blank, with the same options, and that is all."""
+"""The disk of a voter is lost. It is enough to start the node again with an empty directory and the same options."""
 import shutil
 
 import pytest
@@ -24,7 +24,7 @@ def test_every_disk_is_lost_one_after_the_other(make_cluster):
         assert voters(node) == peers
 
     cluster[2].terminate()
-    cluster[2].spawn()  # it has its number from the cluster, whatever its options say
+    cluster[2].spawn()  # it keeps the number that the cluster assigned, whatever its options say
     cluster.wait_ready()
     assert int(cluster[2].ask('GET', '/v1/znodes/load?raw').body) == writer.written - 1
     cluster.wait(lambda: [each['id'] for each in cluster[3].ask('GET', MEMBERS).json['members']] == [8, 9, 10],
@@ -33,7 +33,7 @@ def test_every_disk_is_lost_one_after_the_other(make_cluster):
 
 
 def lose_founders(make_cluster):
-    """The founders' directories are gone, and a spare has the data."""
+    """Deletes the directories of the initial members, so that only a spare has the data."""
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     cluster[4].spawn()

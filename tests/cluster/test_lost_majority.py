@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Nodes are lost for good: what the others hold becomes a new cluster, and only when the operator says that they
-are."""
+"""Some nodes are lost permanently. The directories of the others can be restored as a new cluster, but only if the
+operator confirms which nodes are lost."""
 import subprocess
 
 import pytest
@@ -23,7 +23,7 @@ def test_the_last_directory_becomes_a_new_cluster(make_cluster, tmp_path):
     leader = cluster.leader()
     for number in range(100):
         assert leader.ask('PUT', f'/v1/znodes/n{number}', str(number).encode()).status == 201
-    # The others never hear that the last writes were decided, and the survivor may not have noted it.
+    # The followers never learn that the last writes were decided, and the leader may not have recorded it.
     for node in cluster:
         node.kill()
     target = tmp_path / 'target'
@@ -76,7 +76,7 @@ def test_of_several_directories_the_one_that_holds_everything_is_taken(make_clus
 
 
 def write_until_only_a_checkpoint_helps(cluster, founders):
-    """Nobody has everything from the beginning any more, neither in his journal nor in memory."""
+    """Writes until no node has the beginning of the log, either in its journal or in memory."""
     def first(node):
         return min(file.name for file in (node.directory / 'journal').iterdir())
     begins = {node: first(node) for node in founders}
@@ -98,7 +98,7 @@ def test_who_joined_by_a_checkpoint_outlives_the_founders(make_cluster, tmp_path
     let_in(cluster, founders[0], last)
     assert 'a checkpoint of another node was installed' in last.log.read_text()
 
-    # It votes in the place of one that leaves.
+    # The new node replaces the leaving member as a voter.
     assert founders[0].ask('DELETE', f'{MEMBERS}/n3').status == 202
     cluster.wait(lambda: last.ask('GET', f'{MEMBERS}/n3').status == 404, 'the third has left')
     assert last.ask('PUT', '/v1/znodes/late', b'x').status == 201
@@ -122,7 +122,7 @@ def test_who_joined_by_a_checkpoint_outlives_the_founders(make_cluster, tmp_path
 
 @pytest.mark.long
 def test_lost_nodes_that_come_back_are_another_cluster(make_cluster, tmp_path):
-    """The restored node has the number and the address of one of theirs, and a majority of them is there."""
+    """The restored node has the number and address of an old member, and a majority of the old cluster runs."""
     cluster = make_cluster(3).start()
     first, second, third = cluster
     for node in cluster:

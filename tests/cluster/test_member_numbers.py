@@ -41,7 +41,7 @@ def test_founders_with_the_highest_numbers_replace_lost_directories(make_cluster
     cluster.wait(lambda: 'switch the cluster to format 19' in why(cluster[3]), 'the refusal names the cure')
     cluster[1].switch_format(without=[65535])
     await_members(cluster, [8, 65533, 65534])
-    lose_directory(cluster[2])  # its successor replays a departure that is not its own
+    lose_directory(cluster[2])  # the replacement replays the removal of another member
     await_members(cluster, [8, 9, 65533])
     cluster[2].terminate()
     cluster.start()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A node comes to a running cluster, serves, dies, comes back and leaves, while clients write."""
+"""A node joins a running cluster, serves, dies, returns and leaves, while clients write."""
 import json
 import re
 import shutil
@@ -11,7 +11,7 @@ MEMBERS = '/v1/cluster/members'
 
 
 class Writer(threading.Thread):
-    """Writes through one node, one value after the other, and wants each to be taken."""
+    """Writes one value after the other through one node, and expects every write to succeed."""
 
     def __init__(self, node):
         super().__init__(daemon=True)
@@ -50,7 +50,7 @@ def invite(founder, node):
 
 
 def let_in(cluster, founder, node, number=8):
-    """Invites it and returns the name that it got."""
+    """Invites the node, waits until it is a ready spare, and returns the path of its member resource."""
     invite(founder, node)
     cluster.wait_ready([node])
     member, = (each for each in founder.ask('GET', MEMBERS).json['members'] if each['peer'] == node.peer)
@@ -74,11 +74,11 @@ def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
     assert fourth.ask('PUT', '/v1/znodes/through', b'fourth').status == 201
     assert founders[2].ask('GET', '/v1/znodes/through?raw').body == b'fourth'
     before = writer.written
-    assert int(fourth.ask('GET', '/v1/znodes/load?raw').body) >= before - 1  # behind a barrier
+    assert int(fourth.ask('GET', '/v1/znodes/load?raw').body) >= before - 1  # a linearizable read
 
     fourth.kill()
     cluster.wait(lambda: founders[1].status()['members'][3]['reason'], 'the others miss it')
-    assert founders[1].status()['tolerates'] == 1  # nothing depends on it
+    assert founders[1].status()['tolerates'] == 1  # losing a spare does not matter
     fourth.spawn()
     cluster.wait_ready([fourth])
 
@@ -113,7 +113,7 @@ def test_a_second_node_with_the_address_of_a_spare_throws_nobody_out(make_cluste
     fourth.spawn()
     cluster.wait(lambda: all(node.ask('GET', name).json['state'] == 'level' for node in founders), 'the others hear it again')
     fifth.place = fourth.peer
-    fifth.space.ip([f'address add {cluster.network.peer_address(4)}/32 dev lo'])  # where it listens in vain
+    fifth.space.ip([f'address add {cluster.network.peer_address(4)}/32 dev lo'])  # it can listen there, but no node reaches it
     fifth.spawn()
     sentence = f'node 8 is running at {fourth.peer}'
     cluster.wait(lambda: sentence in why(fifth), 'the fifth says who is there')
@@ -140,7 +140,7 @@ def test_of_two_copies_of_a_blank_directory_one_joins(make_cluster):
         node.spawn()
 
     def outcome():
-        told = [why(node) for node in copies]  # "not invited" if one was let in, and the other took its place before it came
+        told = [why(node) for node in copies]  # "not invited": one copy was admitted, and the other replaced it before it joined
         return [node.is_ready() for node in copies].count(True) == 1 and \
             any(re.search('has a copy of the data directory|removed from the cluster|is not invited', each) for each in told)
 
@@ -148,7 +148,7 @@ def test_of_two_copies_of_a_blank_directory_one_joins(make_cluster):
 
 
 def voters(node):
-    """Who votes, by their addresses, as this node knows it."""
+    """Returns the addresses of the voters, according to `node`."""
     reply = node.ask('GET', MEMBERS)
     return {each['peer'] for each in reply.json['members'] if each['role'] == 'voter'} if reply else set()
 
@@ -162,7 +162,7 @@ def await_voters(cluster, node, expected):
 def test_two_spares_become_voters_and_a_third_replaces_one_that_is_lost(make_cluster):
     cluster = make_cluster(6, '--replace-after', '3s', founders=3)
     founders = start_founders(cluster)
-    for number in (4, 5, 6):  # an invitation is not everywhere at once
+    for number in (4, 5, 6):  # an invitation takes time to reach all nodes
         cluster[number].expected_faults = 'this node is not accepted by another one'
     writer = Writer(founders[0])
     writer.start()
@@ -177,12 +177,12 @@ def test_two_spares_become_voters_and_a_third_replaces_one_that_is_lost(make_clu
     await_voters(cluster, founders[0], [1, 2, 4, 5, 6])
     cluster[3].spawn()
     cluster.wait_ready([cluster[3]])
-    assert voters(cluster[3]) == voters(founders[0])  # it is the spare now
+    assert voters(cluster[3]) == voters(founders[0])  # the returning node is a spare
     writer.stop()
 
     for node in cluster:
         node.kill()
-    for number in (2, 4, 5):  # a majority, of whom one was a founder
+    for number in (2, 4, 5):  # a majority with only one initial member
         cluster[number].spawn()
     cluster.wait_ready([cluster[number] for number in (2, 4, 5)])
     assert int(cluster[5].ask('GET', '/v1/znodes/load?raw').body) == writer.written - 1
@@ -207,7 +207,7 @@ def test_a_voter_leaves_under_load_and_the_leader_too(make_cluster):
     assert leader.ask('DELETE', name, None, key).status == 202
     others = [node for node in cluster if node is not leader]
     cluster.wait(lambda: others[0].ask('GET', name).status == 404, 'it has left')
-    assert voters(others[0]) == {node.peer for node in others}  # the spare took its place
+    assert voters(others[0]) == {node.peer for node in others}  # the spare has replaced the leader as a voter
     assert others[1].ask('DELETE', name, None, key).headers['Idempotency-Replayed'] == 'true'
     cluster.wait(lambda: 'removed from the cluster' in why(leader), 'it says that it was removed')
     writer.stop()
@@ -231,7 +231,7 @@ def test_a_voter_stays_while_the_others_are_too_few(make_cluster):
         assert (refused.status, refused.json['code']) == (409, 'QUORUM-AT-RISK')
         assert refused.json['detail'].startswith('n2 is not ready: without n3 only 1 of 2 voters would be')
 
-    assert first.ask('DELETE', f'{MEMBERS}/n2').status == 202  # who is lost can go
+    assert first.ask('DELETE', f'{MEMBERS}/n2').status == 202  # the lost member can be removed
     cluster.wait(lambda: first.ask('GET', f'{MEMBERS}/n2').status == 404, 'it has left')
     assert voters(first) == {cluster[number].peer for number in (1, 3)}
     assert first.ask('PUT', '/v1/znodes/two', b'are left').status == 201

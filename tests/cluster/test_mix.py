@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Faults at random, one after the other and several at once, while clients work through all nodes. Two
-minutes for both tests together; CURLEW_LONG=1 makes it ten and more, CURLEW_SECONDS any time."""
+"""Random faults, in sequence and overlapping, while clients use all nodes. Both tests together take two minutes.
+CURLEW_LONG=1 makes it more than ten, and CURLEW_SECONDS sets any duration."""
 import os
 import random
 
@@ -22,7 +22,7 @@ def run(cluster, workload, nemesis, seconds):
         workload.wait_progress(writes=10, deadline_s=RECOVERY_S)
 
     try:
-        # With fewer writes nothing would be proven.
+        # A run with fewer writes would prove nothing.
         nemesis.run(seconds, recovered, lambda: workload.acknowledged() > 5 * seconds)
         workload.finish()
     finally:
@@ -30,7 +30,7 @@ def run(cluster, workload, nemesis, seconds):
 
 
 def test_faults_at_random(make_cluster, library, seed):
-    """Three nodes; whoever is killed may lose what it had not synced."""
+    """A killed node may also lose the writes that it had not synced."""
     cluster = make_cluster(3, '--checkpoint-journal-bytes', 4 << 20)
     Power(cluster, library, random.Random(f'power/{seed}')).strike_at_kills(0.5)
     run(cluster, Workload(cluster, seed), Nemesis(cluster, seed), 3 * SECONDS // 4)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The faults themselves: a test with a partition that cuts nothing would prove nothing."""
+"""Tests of the injected network faults, because a partition that cuts nothing would prove nothing."""
 import socket
 import time
 
@@ -18,12 +18,12 @@ def receiver(network, node, kind=socket.SOCK_DGRAM):
     if kind == socket.SOCK_STREAM:
         one.listen()
     else:
-        one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)  # for all that comes before it is read
+        one.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 20)  # holds all packets until they are read
     return one
 
 
 def passes(network, one, other, count=1):
-    """How many of so many packets arrive."""
+    """Sends `count` packets from `one` to `other`, and returns how many arrive."""
     with receiver(network, other) as into, \
             network.spaces[one].socket(socket.AF_INET, socket.SOCK_DGRAM) as out:
         into.settimeout(patience(1))
@@ -89,7 +89,7 @@ def test_a_refused_connection_breaks_at_once(network):
 
 
 def transfer_s(network, one, other, size):
-    """How long one TCP stream of that size takes until the last byte is there."""
+    """Returns the seconds that it takes to transfer `size` bytes over one TCP connection."""
     with receiver(network, other, socket.SOCK_STREAM) as server, \
             network.spaces[one].socket(socket.AF_INET, socket.SOCK_STREAM) as out:
         out.connect((network.peer_address(other), PORT))
@@ -109,7 +109,7 @@ def transfer_s(network, one, other, size):
 
 
 def is_wide(network, one, other):
-    """On a busy machine one transfer or the other takes long on any link."""
+    """Returns whether one of 20 transfers is fast. On a busy machine, some transfers are slow on any link."""
     return any(transfer_s(network, one, other, 125000) < 0.6 for _ in range(20))
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The power goes, of one node or of all at once: any part of what was not synced is lost, and nothing
-that was acknowledged."""
+"""Power fails on some nodes, or on all at the same time. Any data that was not synced may be lost, but no
+acknowledged write."""
 import os
 import random
 import time
@@ -14,13 +14,13 @@ ROUNDS = 60 if os.environ.get('CURLEW_LONG') == '1' else 8
 
 
 def lose_power(cluster, power, workload, chance, rounds, choose):
-    """After each cut a majority goes on before the last ones come back: what only those held is not
-    there."""
+    """Cuts the power `rounds` times. After each cut, a bare majority must serve before the other nodes restart, so
+    data that only those have is not available."""
     for _ in range(rounds):
         workload.wait_progress(writes=chance.choice([1, 20, 60]))
         nodes = choose(chance)
         power.cut(nodes)
-        if len(nodes) == len(cluster) and chance.random() < 0.3:  # once more, in the middle of the start
+        if len(nodes) == len(cluster) and chance.random() < 0.3:  # cut again during startup
             for node in nodes:
                 node.spawn()
             time.sleep(chance.uniform(0, 0.3))
@@ -58,8 +58,8 @@ def test_some_nodes_lose_power(make_cluster, library, seed):
 
 @pytest.mark.long
 def test_disks_that_lie_are_noticed(make_cluster, library, seed):
-    """The control: if no disk keeps what it says it keeps, acknowledged writes are lost, or nodes refuse
-    to start, or they do not come to a quorum; and the same check says so."""
+    """The control experiment. If all disks ignore flushes, then acknowledged writes are lost, or nodes refuse to
+    start, or they form no quorum. The checks of the other tests must detect this."""
     chance = random.Random(seed)
     cluster = make_cluster(3)
     power = Power(cluster, library, chance, lie=True)

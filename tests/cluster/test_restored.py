@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The data directory of a node is replaced by a copy that was taken while the node ran, as snapshots of volumes are:
-the node has forgotten what it confirmed since."""
+"""The data directory of a node is replaced by a copy that was taken while the node ran, like a volume snapshot. The
+node has lost everything that it acknowledged since then."""
 import json
 import pathlib
 import shutil
@@ -27,7 +27,7 @@ def write(node, first, last):
 
 
 def outgrow_journals(node):
-    """Afterwards no journal reaches back to what was written before."""
+    """Writes so much that the journals no longer contain the earlier writes."""
     connection = node.connection(timeout_s=30)
     for _ in range(60):
         assert connection.request('PUT', '/v1/znodes/large', bytes(900_000), {}).status in (200, 201)
@@ -35,7 +35,7 @@ def outgrow_journals(node):
 
 
 def copy_running(node, to):
-    """Like a snapshot of its volume."""
+    """Copies the directory of a running node, like a snapshot of its volume."""
     node.pause()
     shutil.copytree(node.directory, to, ignore=shutil.ignore_patterns('live'))
     node.resume()
@@ -77,7 +77,8 @@ def test_nodes_that_have_heard_more_of_it_refuse_the_copy(make_cluster, tmp_path
 
 @pytest.mark.parametrize('more', [0, 60, 'a checkpoint'])
 def test_the_last_node_that_has_acknowledged_writes_ends_and_says_so(make_cluster, tmp_path, more):
-    """The new log is shorter than the own one, or has passed it, or only a checkpoint tells of the slots between them."""
+    """The cluster's new log is shorter than the node's own, or longer, or so much longer that only a checkpoint
+    covers the slots in between."""
     cluster = make_cluster(3, '--checkpoint-journal-bytes', '1MiB').start()
     leader = cluster.leader()
     restored, other = cluster.others(leader)
@@ -101,7 +102,7 @@ def test_the_last_node_that_has_acknowledged_writes_ends_and_says_so(make_cluste
     assert LOST in leader.log.read_text()
     write(other, 2000, 2001)
 
-    # What docs/troubleshooting.md says that the operator does then.
+    # Follow the steps that docs/troubleshooting.md gives for this case.
     found = tmp_path / 'found'
     others = ','.join(str(node.number) for node in (restored, other))
     curlewd('restore', leader.directory, '--lost', others, '--data-dir', found)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sessions of several nodes: whoever hears of one, the leader keeps the time, whoever that is."""
+"""Sessions in a cluster. Any node can receive a renewal, but only the current leader measures the timeout."""
 import concurrent.futures
 import contextlib
 import json
@@ -17,7 +17,7 @@ class Session:
 
     def __init__(self, node, timeout_ms):
         timeout_ms = round(leisure(timeout_ms))
-        self.asked = time.monotonic()  # when a request for it began last
+        self.asked = time.monotonic()  # when the last request for the session began
         reply = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms}))
         self.answered = time.monotonic()
         assert reply is not None and reply.status == 201, reply
@@ -32,7 +32,7 @@ class Session:
         return self.ask(node, 'PUT', f'/v1/sessions/{self.id}', **headers)
 
     def keep(self, node, method='PUT', target=None, status=200):
-        """Asks something that renews it in time."""
+        """Sends a request that renews the session. Raises HeldUp if the test was silent for half of the timeout."""
         silence, self.asked = time.monotonic() - self.answered, time.monotonic()
         reply = node.ask(method, target or f'/v1/sessions/{self.id}', None, self.headers, timeout_s=60)
         self.answered = time.monotonic()
@@ -45,14 +45,14 @@ class Session:
 
 
 class LocalReader(threading.Thread):
-    """Reads locally with the credential, at these nodes in turn, until it is stopped."""
+    """Sends local reads with the session's credential to each of the nodes in rotation, until it is stopped."""
 
     def __init__(self, session, nodes, pause_s):
         super().__init__(daemon=True)
         self.session, self.nodes, self.pause_s = session, nodes, pause_s
         self.stopped = threading.Event()
-        self.last = session.asked  # when the last read began that was answered
-        self.longest = 0.0         # time between two of those
+        self.last = session.asked  # when the last answered read began
+        self.longest = 0.0         # longest time between two answered reads
         self.refusal = None
         self.start()
 
@@ -86,7 +86,7 @@ class LocalReader(threading.Thread):
 
 
 def exists(node, path):
-    """Whether a znode exists, by a linearizable read; None if nobody could tell."""
+    """Returns whether a znode exists, by a linearizable read, or None if the node cannot answer."""
     reply = node.ask('GET', f'/v1/znodes{path}?view=stat')
     return None if reply is None or reply.status not in (200, 404) else reply.status == 200
 
@@ -153,8 +153,8 @@ def test_a_renewal_that_nobody_can_confirm_is_not_confirmed(make_cluster):
 
 @again_if_held_up
 def test_a_leader_that_is_cut_off_ends_nobody(make_cluster):
-    """It hears of the session no more, and its proposals come to the others later. With slow heartbeats
-    it leads for longer than the session has."""
+    """The cut-off leader gets no renewals, and its proposals reach the other nodes later. With slow heartbeats it
+    stays leader for longer than the session's timeout."""
     cluster = make_cluster(3, '--heartbeat', '500ms').start()
     session = Session(cluster[1], 500)
     session.ephemeral(cluster[1], '/e')
@@ -169,7 +169,7 @@ def test_a_leader_that_is_cut_off_ends_nobody(make_cluster):
             cluster.network.heal()
             cluster.wait_ready()
             live_for(cluster, others[0], '/e', session.timeout_s)
-            # The node that returns may not know yet who leads, and keeps the renewal for so long.
+            # The returning node may not know the leader yet, and holds the renewal until it does.
             assert session.renew(leader).status == 200
     cluster.check_logs()
 
@@ -180,7 +180,7 @@ def test_sessions_and_what_they_own_survive_the_end_of_all_nodes(make_cluster):
     session.ephemeral(cluster[2], '/e')
     for node in cluster:
         node.kill()
-    time.sleep(1)  # of its time, which is given back
+    time.sleep(1)  # this downtime does not count against the timeout
     began = time.monotonic()
     cluster.start()
     assert session.renew(cluster[3]).status == 200
@@ -191,7 +191,7 @@ def test_sessions_and_what_they_own_survive_the_end_of_all_nodes(make_cluster):
 
 
 def read_all(connection):
-    """Everything that comes until the service closes."""
+    """Reads and discards data until the node closes the connection."""
     room = bytearray(1 << 20)
     with contextlib.suppress(ConnectionError):
         while connection.socket.recv_into(room):
@@ -201,7 +201,7 @@ def read_all(connection):
 
 @again_if_held_up
 def test_a_busy_follower_ends_no_session_that_is_renewed_there(make_cluster):
-    """The leader keeps the time, and hears of the session through the follower alone."""
+    """The leader measures the timeout, and gets the session's renewals only through the follower."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     follower = cluster.others(leader)[0]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The voters change again and again while clients use the cluster. No client may notice."""
+"""The voters change repeatedly while clients use the cluster. No client may notice."""
 import json
 import os
 import random
@@ -25,7 +25,7 @@ CHANGED = b'voters changed'
 
 
 def join(cluster, asked, *numbers):
-    """They are let in, and serve."""
+    """Invites and starts the nodes, waits until they are ready, and returns them."""
     nodes = [cluster[number] for number in numbers]
     for node in nodes:
         node.expected_faults = REFUSALS
@@ -44,7 +44,8 @@ def number_of(asked, node):
 
 
 def remove(asked, *nodes):
-    """Behind a change of leader the others are not ready for a moment, and nobody may leave."""
+    """Removes the nodes. Retries, because after a change of leader the others are briefly not ready, and no voter
+    may leave."""
     for node in nodes:
         node.expected_faults = REFUSALS
         asked.cluster.wait(lambda: (reply := asked.ask('DELETE', name_of(node))) and reply.status in (202, 204),
@@ -60,7 +61,7 @@ def want(asked, node, role):
     return asked.ask('PUT', name_of(node), json.dumps({'role': role}).encode())
 
 
-# ---- What nobody may notice ----
+# ---- Changes that no client may notice ----
 
 def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
     cluster = make_cluster(5, founders=1)
@@ -69,7 +70,7 @@ def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
     for numbers in ((2, 3), (4, 5)):
         crowd.workload.through += join(cluster, first, *numbers)
         await_voters(cluster, first, range(1, numbers[-1] + 1))
-    assert hand_over(first, number_of(first, cluster[5])).status == 200  # so that the leader is among those that leave
+    assert hand_over(first, number_of(first, cluster[5])).status == 200  # so that the leader is among the nodes that leave
     for numbers in ((4, 5), (2, 3)):
         leaving = [cluster[number] for number in numbers]
         crowd.workload.leave(*leaving)
@@ -82,7 +83,7 @@ def test_one_node_becomes_three_and_five_and_one_again(make_cluster, seed):
 
 
 class Meddler:
-    """Wants other members to vote, and others to lead, at every moment."""
+    """Requests changes of roles, leader and members at random moments."""
 
     def __init__(self, cluster, crowd, seed):
         self.cluster, self.crowd, self.chance = cluster, crowd, random.Random(f'meddler/{seed}')
@@ -98,7 +99,7 @@ class Meddler:
         return f'{node} {role} {reply.status}'
 
     def leader(self):
-        """Whoever leads when the time is over."""
+        """Requests a change of leader with a short timeout, and accepts either outcome."""
         asked = self.asked()
         heir = self.chance.choice(asked.status()['members'])
         reply = hand_over(asked, heir['id'], self.chance.choice([0, 1]))
@@ -106,7 +107,8 @@ class Meddler:
         return f'{heir["peer"]} leads {reply.status}'
 
     def replace(self):
-        """Two members leave at once, the leader among them, and come back as new ones; not the one that all know."""
+        """Removes the leader and a random member at the same time, and lets them join as new members. Node 1 stays,
+        because all nodes have it in --peers."""
         leader = self.cluster.led_by(self.asked().status())
         leaving = {leader, self.chance.choice(list(self.cluster))} - {None, self.cluster[1]}
         asked = self.asked(*leaving)
@@ -132,7 +134,7 @@ class Meddler:
             time.sleep(self.chance.choice([0, 0.05, 1, 6]) * self.chance.random())
 
     def rest(self):
-        """Everybody votes as needed again."""
+        """Resets the role of every member to `as-needed`."""
         for node in self.cluster:
             assert want(self.asked(), node, 'as-needed').status == 200
 
@@ -153,7 +155,7 @@ def test_roles_and_leaders_change_without_end(make_cluster, seed):
 
 @pytest.mark.long(80)
 def test_members_come_and_go_without_end(make_cluster, seed):
-    """Those that come back are blank."""
+    """The removed nodes return with empty directories."""
     cluster = make_cluster(6, founders=1)
     first, = start_founders(cluster)
     crowd = Crowd(cluster, seed, [first])
@@ -165,10 +167,11 @@ def test_members_come_and_go_without_end(make_cluster, seed):
     assert crowd.failures() == []
 
 
-# ---- What may be noticed, and heals ----
+# ---- Faults that clients may notice, and from which the cluster recovers ----
 
 def test_a_removed_node_holds_no_request(make_cluster):
-    """A session would expire while its renewal waits there. Each request may wait longer than `ask` does."""
+    """Otherwise a session would expire while its renewal waits there. Each request allows a longer wait than the
+    timeout of `ask`."""
     cluster = make_cluster(2, founders=1)
     first, = start_founders(cluster)
     spare, = join(cluster, first, 2)
@@ -191,7 +194,7 @@ def test_a_removed_node_holds_no_request(make_cluster):
 
 @pytest.mark.long
 def test_who_asks_a_node_that_is_removed_is_told_the_truth(make_cluster, seed):
-    """Its clients are not warned: what they get no answer to may have happened, what it refuses has not."""
+    """Clients keep using the node. A write without a reply may have been applied, but a refused one has not."""
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     spare, = join(cluster, founders[0], 4)
@@ -233,22 +236,24 @@ def test_only_the_side_with_a_majority_changes_who_votes(make_cluster, seed):
 
 @pytest.mark.long(30)
 def test_nobody_leaves_who_is_needed_since_a_moment_ago(make_cluster):
-    """A voter dies, and before that can be noticed another one is removed: two are left of three, and one."""
+    """A voter dies, and another one is removed before the leader can notice. The removal would leave two voters, of
+    which only one runs."""
     cluster = make_cluster(3)
     founders = start_founders(cluster)
     leader = cluster.led_by(founders[0].status())
     dying, leaving = cluster.others(leader)
-    time.sleep(patience(6))  # until the leader knows that all are level: only then it can err
+    time.sleep(patience(6))  # the leader can make this mistake only after it has seen that all have caught up
     dying.kill()
     assert leader.ask('DELETE', name_of(leaving)).status in (202, 409)
-    until = time.monotonic() + 3  # it would happen at the next look of the leader
+    until = time.monotonic() + 3  # a wrong removal would happen at the leader's next check
     while time.monotonic() < until:
         assert leader.ask('PUT', '/v1/znodes/goes-on', b'', timeout_s=10).status in (200, 201)
     assert len(voters(leader)) == 3
 
 
 def await_change(cluster, logs):
-    """The node that says now that others are to vote; logs: how long each log was."""
+    """Waits until a node logs a change of voters, and returns that node. `logs` has the previous size of each node's
+    log."""
     limit = time.monotonic() + patience(DEADLINE_S)
     while time.monotonic() < limit:
         for node, length in logs.items():
@@ -306,7 +311,7 @@ def test_directories_of_voters_that_were_replaced_change_nothing(make_cluster, s
     crowd.workload.wait_progress(writes=500, deadline_s=60)
     assert new[0].status()['ballot'] == ballot
     cluster.retire(*founders)
-    for node in new:  # those that --peers names are gone
+    for node in new:  # restart although all nodes in --peers are gone
         node.kill()
     cluster.start()
     crowd.finish()
@@ -314,12 +319,12 @@ def test_directories_of_voters_that_were_replaced_change_nothing(make_cluster, s
 
 @pytest.mark.long(80)
 def test_directories_are_lost_and_nodes_die_at_any_moment(make_cluster, seed):
-    """One directory at a time, and so many nodes that a majority is left."""
+    """Only one directory is lost at a time, and a majority of the voters keeps running."""
     cluster = make_cluster(7, '--replace-after', '2s', founders=3)
     founders = start_founders(cluster)
     crowd, chance = Crowd(cluster, seed, founders), random.Random(seed)
     others = join(cluster, founders[0], 4, 5, 6, 7)
-    for node in cluster:  # who seeks the lost disk may find the new one before it knows of that
+    for node in cluster:  # a node that dials the lost member may reach its replacement before it knows of it
         node.expected_faults = f'{REFUSALS}|correct the address'
     crowd.workload.through += others
     for _ in range(20 if IS_LONG else 4):
@@ -339,7 +344,7 @@ def test_directories_are_lost_and_nodes_die_at_any_moment(make_cluster, seed):
 
 
 class Restless(threading.Thread):
-    """Wants others to vote or to lead, whatever comes of it."""
+    """Requests random changes of roles and leader, and accepts any outcome."""
 
     def __init__(self, cluster, seed):
         super().__init__(daemon=True, name='restless')

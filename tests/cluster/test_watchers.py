@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Watchers while nodes die, hang and come back: every change is seen once, by everybody. Sessions have a
-file of their own."""
+"""Every watcher sees every change exactly once, while nodes die, hang and return. Sessions are tested in
+test_sessions.py."""
 import concurrent.futures
 import itertools
 import os
@@ -19,16 +19,16 @@ from workload import Workload
 
 IS_LONG = os.environ.get('CURLEW_LONG') == '1'
 SECONDS = 300 if IS_LONG else 15
-CROWD = tuple(f'/p/crowd{number:02}' for number in range(30))  # that one transaction sets
+CROWD = tuple(f'/p/crowd{number:02}' for number in range(30))  # znodes that one transaction sets together
 BOOKMARK_S = 5     # the longest time between two bookmarks
-CONTACT_S = 2      # after which a node without a quorum takes nothing for granted
-LATE_S = patience(2.5)  # by which a loaded machine may be late
+CONTACT_S = 2      # after this time without a quorum, a node sends no bookmarks
+LATE_S = patience(2.5)  # extra time for a loaded machine
 
 
-# ---- Nothing missing, nothing twice ----
+# ---- No event is missing or duplicated ----
 
 def every_kind_of_watcher(cluster, seed, since):
-    """Two of each: one reads Server-Sent Events, one JSON lines."""
+    """Returns two watchers of each kind: one reads Server-Sent Events, the other JSON lines."""
     wanted = [(('/',), True, True), (('/p',), True, False), (('/q', '/r'), True, True),
               (('/r/0',), False, True), (('/q',), False, False),
               (('/r', '/r/1', '/p', CROWD[7], '/q'), False, False)]
@@ -38,8 +38,8 @@ def every_kind_of_watcher(cluster, seed, since):
 
 
 def strike_in_turn(cluster, workload, seconds):
-    """Each node, the leader too, is killed, asked to end and stopped, again and again for so long; at
-    least everything once."""
+    """Kills, terminates and pauses each node, including the leader. Repeats that for `seconds`, but applies every
+    fault to every node at least once."""
     end = time.monotonic() + seconds
     faults = [(fault, node) for fault in (killed, terminated, paused) for node in cluster]
     for number, (fault, node) in enumerate(itertools.cycle(faults)):
@@ -90,7 +90,7 @@ def verdict(cluster, workload, watchers):
 # ---- Bookmarks ----
 
 def bookmarks(stream, seconds):
-    """When bookmarks have come, for so long."""
+    """Reads the stream for `seconds`, and returns the times at which bookmarks arrived."""
     times, begin = [], time.monotonic()
     while (left := begin + seconds - time.monotonic()) > 0:
         if select.select([stream.socket], [], [], left)[0] and (event := stream.step()) and event.kind == 'bookmark':
@@ -100,8 +100,8 @@ def bookmarks(stream, seconds):
 
 @pytest.mark.parametrize('who', ['leader', 'follower'] if IS_LONG else ['leader'])
 def test_a_node_that_is_cut_off_stops_its_bookmarks(make_cluster, who):
-    """No bookmark for 10 s means that the picture may be old, so there must be none in a minority; and
-    where there is a quorum they go on."""
+    """A client treats 10 s without a bookmark as a sign that its copy may be stale. So a node in a minority must
+    send none, while nodes with a quorum keep sending them."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     alone = leader if who == 'leader' else cluster.others(leader)[0]
@@ -130,8 +130,8 @@ def test_a_node_that_is_cut_off_stops_its_bookmarks(make_cluster, who):
 @pytest.mark.parametrize('fault', [killed, isolated, terminated, paused] if IS_LONG else [killed, isolated])
 @again_if_held_up
 def test_a_long_poll_survives_a_fail_over(make_cluster, fault):
-    """The leader goes while polls wait at the others: those that end without a change say so only when
-    the new leader has confirmed it, the rest show the change."""
+    """The leader fails while polls wait at the other nodes. A poll reports "no change" only after the new leader has
+    confirmed it. The other polls return the change."""
     cluster = make_cluster(3).start()
     cluster[1].ask('PUT', '/v1/znodes/a', b'old')
     quiet = cluster[1].ask('PUT', '/v1/znodes/quiet', b'x').zxid
@@ -176,7 +176,7 @@ def test_a_long_poll_without_a_quorum_does_not_say_that_nothing_changed(make_clu
     cluster.check_logs()
 
 
-# ---- The checks themselves ----
+# ---- Tests of the checks ------
 
 STORY = [{'event': 'created', 'path': '/a', 'zxid': 1, 'time': 0, 'stat': {'version': 0}, 'data': '1'},
          {'event': 'created', 'path': '/a/b', 'zxid': 2, 'time': 0, 'stat': {'version': 0}, 'data': '2'},

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that read and write through all nodes at once and write down what they asked and were told.
+"""Clients that read and write concurrently through all nodes, and record every request and reply.
 
-Registers are set, conditionally or not, created, deleted and read. Pairs are two znodes, or more, that
-one transaction sets. The queue takes sequential znodes. Most writes carry an Idempotency-Key and are
-repeated, on any node, until there is an answer; the rest are sent once, and may stay unknown."""
+Registers are znodes that clients set (with or without a condition), create, delete and read. Pairs are two or more
+znodes that one transaction sets. The queue consists of sequential znodes. Most writes carry an Idempotency-Key and
+are retried on any node until there is a reply. The others are sent once, so their outcome may stay unknown."""
 import dataclasses
 import json
 import random
@@ -19,26 +19,26 @@ REGISTERS = [f'/r/{number}' for number in range(6)]
 PAIRS = [(f'/p/{number}a', f'/p/{number}b') for number in range(2)]
 QUEUE = '/q/n-'
 HOLD_S = round(patience(1))  # how long a node may hold a request without a leader
-TIMEOUT_S = 3      # after which a client gives an answer up
-CALM_HOLD_S = round(patience(5))  # likewise, where nothing may fail: a disk that hangs for a second is no failure
+TIMEOUT_S = 3      # how long a client waits for a reply
+CALM_HOLD_S = round(patience(5))  # the same two, for workloads in which no request may fail, even if a disk hangs for a second
 CALM_TIMEOUT_S = 10
-AVOID_S = (0.5, 5)  # for which it then asks others
-SETTLE_S = patience(30)  # how long a keyed write is repeated after the end
+AVOID_S = (0.5, 5)  # how long a client avoids a node after a failed request (min, max)
+SETTLE_S = patience(30)  # how long a keyed write is retried after the workload has ended
 DECIDED = (404, 409, 412)
 
 
 class Unexpected(AssertionError):
-    """An answer that no fault explains."""
+    """A reply that no fault explains."""
 
 
 def stat_of(body):
-    """What the reply to a write shows."""
+    """Returns the versions and zxids in the reply to a write."""
     stat = body['stat']
     return Found(None, stat['version'], stat['mzxid'], stat['czxid'])
 
 
 def current_of(reply):
-    """What a 412 shows: {"current":{"version":7,"etag":"\"41\""}}."""
+    """Returns the znode's state from a 412 reply: {"current":{"version":7,"etag":"\"41\""}}."""
     current = reply.json.get('current')
     if not current:
         return None
@@ -46,7 +46,7 @@ def current_of(reply):
 
 
 class Client(threading.Thread):
-    """One thread. Its history may be read when it has ended."""
+    """A client thread. Read its `ops` only after it has ended."""
 
     def __init__(self, number, workload, seed):
         super().__init__(daemon=True, name=f'client {number}')
@@ -54,16 +54,16 @@ class Client(threading.Thread):
         self.chance = random.Random(f'{seed}/{number}')
         self.ops, self.failure = [], None
         self.connections = {}
-        self.through = None  # nodes that it asks, if not those of the workload
-        self.keyed = 0.8     # share of its writes that it repeats
-        self.avoided = {}    # until when it does not ask a node that failed it
-        self.silent = {}     # likewise of a node that said nothing: not even for a local read
-        self.requests = 0    # that it has made
+        self.through = None  # nodes to use instead of those of the workload
+        self.keyed = 0.8     # share of its writes that have a key and are retried
+        self.avoided = {}    # node number: until when to avoid it, after a failed request
+        self.silent = {}     # the same for nodes that did not reply; even local reads avoid these
+        self.requests = 0    # number of requests made
         self.count = 0
-        self.newest = 0    # zxid that it has seen
-        self.versions = {}  # version of a register when it last looked
+        self.newest = 0    # highest zxid seen
+        self.versions = {}  # register: last version seen
 
-    # ---- Life ----
+    # ---- Main loop ----
 
     def run(self):
         try:
@@ -97,7 +97,8 @@ class Client(threading.Thread):
         return f'{self.number}:{self.count}'
 
     def _send(self, op, node, method, target, body, headers):
-        """One attempt; the outcome of it alone, and the reply."""
+        """Makes one attempt, and returns its outcome and the reply. Avoids the node for a while if the attempt
+        failed."""
         outcome, reply = self._attempt(op, node, method, target, body, headers)
         if outcome in (NOT_APPLIED, UNKNOWN):
             until = time.monotonic() + self.chance.uniform(*AVOID_S)
@@ -119,7 +120,7 @@ class Client(threading.Thread):
         finally:
             self.requests += 1
         if node.boots != op.boot:
-            op.boot = -op.invoked  # one process or the other has answered
+            op.boot = -op.invoked  # the node restarted during the request, so either process may have replied
         op.status = reply.status
         if reply.status < 300 or reply.status in DECIDED:
             op.zxid = reply.zxid
@@ -135,8 +136,8 @@ class Client(threading.Thread):
         return reply
 
     def _repeated(self, op, method, target, body=None):
-        """Asks one node after the other until the outcome is known. It is not applied if every attempt
-        said so; once one has said nothing, only a decision will do."""
+        """Retries on random nodes until the outcome is known. The outcome is NOT_APPLIED only if that was the
+        outcome of every attempt. After an attempt with an unknown outcome, only OK or REFUSED settles it."""
         headers = {'Idempotency-Key': str(uuid.UUID(int=self.chance.getrandbits(128)))}
         op.outcome = NOT_APPLIED
         while True:
@@ -182,7 +183,7 @@ class Client(threading.Thread):
         return op
 
     def _body(self, value):
-        """The value with padding behind it, which readers cut off."""
+        """Appends padding to the value. Readers strip it."""
         return (value + '|' + 'x' * self.workload.padding).encode()
 
     def compare_and_set(self):
@@ -242,7 +243,7 @@ class Client(threading.Thread):
 
     @staticmethod
     def _show(op, result):
-        """Takes what one operation of a transaction gave."""
+        """Records the result of one operation of a transaction in `op`."""
         op.status = 200 if 'stat' in result else 404
         if op.kind == 'create':
             op.status = 201
@@ -272,5 +273,5 @@ class Client(threading.Thread):
 
 
 def seen_in(body):
-    """What a JSON view shows, without the padding."""
+    """Returns the znode's state from a JSON view, without the padding."""
     return stat_of(body)._replace(value=body['data'].partition('|')[0])

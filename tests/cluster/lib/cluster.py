@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real daemons in namespaces of their own: started, stopped, killed, asked how they are. Everything that
-waits has a deadline, and says how every node is when it passes."""
+"""Starts, stops, kills and queries real daemons, each in its own network namespace. Every wait has a deadline, and
+reports the state of all nodes if it passes."""
 import concurrent.futures
 import json
 import os
@@ -17,43 +17,44 @@ from pace import leisure, patience
 from promise import promised
 
 CLIENT_PORT, PEER_PORT = 2181, 2190
-SMALL = {'CURLEW_CHECKPOINT_JOURNAL_BYTES': '16MiB'}  # what room there is, several clusters share
-DEADLINE_S = 30  # on a quiet machine, as all times that callers name
+SMALL = {'CURLEW_CHECKPOINT_JOURNAL_BYTES': '16MiB'}  # small, because several clusters share the disk
+DEADLINE_S = 30  # for an idle machine, like all times that callers pass
 POLL_S = 0.01
-# setpriv ties a process to the thread that started it; this one lives as long as we do.
+# setpriv kills a process when the thread that started it ends. This thread lives as long as the test process.
 starter = concurrent.futures.ThreadPoolExecutor(max_workers=1, thread_name_prefix='starter')
 
 
 def knows_peers():
-    """Whether the daemon under test can be one of several."""
+    """Returns whether the daemon under test supports --peers."""
     done = subprocess.run([binary(), '--help'], capture_output=True, text=True, env=environment())
     return '--peers' in done.stdout
 
 
 def heartbeat(options):
-    """On a slow machine nodes wait for longer before they take each other for dead."""
+    """Returns a --heartbeat option, unless `options` has one. It is longer on a slow machine, so that nodes do not
+    consider each other dead."""
     return [] if '--heartbeat' in options else ['--heartbeat', f'{leisure(100):.0f}ms']
 
 
 class Node:
-    """One member: a data directory, a log, and at times a process."""
+    """One member: its data directory, its log and, while it runs, its process."""
 
     def __init__(self, cluster, number, directory):
         self.cluster, self.number, self.directory = cluster, number, pathlib.Path(directory)
         self.space = cluster.network.spaces[number]
         self.address = cluster.network.client_address(number)
         self.log = cluster.directory / f'node{number}.log'
-        self.place = None      # where it says that it is, if that is wrong
+        self.place = None      # a wrong peer address to announce; None for the real one
         self.program = binary()
         self.environ = {}
-        self.options = []      # of this node alone
-        self.prefix = []       # put before the daemon
+        self.options = []      # options for this node only
+        self.prefix = []       # command that wraps the daemon
         self.process = None
-        self.boots = 0         # how often it was started
+        self.boots = 0         # number of starts
         self.paused = False
         self.expected_faults = None  # pattern of log lines that a test provokes
         self.on_death = lambda node: None
-        self.strange = []      # ends that nobody asked for
+        self.strange = []      # unexpected exits
         self._asked_to_end = True
 
     def __str__(self):
@@ -65,7 +66,7 @@ class Node:
                 '--access', 'open', '--data-dir', str(self.directory), *self.cluster.peer_options(), *self.options]
 
     def _name(self):
-        """A founder has its number from the list; who joins says where it is."""
+        """Returns the options that identify the node: --id for an initial member, --peer-address for a joining node."""
         if self.number in self.cluster.founders:
             return ['--id', str(self.number)]
         return ['--peer-address', self.place or self.peer]
@@ -75,7 +76,7 @@ class Node:
         return f'{self.cluster.network.peer_address(self.number)}:{PEER_PORT}'
 
     def spawn(self):
-        """Starts the process and waits for nothing."""
+        """Starts the process without waiting for it."""
         if self.alive():
             raise RuntimeError(f'{self} runs already')
         self._note_end()
@@ -95,27 +96,27 @@ class Node:
         return self.process is not None and self.process.poll() is None
 
     def serves(self):
-        """Whether it can be expected to answer."""
+        """Returns whether the process runs and is not paused."""
         return self.alive() and not self.paused
 
     def send(self, signal_number):
-        """Makes it end, soon."""
+        """Sends a signal that is expected to end the process. Does not wait."""
         self._note_end()
         self._asked_to_end = True
         self.process.send_signal(signal_number)
 
     def kill(self):
-        """kill -9; returns when it is gone."""
+        """Sends SIGKILL and waits until the process has exited."""
         self.send(signal.SIGKILL)
         self.paused = False
         self.process.wait(patience(DEADLINE_S))
         self.on_death(self)
 
     def terminate(self):
-        """Asks it to end, and waits until it has."""
+        """Sends SIGTERM and waits until the process has exited."""
         self.send(signal.SIGTERM)
         status = self.process.wait(patience(DEADLINE_S))
-        had_begun = not tail(self.log, 1).startswith('---- start')  # else nobody listened to the signal yet
+        had_begun = not tail(self.log, 1).startswith('---- start')  # before its first log line it may have no signal handler
         if status != 0 and (had_begun or status != -signal.SIGTERM):
             self.strange.append(f'{self}: asked to end, it ended with {status}')
         self.on_death(self)
@@ -137,8 +138,8 @@ class Node:
         return Connection(self.cluster.network.switch, self.address, CLIENT_PORT, patience(timeout_s))
 
     def ask(self, method, target, body=None, headers=None, timeout_s=15):
-        """One request on a connection of its own; None if there was no answer. A node that has no leader says so
-        after ten seconds."""
+        """Sends one request on a new connection. Returns None if there is no reply. A node without a leader replies
+        only after ten seconds."""
         connection = self.connection(timeout_s)
         try:
             return connection.request(method, target, body, headers or {})
@@ -148,12 +149,12 @@ class Node:
             connection.close()
 
     def status(self):
-        """What /v1/cluster says; None if nothing."""
+        """Returns the JSON of /v1/cluster, or None if the request fails."""
         reply = self.ask('GET', '/v1/cluster', timeout_s=2)
         return reply.json if reply is not None and reply.status == 200 else None
 
     def switch_format(self, number=19, without=()):
-        """Switches the cluster to this format of the state. The node has switched on return."""
+        """Switches the cluster to format `number`. Returns when this node has switched."""
         def switched():
             reply = self.ask('PUT', '/v1/cluster/format', json.dumps({'format': number, 'without': list(without)}).encode())
             return reply is not None and reply.status == 200
@@ -173,7 +174,7 @@ class Node:
         return f'{self}: {self.status()} {ready.body if ready else "no answer"}'
 
     def faults(self):
-        """Lines of its log that no run may show, and ends that nobody asked for."""
+        """Returns the node's unexpected exits, and the unexpected faults in its log."""
         self._note_end()
         found = list(self.strange)
         for line in self.log.read_text(errors='replace').splitlines() if self.log.exists() else ():
@@ -184,11 +185,11 @@ class Node:
 
 
 class Cluster:
-    """Several nodes and the network between them. Nothing of it is left after close."""
+    """Several nodes and the network between them. `close` removes the processes and the network."""
 
     def __init__(self, size, directory, options=(), place=None, founders=None, network=None):
-        """`place` gives the data directory of a node by its number. `founders`: so many nodes are in the
-        list of members, the others can join. `network`: in place of namespaces."""
+        """`place` maps a node's number to its data directory. The first `founders` nodes are the initial members;
+        the others can join. `network` replaces the default network of namespaces."""
         self.directory = pathlib.Path(directory)
         self.directory.mkdir(parents=True, exist_ok=True)
         self.options = [*heartbeat(options), *map(str, options)]
@@ -197,8 +198,8 @@ class Cluster:
         place = place or (lambda number: self.directory / f'node{number}')
         self.nodes = {number: Node(self, number, place(number)) for number in self.network.nodes()}
         self.events = []    # (monotonic ns, what happened)
-        self.at_close = []  # called before everything goes
-        self.strange = []   # what the logs of nodes show that are gone
+        self.at_close = []  # callbacks that `close` runs first
+        self.strange = []   # faults of retired nodes
 
     def note(self, text):
         self.events.append((time.monotonic_ns(), text))
@@ -223,7 +224,7 @@ class Cluster:
         return ['--peers', peers, *self.options]
 
     def start(self):
-        """Starts every node that does not run, and waits until all serve."""
+        """Starts every node that is not running, and waits until all are ready."""
         for node in self:
             if not node.alive():
                 node.spawn()
@@ -242,7 +243,7 @@ class Cluster:
     # ---- Waiting ----
 
     def wait(self, check, what, deadline_s=DEADLINE_S):
-        """Waits until check() is true and returns what it gave."""
+        """Waits until check() returns a true value, and returns that value."""
         limit = time.monotonic() + patience(deadline_s)
         while True:
             result = check()
@@ -253,7 +254,7 @@ class Cluster:
             time.sleep(POLL_S)
 
     def wait_ready(self, nodes=None, deadline_s=DEADLINE_S):
-        """Waits until these nodes, or all, say that they are in quorum and caught up."""
+        """Waits until these nodes (by default all) report that they have a quorum and have caught up."""
         for node in self if nodes is None else nodes:
             self.wait(lambda: self._still_runs(node) and node.is_ready(), f'{node} is ready', deadline_s)
 
@@ -263,8 +264,8 @@ class Cluster:
         return True
 
     def leader(self, among=None, deadline_s=DEADLINE_S):
-        """The node that leads, once a majority of the nodes, itself among them, say so. With `among`
-        these are asked, and only one of them is accepted."""
+        """Waits until a majority of the nodes, including the leader itself, name the same leader, and returns it.
+        With `among`, asks only these nodes and accepts only one of them."""
         asked = list(self if among is None else among)
 
         def agreed():
@@ -282,19 +283,20 @@ class Cluster:
         return [node for node in self if node not in nodes]
 
     def led_by(self, status):
-        """Who leads, as a node's status says; None if it knows nobody. Who joined has another number there."""
+        """Returns the leader that `status` names, or None. Matches by address, because a node that joined has a
+        different number in the cluster."""
         peers = [member['peer'] for member in status['members'] if member['id'] == status['leader']]
         return next((node for node in self if node.peer in peers), None)
 
     def retire(self, *nodes):
-        """These belong to the cluster no more, and end."""
+        """Terminates nodes that have left the cluster, and forgets them except for their faults."""
         for node in nodes:
             node.terminate()
             self.strange += node.faults()
         self.nodes = {node.number: node for node in self.others(*nodes)}
 
     def heal(self):
-        """Every node runs and every packet arrives."""
+        """Ends all packet loss, and resumes or restarts every node."""
         self.network.heal()
         for node in self:
             if node.paused:
@@ -302,7 +304,7 @@ class Cluster:
             elif not node.alive():
                 node.spawn()
 
-    # ---- Looking ----
+    # ---- Inspection ----
 
     def describe(self):
         lines = [node.describe() for node in self]
@@ -314,8 +316,8 @@ class Cluster:
         assert not faults, '\n'.join(faults[:20] + [self.describe()])
 
     def same_state(self, zxid):
-        """The tree that every node holds at this zxid; None if some node is past it, or moves. Nodes
-        that differ at one zxid are a failure."""
+        """Returns the tree that all nodes have at `zxid`, or None if a node has moved past it. Fails if the nodes
+        differ at that zxid."""
         wanted, first = None, None
         for node in self:
             tree = local_tree(node, zxid)
@@ -330,7 +332,7 @@ class Cluster:
 
 
 def local_tree(node, zxid):
-    """{path: (data, stat)} of a node's own state at this zxid; None if the state is a later one."""
+    """Returns a node's local state at `zxid` as {path: (data, stat)}, or None if the node has moved past it."""
     found, parents = {}, [('/', '')]
     connection = node.connection(timeout_s=20)
     try:
@@ -355,7 +357,7 @@ def local_tree(node, zxid):
 
 
 def journal_bytes(node):
-    """Written to the journal of a node since its start."""
+    """Returns the bytes that the node has written to its journal since its start."""
     lines = node.ask('GET', '/metrics').body.decode().splitlines()
     return next(int(line.split()[1]) for line in lines if line.startswith('curlew_journal_written_bytes_total '))
 

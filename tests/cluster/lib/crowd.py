@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Everybody who uses a cluster, at once: clients that write and read, watchers, and somebody who holds a lock. None of
-them may notice who votes."""
+"""All kinds of clients at the same time: readers and writers, watchers, and the holder of a lock. None of them may
+notice a change of voters."""
 import json
 import random
 import threading
@@ -17,8 +17,8 @@ RENEWAL_S = 0.3
 
 
 class Holder(threading.Thread):
-    """Has a session, and renews it through whichever node clients use. A node that failed is not asked twice in a row: it can
-    hold a request for half of the session's time."""
+    """Holds a session and renews it through the nodes that the workload uses. It avoids a node that has just failed,
+    because a node can hold a request for half of the session's timeout."""
 
     def __init__(self, workload, seed):
         super().__init__(daemon=True, name='holder')
@@ -26,7 +26,7 @@ class Holder(threading.Thread):
         self.stopping = threading.Event()
         self.failures = []
         node = workload.through[0]
-        timeout_ms = max(round(leisure(SESSION_MS)), 2 * 1000 * workload.hold_s)  # a busy machine lengthens `hold_s` more
+        timeout_ms = max(round(leisure(SESSION_MS)), 2 * 1000 * workload.hold_s)  # on a busy machine, `hold_s` grows more than `leisure` does
         opened = node.ask('POST', '/v1/sessions', json.dumps({'timeout_ms': timeout_ms})).json
         self.session = f'/v1/sessions/{opened["id"]}'
         self.headers = {'Curlew-Session': opened['credential'], 'Prefer': f'wait={workload.hold_s}'}
@@ -53,7 +53,7 @@ class Holder(threading.Thread):
 
 
 class Crowd:
-    """Uses these nodes from now on, and those that are added to workload.through."""
+    """Starts all the clients. They use `nodes`, and any nodes added to `workload.through` later."""
 
     def __init__(self, cluster, seed, nodes):
         self.cluster, self.workload = cluster, Workload(cluster, seed, clients=4, calm=True)
@@ -74,11 +74,12 @@ class Crowd:
             watcher.until = -1
 
     def finish(self):
-        """The verdict: what was acknowledged is there, everything was seen once, and the lock is held."""
+        """Checks that no acknowledged write is lost, that the watchers saw every change once, and that the lock is
+        still held."""
         try:
             self.workload.finish()
         except BrokenPromise:
-            with promised():  # to the workload, a lost lock is only a change that no client has made
+            with promised():  # check the lock first: the workload reports its loss only as an unexplained change
                 self.holder.check(self.workload.through[0])
             raise
         last, node = self.workload.last_zxid, self.workload.through[0]
@@ -91,6 +92,6 @@ class Crowd:
         self.holder.finish(node)
 
     def failures(self):
-        """Requests that had to be made again, or were given up."""
+        """Returns the requests that were retried or failed."""
         again = [str(op) for op in self.workload.ops() if op.attempts > 1]
         return again + self.workload.failures() + self.holder.failures

@@ -1,21 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What clients asked and what they were told, with the time of both: the only thing that the checkers
-look at. A history is a file of JSON lines, so that a failed run can be looked at again later."""
+"""The requests of clients and their replies, with the times of both. This is the only input of the checkers. A
+history is saved as JSON lines, so that a failed run can be examined later."""
 import collections
 import dataclasses
 import json
 import typing
 
-OK = 'ok'                    # done, as the reply says
-REFUSED = 'refused'          # decided not to be done: 404, 409, 412
-NOT_APPLIED = 'not_applied'  # promised not to have been done
-UNKNOWN = 'unknown'          # no promise: it may take effect at any time later, or never
+OK = 'ok'                    # the reply confirms that it was executed
+REFUSED = 'refused'          # executed and refused: 404, 409, 412
+NOT_APPLIED = 'not_applied'  # guaranteed not to have taken effect
+UNKNOWN = 'unknown'          # no guarantee: it may take effect at any later time, or never
 
 WRITES = ('put', 'create', 'delete')
 
 
 class Found(typing.NamedTuple):
-    """What a reply shows of a znode. Fields that it does not show are None."""
+    """The state of a znode in a reply. Fields that the reply lacks are None."""
     value: str | None
     version: int
     mzxid: int
@@ -29,13 +29,13 @@ class Op:
     kind: str                   # get, put, create or delete
     key: str                    # path of the znode
     invoked: int                # ns of a monotonic clock
-    value: str | None = None    # what is written: no two writes have the same
-    version: int | None = None  # the condition of a write
+    value: str | None = None    # the value written, unique to this write
+    version: int | None = None  # the version that a conditional write expects
     group: str | None = None    # operations with the same group are one transaction
-    node: int = 0               # that was asked last
+    node: int = 0               # the node of the last attempt
     boot: int = 0               # how often that node had been started
-    local: bool = False         # a read of this node's own state
-    min_zxid: int = 0           # that a read demanded
+    local: bool = False         # a read with consistency=local
+    min_zxid: int = 0           # the min_zxid parameter of a read
     returned: int | None = None
     outcome: str = UNKNOWN
     status: int = 0
@@ -57,7 +57,7 @@ class Op:
 
 
 def save(path, ops, events=()):
-    """Writes operations in the order of their invocation, and what else happened, as JSON lines."""
+    """Writes the operations and events as JSON lines, in the order in which they began."""
     lines = [(op.invoked, {name: value for name, value in dataclasses.asdict(op).items()
                            if value is not None}) for op in ops]
     lines += [(at, {'event': text, 'at': at}) for at, text in events]
@@ -67,7 +67,7 @@ def save(path, ops, events=()):
 
 
 def load(path):
-    """The operations of a saved history."""
+    """Returns the operations of a saved history."""
     ops = []
     with open(path, encoding='utf-8') as file:
         for line in map(json.loads, file):
@@ -78,7 +78,7 @@ def load(path):
 
 
 def by_key(ops):
-    """{key: operations on it}"""
+    """Returns {key: operations on that key}."""
     keys = collections.defaultdict(list)
     for op in ops:
         keys[op.key].append(op)
@@ -86,9 +86,9 @@ def by_key(ops):
 
 
 def settled(ops):
-    """The history with what later replies reveal: a write of unknown outcome whose value was seen has
-    happened, and before the first reply that shows it was complete. Values are unique, so nothing
-    else can have written it. A transaction of which a part was seen has happened whole."""
+    """Returns the history with unknown outcomes resolved where replies allow it. If a reply shows the value of such
+    a write, the write took effect before that reply ended, because values are unique. If a part of a transaction was
+    seen, all of it took effect."""
     seen = {}
     for op in ops:
         if op.found is not None and op.found.value is not None:

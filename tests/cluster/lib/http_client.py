@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""HTTP as a client sees it when things break: either the request was not sent, or there is no answer and
-nobody knows, or there is an answer."""
+"""An HTTP client that distinguishes three outcomes: the request was not sent, it may have arrived but got no reply,
+or it got a reply."""
 import http.client
 import json
 import select
@@ -9,11 +9,11 @@ import urllib.parse
 
 
 class NotSent(Exception):
-    """There was no connection: the service has not seen the request."""
+    """The connection failed, so the node has not seen the request."""
 
 
 class Lost(Exception):
-    """The request may have arrived; no whole answer has come back."""
+    """The request may have arrived, but there was no complete reply."""
 
 
 class Reply:
@@ -30,7 +30,7 @@ class Reply:
 
     @property
     def problem(self):
-        """The slug of a problem; '' if it is none."""
+        """The slug of the problem, or '' if the reply is not a problem."""
         if not self.headers.get('Content-Type', '').startswith('application/problem+json'):
             return ''
         return self.json['type'].rpartition('/')[2]
@@ -40,7 +40,7 @@ class Reply:
 
 
 class Connection:
-    """One keep-alive connection from a namespace, opened when it is needed. Nothing is repeated here."""
+    """A keep-alive connection from a namespace, opened on demand. It never retries a request."""
 
     def __init__(self, space, address, port, timeout_s=5):
         self.space, self.address, self.port, self.timeout_s = space, address, port, timeout_s
@@ -53,7 +53,7 @@ class Connection:
 
     @property
     def socket(self):
-        """The open connection, for one who sends bytes himself."""
+        """The open socket, for callers that send raw bytes."""
         self.open()
         return self._http.sock
 
@@ -73,11 +73,11 @@ class Connection:
         self._http.sock = made
 
     def _closed_meanwhile(self):
-        """Whether the service has ended the idle connection: nothing else can have come."""
+        """Returns whether the node has closed the idle connection, which is the only reason for it to be readable."""
         return bool(select.select([self._http.sock], [], [], 0)[0])
 
     def begin(self, method, target, headers=None):
-        """Sends a request, and returns the answer with its body still to be read; on a new connection."""
+        """Sends a request and returns the response without reading its body. Use it on a new connection."""
         self.open()
         try:
             self._http.request(method, target, None, headers or {})
@@ -103,7 +103,7 @@ class Connection:
 
 
 def znode(path, **query):
-    """The request target of a znode; flags are True, what is None is left out."""
+    """Returns the request target of a znode. A query parameter that is True has no value; None and False omit it."""
     parts = [name if value is True else f'{name}={value}' for name, value in query.items()
              if value is not None and value is not False]
     return '/v1/znodes' + urllib.parse.quote(path, safe='/') + ('?' + '&'.join(parts) if parts else '')

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Is there an order of the operations on one znode that explains every reply and that agrees with real
-time? The search of Wing and Gong with the memory of Lowe: take any operation that may come next, go
-back when no reply fits, never look at the same (set of operations taken, state) twice.
+"""Searches for an order of the operations on one znode that explains every reply and agrees with real time.
 
-It looks at values and versions only; what the zxids say is checked on its own (witness.py)."""
+This is the search of Wing and Gong with Lowe's memoisation: take any operation that may come next, backtrack when no
+reply fits, and never visit the same (set of operations taken, state) twice.
+
+It uses only values and versions. witness.py checks the zxids."""
 import time
 
 from history import NOT_APPLIED, OK, UNKNOWN, by_key, settled
@@ -14,7 +15,7 @@ LIMIT_S = 60
 
 
 def outcome_of(state, op):
-    """(status, state after) of an operation on a znode; a state is (value, version), or None."""
+    """Returns (status, next state) for an operation on a znode. A state is (value, version), or None."""
     if op.kind == 'get':
         return (404 if state is None else 200), state
     if op.kind == 'create':
@@ -28,7 +29,7 @@ def outcome_of(state, op):
 
 
 def step(state, op):
-    """The state after op, if op may come next and its reply fits; else IMPOSSIBLE."""
+    """Returns the state after `op`, or IMPOSSIBLE if its reply does not fit `state`."""
     status, after = outcome_of(state, op)
     if op.outcome == UNKNOWN:
         return after
@@ -45,10 +46,10 @@ def step(state, op):
 
 
 class Search:
-    """One search over the operations on one znode. Those without a return may be taken or not; nobody
-    has seen what they wrote, so of those that ask for the same it is enough to try the oldest.
+    """One search over the operations on one znode. Operations without a reply are optional. No reply shows what they
+    wrote, so it is enough to try the oldest of those with the same kind and condition.
 
-    At most `unseen` of them are taken one behind the other (None: as many as there are)."""
+    At most `unseen` of them are taken in a row (None: no limit)."""
 
     def __init__(self, ops, unseen=None, limit_s=LIMIT_S):
         self.done = sorted((op for op in ops if op.returned is not None), key=lambda op: op.invoked)
@@ -56,15 +57,15 @@ class Search:
         self.ops = self.done + self.open
         self.unseen = unseen
         self.limit = time.thread_time() + limit_s
-        end = len(self.done)  # of the circle of operations not yet taken
+        end = len(self.done)  # sentinel of the circular list of operations not yet taken
         self.next = list(range(1, end + 1)) + [0]
         self.previous = [end] + list(range(end))
-        self.stuck = None     # (operations taken, state, what could have come next), the furthest
+        self.stuck = None     # the furthest dead end: (number of operations taken, the last few, state, candidates)
 
     def _candidates(self, taken, row):
-        """What may come next: nothing that is left returned before it was invoked. The order in which
-        they are tried is that of the zxids, since mostly that is the answer; if the first does not
-        fit, something that nobody saw may have come before it."""
+        """Returns the operations that may come next: those that were invoked before any remaining one returned. They
+        are ordered by zxid, because that is usually the right order. Operations without a reply follow the first
+        one, because one of them may explain why it does not fit."""
         end, index = len(self.done), self.next[len(self.done)]
         first_return, found = None, []
         while index != end:
@@ -105,7 +106,7 @@ class Search:
             self.previous[self.next[index]] = index
 
     def run(self):
-        """LINEARIZABLE, VIOLATION (of what was allowed), or UNDECIDED when the time is over."""
+        """Returns LINEARIZABLE, VIOLATION (no order within the limit `unseen`), or UNDECIDED if time runs out."""
         end, seen, path = len(self.done), set(), []
         state, taken, row = None, 0, 0
         candidates = self._candidates(taken, row)
@@ -143,7 +144,7 @@ class Search:
             self.stuck = (len(path), before, state, [self.ops[index] for index in candidates])
 
     def explain(self):
-        """Where the longest order that was found cannot go on."""
+        """Describes where the longest order that was found gets stuck."""
         if self.stuck is None:
             return 'no order was tried'
         taken, before, state, candidates = self.stuck
@@ -155,11 +156,11 @@ class Search:
 
 
 def check_key(ops, limit_s=LIMIT_S):
-    """(verdict, explanation) for the operations on one znode."""
+    """Returns (verdict, explanation) for the operations on one znode."""
     ops = [op for op in settled(ops) if op.outcome != NOT_APPLIED and not op.local
            and (op.is_write or op.returned is not None)]
     limit = time.thread_time() + limit_s
-    for unseen in (0, 1, 2, 4, None):  # what nobody saw is needed seldom, and then little of it
+    for unseen in (0, 1, 2, 4, None):  # unseen writes are rarely needed, and then only a few
         left = limit - time.thread_time()
         search = Search(ops, unseen, left if unseen is None else left / 4)
         verdict = search.run()
@@ -171,8 +172,8 @@ def check_key(ops, limit_s=LIMIT_S):
 
 
 def check(ops, limit_s=LIMIT_S):
-    """Sentences about every znode whose history has no linearization, or none that was found in time:
-    both are failures."""
+    """Returns a message for every znode whose history is not linearizable, or whose search timed out. Both are
+    failures."""
     problems = []
     for key, own in sorted(by_key(settled(ops)).items()):
         verdict, explanation = check_key(own, limit_s)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What goes wrong. Each fault is a context manager, `with fault(cluster, chance)`: it begins, and is over
-at the end of the block. Nemesis takes them at random, from a seed that is printed."""
+"""Fault injection. Each fault is a context manager that lasts until the end of its `with` block. Nemesis chooses
+faults at random, from a seed that is printed."""
 import contextlib
 import random
 import threading
@@ -11,7 +11,7 @@ import time
 
 @contextlib.contextmanager
 def killed(*nodes):
-    """kill -9, and a start at the end."""
+    """Kills the nodes with SIGKILL, and restarts them at the end."""
     for node in nodes:
         if node.alive():
             node.kill()
@@ -23,7 +23,7 @@ def killed(*nodes):
 
 @contextlib.contextmanager
 def terminated(*nodes):
-    """SIGTERM, and a start at the end."""
+    """Stops the nodes with SIGTERM, and restarts them at the end."""
     for node in nodes:
         if node.serves():
             node.terminate()
@@ -35,7 +35,7 @@ def terminated(*nodes):
 
 @contextlib.contextmanager
 def paused(*nodes):
-    """SIGSTOP, and SIGCONT at the end: it comes back and believes that no time has passed."""
+    """Sends SIGSTOP, and SIGCONT at the end. The nodes continue with outdated knowledge."""
     for node in nodes:
         if node.serves():
             node.pause()
@@ -47,8 +47,8 @@ def paused(*nodes):
 
 @contextlib.contextmanager
 def restarting(node, chance, longest_s=0.3):
-    """kill -9 and start, again and again, mostly in the middle of the start; ever more rarely, so that a slow
-    machine comes through as well."""
+    """Kills and restarts the node repeatedly, mostly during its startup. The pauses grow, so that a start eventually
+    completes even on a slow machine."""
     over = threading.Event()
 
     def loop():
@@ -74,7 +74,7 @@ def restarting(node, chance, longest_s=0.3):
 
 @contextlib.contextmanager
 def lost(cluster, share, links):
-    """This share of the packets of these links is lost; 1 is a cut, silent."""
+    """Silently drops this share of the packets on these links. A share of 1 cuts them."""
     cluster.network.lose(share, links)
     yield
     cluster.network.heal()
@@ -85,18 +85,18 @@ def isolated(cluster, node):
 
 
 def deaf(cluster, node):
-    """It is heard, and hears nobody."""
+    """Drops all packets from other nodes to this node."""
     return lost(cluster, 1, [link for link in cluster.network.links() if link[1] == node.number])
 
 
 def mute(cluster, node):
-    """It hears everybody, and nobody hears it."""
+    """Drops all packets from this node to other nodes."""
     return lost(cluster, 1, [link for link in cluster.network.links() if link[0] == node.number])
 
 
 @contextlib.contextmanager
 def split(cluster, *groups):
-    """Only nodes that are in one group together reach each other. A node in two groups is a bridge."""
+    """Only nodes in the same group reach each other. A node in two groups is a bridge."""
     cluster.network.split(*[[node.number for node in group] for group in groups])
     yield
     cluster.network.heal()
@@ -104,7 +104,7 @@ def split(cluster, *groups):
 
 @contextlib.contextmanager
 def refused(cluster, node, other):
-    """All connections between two nodes are reset, and every new one."""
+    """Resets all connections between two nodes, including new ones."""
     cluster.network.refuse(node.number, other.number)
     yield
     cluster.network.heal()
@@ -112,7 +112,7 @@ def refused(cluster, node, other):
 
 @contextlib.contextmanager
 def flapping(cluster, node, chance, longest_s=0.5):
-    """A node that is cut off and back again, again and again."""
+    """Isolates and reconnects the node repeatedly."""
     over = threading.Event()
 
     def loop():
@@ -149,10 +149,10 @@ def delayed(cluster, delay_ms, jitter_ms, repeat, *nodes):
         cluster.network.undelay(node.number)
 
 
-# ---- At random ----
+# ---- Random faults ----
 
 def _leader(cluster, chance):
-    """The leader if somebody names one, else anybody."""
+    """Returns the leader if any node names one, otherwise a random node."""
     said = [cluster.led_by(status) for node in cluster if node.serves() and (status := node.status())]
     return next((node for node in said if node is not None), None) or chance.choice(list(cluster))
 
@@ -162,12 +162,12 @@ def _anybody(cluster, chance):
 
 
 def _target(cluster, chance):
-    """The leader half of the time."""
+    """Returns the leader half of the time, otherwise a random node."""
     return (_leader if chance.random() < 0.5 else _anybody)(cluster, chance)
 
 
 def _many(cluster, chance):
-    """A random set of nodes, at least one."""
+    """Returns a random set of at least one node."""
     nodes = list(cluster)
     return chance.sample(nodes, chance.randint(1, len(nodes)))
 
@@ -180,7 +180,7 @@ def _halves(cluster, chance):
 
 
 def _bridge(cluster, chance):
-    """Two sides that only one node reaches both of."""
+    """Splits the cluster into two sides, with one node that reaches both."""
     nodes = list(cluster)
     chance.shuffle(nodes)
     middle = len(nodes) // 2
@@ -213,7 +213,7 @@ FAULTS = {
     'delay': lambda c, r: delayed(c, r.uniform(1, 30), r.choice([0, 1]) * r.uniform(0, 10),
                                   r.choice([0, 0.1]), *_many(c, r)),
 }
-# Of each at most one at a time: they share what they break.
+# At most one fault of each kind is active at a time, because they change the same things.
 PROCESSES = ('kill', 'kill several', 'kill all', 'terminate', 'pause', 'pause several', 'restart loop')
 WIRES = ('narrow', 'delay')
 
@@ -223,7 +223,7 @@ def _kind(name):
 
 
 class Nemesis:
-    """Faults one after the other, sometimes several at once, for some time."""
+    """Injects random faults one after the other, sometimes several at the same time."""
 
     def __init__(self, cluster, seed, names=None):
         self.cluster, self.chance = cluster, random.Random(f'nemesis/{seed}')
@@ -239,8 +239,8 @@ class Nemesis:
         return list(chosen.values())
 
     def run(self, seconds, recovered, enough=lambda: True):
-        """Goes on for so long, and until enough() is true; between faults mostly, and at the end, waits until
-        recovered() returns."""
+        """Injects faults for `seconds`, and then until enough() is true. Calls recovered() after most faults and at
+        the end; it must wait until the cluster has recovered."""
         end = time.monotonic() + seconds
         while time.monotonic() < end or not enough():
             names = self._choose()

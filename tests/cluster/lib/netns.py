@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A network of its own for each cluster: a namespace per node, joined by a bridge whose links can be
-cut, made to lose packets, narrowed and delayed, each direction by itself. Clients reach the nodes over
-a second bridge that no fault touches.
+"""A separate network for each cluster: one namespace per node, joined by a bridge. Its links can be cut or made
+lossy in each direction separately, and can be throttled or delayed. Clients reach the nodes over a second bridge,
+which these faults do not affect.
 
-Namespaces have no names: they are held open by descriptors, and everything in them goes away with the
-process, however it ends."""
+The namespaces have no names. Only descriptors keep them open, so they disappear with the process, however it ends."""
 import contextlib
 import ctypes
 import fcntl
@@ -19,7 +18,7 @@ import threading
 
 CLONE_NEWNET = 0x40000000
 SIOCETHTOOL = 0x8946
-# Offloading on, the kernel hands checksums over undone and several packets as one.
+# With offloading, the kernel passes on packets without checksums, and merges several packets into one.
 OFFLOADS = {'ETHTOOL_STXCSUM': 0x17, 'ETHTOOL_STSO': 0x1f, 'ETHTOOL_SGSO': 0x24}
 RELAY = pathlib.Path(__file__).with_name('relay.py')
 TOOLS = ('ip', 'nft', 'tc', 'nsenter', 'setpriv')
@@ -54,10 +53,10 @@ class Namespace:
 
     def close(self):
         os.close(self.descriptor)
-        self.descriptor = -1  # the number may soon be another's
+        self.descriptor = -1  # the kernel may reuse the number
 
     def prefix(self):
-        """Put before a command it runs it in here; the descriptor must be passed on."""
+        """Returns the prefix that runs a command in this namespace. The command must inherit `descriptor`."""
         return ['nsenter', f'--net=/proc/self/fd/{self.descriptor}', '--']
 
     def run(self, *command, input=None, pass_fds=()):
@@ -72,7 +71,8 @@ class Namespace:
 
     @contextlib.contextmanager
     def entered(self):
-        """The calling thread is in here meanwhile; sockets stay where they were made."""
+        """Moves the calling thread into this namespace for the block. Sockets stay in the namespace in which they
+        were created."""
         own = os.open('/proc/thread-self/ns/net', os.O_RDONLY | os.O_CLOEXEC)
         try:
             _checked(libc.setns(self.descriptor, CLONE_NEWNET))
@@ -86,7 +86,7 @@ class Namespace:
             return socket.socket(*arguments)
 
     def stop_offloading(self, device):
-        """Every packet is as it would be on a wire, so that a relay can take it off and put it back."""
+        """Turns offloading off, so that packets look as on a wire and a relay can forward them."""
         with self.socket(socket.AF_INET, socket.SOCK_DGRAM) as control:
             for command in OFFLOADS.values():
                 value = ctypes.create_string_buffer(struct.pack('II', command, 0))
@@ -95,7 +95,7 @@ class Namespace:
 
 
 def why_not():
-    """Why namespaces cannot be made here; None if they can."""
+    """Returns the reason why namespaces cannot be created here, or None if they can."""
     missing = [tool for tool in TOOLS if shutil.which(tool) is None]
     if missing:
         return f'not installed: {", ".join(missing)}'
@@ -109,7 +109,7 @@ def why_not():
 
 
 class Network:
-    """Nodes are numbered from 1. A link is an ordered pair of them: what the first sends the second."""
+    """Nodes are numbered from 1. A link is an ordered pair of nodes: (sender, receiver)."""
 
     def __init__(self, size):
         self.size = size
@@ -154,7 +154,7 @@ class Network:
                         f'link add c{node} type veth peer name client {away}',
                         f'link set p{node} master peers up', f'link set c{node} master clients up'],
                        pass_fds=[space.descriptor])
-        # Fixed neighbours: who cannot be reached is not a question of ARP.
+        # Use static neighbour entries, so that reachability does not depend on ARP.
         space.ip([f'addr add {self.peer_address(node)}/24 dev peer', 'link set peer up',
                   f'addr add {self.client_address(node)}/24 dev client', 'link set client up']
                  + [f'neigh add {self.peer_address(other)} lladdr {self._hardware(other)} dev peer '
@@ -167,10 +167,10 @@ class Network:
         for space in (*self.spaces.values(), *self.hosts, self.switch):
             space.close()
 
-    # ---- Machines of clients ----
+    # ---- Client machines --------
 
     def add_host(self):
-        """Another machine that reaches the nodes, as clients do."""
+        """Adds a client machine that reaches the nodes, and returns its namespace."""
         number, space = len(self.hosts), Namespace()
         self.switch.ip([f'link add h{number} type veth peer name client netns /proc/self/fd/{space.descriptor}',
                         f'link set h{number} master clients up'], pass_fds=[space.descriptor])
@@ -179,7 +179,7 @@ class Network:
         return space
 
     def cut_hosts(self, *hosts):
-        """Nothing passes between these machines and the nodes; those that are not named are reached again."""
+        """Cuts these machines off from the nodes, and reconnects all others."""
         ports = [f'h{self.hosts.index(host)}' for host in hosts]
         self.switch.run('nft', '-f', '-', input='\n'.join(
             ['add table bridge hosts', 'add chain bridge hosts forward { type filter hook forward priority 0; }',
@@ -189,24 +189,24 @@ class Network:
     # ---- Lost packets ----
 
     def cut(self, *nodes):
-        """Nothing passes between these nodes."""
+        """Drops all packets between these nodes."""
         self.lose(1, [(one, other) for one in nodes for other in nodes if one != other])
 
     def isolate(self, node):
         self.lose(1, self.links([node]))
 
     def split(self, *groups):
-        """Nothing passes between nodes that are in no group together."""
+        """Drops all packets between nodes that share no group."""
         together = {(one, other) for group in groups for one in group for other in group}
         self.lose(1, [link for link in self.links() if link not in together])
 
     def lose(self, share, links):
-        """Loses this share of the packets of these links, silently."""
+        """Silently drops this share of the packets on these links."""
         self.dropped.update({link: share for link in links})
         self._load_rules()
 
     def heal(self):
-        """Every packet arrives again. Relays and narrow links stay."""
+        """Ends all packet loss and resets. Delays and narrow links stay."""
         self.dropped = {}
         self._load_rules()
         for node in {node for link in self.refused for node in link}:
@@ -225,7 +225,7 @@ class Network:
              'flush chain bridge faults forward', *rules]) + '\n')
 
     def refuse(self, node, other):
-        """Both nodes answer each other's packets with a reset: connections break at once."""
+        """Makes both nodes answer each other's packets with a TCP reset, so that connections break immediately."""
         for one, peer in ((node, other), (other, node)):
             self.spaces[one].run('nft', '-f', '-', input='\n'.join(
                 ['add table inet faults',
@@ -237,7 +237,7 @@ class Network:
     # ---- Narrow links ----
 
     def narrow(self, node, rate):
-        """What a node sends its peers passes at this rate ('1mbit'), and what it gets from them."""
+        """Limits the node's traffic with its peers to `rate` (such as '1mbit') in each direction."""
         for space, device in ((self.spaces[node], 'peer'), (self.switch, f'p{node}')):
             space.run('tc', 'qdisc', 'replace', 'dev', device, 'root', 'tbf', 'rate', rate, 'burst',
                       '16kb', 'latency', '400ms')
@@ -249,9 +249,9 @@ class Network:
     # ---- Delay ----
 
     def delay(self, node, delay_ms, jitter_ms=0, repeat=0.0, seed=1):
-        """What a node sends its peers and gets from them is late by that much, give or take the jitter,
-        by which packets overtake each other; this share of them arrives twice. The kernel need not have
-        netem: a process takes the packets off one wire and puts them on another."""
+        """Delays the node's packets to and from its peers by `delay_ms`, plus or minus `jitter_ms`, which reorders
+        them. The share `repeat` of them arrives twice. A relay process forwards the packets, so the kernel does not
+        need netem."""
         self.switch.ip([f'link add r{node} type veth peer name s{node}',
                         f'link set p{node} nomaster', f'link set s{node} master peers up',
                         f'link set r{node} up'])

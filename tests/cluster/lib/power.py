@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Power cuts: kill -9, and of what was not synced a random part is undone (tests/crash/powerloss.py)."""
+"""Simulates power cuts: SIGKILL, and then a random part of the unsynced writes is undone (tests/crash/powerloss.py)."""
 import signal
 
 from powerloss import PowerLoss
 
-FLUSHES_US = (200, 500, 20000)  # what a flush takes: a slow disk has much to lose
+FLUSHES_US = (200, 500, 20000)  # durations of a flush; a slow disk has more unsynced data to lose
 
 
 class Power:
-    """The power of every node of a cluster. Make it before the first start."""
+    """Controls the power of every node of a cluster. Create it before the first start."""
 
     def __init__(self, cluster, library, chance, lie=False):
         self.cluster, self.chance = cluster, chance
@@ -19,13 +19,13 @@ class Power:
             self._renew(node)
 
     def _renew(self, node):
-        """Another disk, as far as speed goes."""
+        """Chooses a new random flush duration for the node's next start."""
         loss = self.losses[node.number]
         loss.delay_us = self.chance.choice(FLUSHES_US)
         node.environ = loss.environment()
 
     def cut(self, nodes=None):
-        """These nodes, or all, lose power at once; they stay off."""
+        """Cuts the power of these nodes (by default all) at the same time. Does not restart them."""
         nodes = list(self.cluster if nodes is None else nodes)
         for node in nodes:
             if node.alive():
@@ -36,7 +36,7 @@ class Power:
             self._renew(node)
 
     def strike_at_kills(self, share):
-        """From now on this share of the ends of processes are power cuts."""
+        """Turns this share of all later kills and terminations into power cuts."""
         def died(node):
             loss = self.losses[node.number]
             if self.chance.random() < share:
@@ -49,5 +49,5 @@ class Power:
             node.on_death = died
 
     def undone(self):
-        """How many sectors were undone, of all nodes."""
+        """Returns the number of sectors undone on all nodes."""
         return sum(loss.undone['sectors'] for loss in self.losses.values())

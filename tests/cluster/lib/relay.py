@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Carries Ethernet frames between two devices, late: relay.py ONE OTHER DELAY_MS JITTER_MS REPEAT SEED.
-Each frame waits for its own time, so with jitter frames overtake each other; the share REPEAT of them
-is sent twice."""
+"""Forwards Ethernet frames between two devices with a delay: relay.py ONE OTHER DELAY_MS JITTER_MS REPEAT SEED. Each
+frame has its own delay, so jitter reorders frames. The share REPEAT of them is sent twice."""
 import heapq
 import random
 import select
@@ -55,7 +54,7 @@ class Relay:
             try:
                 one.send(frame)
             except OSError:
-                pass  # lost, as on a wire
+                pass  # the frame is lost, as on a real network
 
 
 def main():

@@ -1,18 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One address behind which all nodes are, as a load balancer makes it: each connection goes to the next
-node that accepts one, and ends when either side ends it."""
+"""A minimal load balancer with one address for all nodes. Each connection goes to the next node that accepts it, and
+ends when either side closes it."""
 import socket
 import threading
 
 
 class TcpRelay:
-    """`connect` are functions that return a connected socket or raise OSError; they are tried in turn."""
+    """`connect` is a list of functions that return a connected socket or raise OSError. They are tried round-robin."""
 
     def __init__(self, connect):
         self._connect, self._turn = list(connect), 0
         self._server = socket.create_server(('127.0.0.1', 0))
         self.port = self._server.getsockname()[1]
-        self.taken = []  # index of `connect`, for each connection that was passed on
+        self.taken = []  # for each forwarded connection, the index in `connect` that it used
         self._accepter = threading.Thread(target=self._accept, daemon=True)
         self._accepter.start()
 
@@ -25,7 +25,7 @@ class TcpRelay:
             threading.Thread(target=self._carry, args=(client,), daemon=True).start()
 
     def _reach(self):
-        """A connection to the next node that takes one; None if none does."""
+        """Returns a connection to the next node that accepts one, or None."""
         for _ in self._connect:
             self._turn = (self._turn + 1) % len(self._connect)
             index = self._turn
@@ -51,7 +51,7 @@ class TcpRelay:
 
     @staticmethod
     def _pass(one, other):
-        """Carries bytes from one to the other until there are no more, and says so on both sides."""
+        """Copies bytes from `one` to `other` until the end or an error, then shuts down both sockets."""
         try:
             while data := one.recv(65536):
                 other.sendall(data)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Watchers of a cluster: each reads a stream of changes at some node until that breaks, is silent for too
-long or is given up on a whim, and goes on at any node behind the last id. At the end each must have seen
-every change of what it watches, once, in order, as the changes were."""
+"""Watchers of a cluster. Each reads a stream of changes from one node until the stream breaks, is silent for too
+long or is dropped at random. Then it resumes after the last id, at another node. At the end, each must have seen
+every change of its paths once, in order and with the right content."""
 import collections
 import http.client
 import random
@@ -12,13 +12,13 @@ from http_client import Lost, NotSent
 from promise import BrokenPromise, promised
 from streams import Ended, Stream, watch_url
 
-SILENCE_S = (1.5, 8)  # after which a watcher gives a node up; bookmarks come at least every 5 s
-WHIM = 0.004          # share of the events after which it leaves without a reason
+SILENCE_S = (1.5, 8)  # silence after which a watcher leaves a node (min, max); bookmarks come at least every 5 s
+WHIM = 0.004          # probability of dropping the stream after an event
 BROKEN = (NotSent, Lost, Ended, OSError, http.client.HTTPException)
 
 
 class NodeStream(Stream):
-    """A stream of a node in its namespace. The contract of each event is for tests/rest to check."""
+    """A stream from a node in a namespace. It does not check events against the contract, because tests/rest does."""
 
     def __init__(self, node, *paths, lines=False, last_id=None, timeout_s=20, **query):
         self.lines, self.comments, self.retry, self.last_id = lines, 0, None, last_id
@@ -37,7 +37,7 @@ class NodeStream(Stream):
         self.socket = self._connection.socket
 
     def step(self):
-        """The next event; None if a heartbeat came instead."""
+        """Returns the next event, or None for a heartbeat."""
         event = self._parse_line() if self.lines else self._parse_block()
         if event is not None:
             self.last_id = event.id or self.last_id
@@ -50,20 +50,20 @@ class NodeStream(Stream):
 
 
 class Watcher(threading.Thread):
-    """What it has seen may be read when it has ended."""
+    """A watcher thread. Read `seen` only after it has ended."""
 
     def __init__(self, number, cluster, seed, since, *paths, lines=False, recursive=False, data=False):
         super().__init__(daemon=True, name=f'watcher {number}')
         self.cluster, self.chance = cluster, random.Random(f'watcher/{seed}/{number}')
         self.since, self.paths, self.lines = since, paths, lines
         self.recursive, self.data = recursive, data
-        self.choices = cluster.others  # nodes that it may ask when it has left one
+        self.choices = cluster.others  # function that returns the nodes to try after leaving a given one
         self.position, self.last_id = since, None
         self.seen = []       # bodies of the events, without bookmarks
-        self.pending = []    # of the transaction whose last event has not come
-        self.cuts = collections.Counter()  # why streams ended, and where
+        self.pending = []    # events of a transaction whose last event has not arrived
+        self.cuts = collections.Counter()  # counts why streams ended, and how many ended inside a transaction
         self.nodes = collections.Counter()
-        self.until = None    # position at which it has seen enough
+        self.until = None    # position at which to stop
         self.failure = None
 
     def __str__(self):
@@ -95,13 +95,14 @@ class Watcher(threading.Thread):
             self.nodes[node.number] += 1
             while not self.is_done():
                 event = stream.next()
-                if not self.is_done():  # finish() may have come meanwhile
+                if not self.is_done():  # finish() may have set `until` during the read
                     self._take(event, node)
                 if self.chance.random() < WHIM:
                     return self._cut('whim')
 
     def _cut(self, why):
-        """What has come of a transaction that is not whole comes again."""
+        """Counts a broken stream. Drops the events of an incomplete transaction, because the next stream repeats
+        them."""
         self.cuts[why] += 1
         self.cuts['inside a transaction'] += bool(self.pending)
         self.pending = []
@@ -123,7 +124,7 @@ class Watcher(threading.Thread):
 
 
 def finish(watchers, cluster, zxid):
-    """Returns when they know everything up to there. Each ends with the next thing that it reads."""
+    """Waits until the watchers have seen all changes up to `zxid`. Each thread ends at its next event."""
     for watcher in watchers:
         watcher.until = zxid
     for watcher in watchers:
@@ -133,14 +134,14 @@ def finish(watchers, cluster, zxid):
 
 
 def whole_story(node, since, zxid):
-    """Every change of the tree between two positions, as one node tells it."""
+    """Returns the story: every change of the tree after `since` and up to `zxid`, as one node reports it."""
     told, position = [], since
     with NodeStream(node, '/', recursive=True, data=True, since=since) as stream:
         while position < zxid:
             event = stream.next()
             if event.kind != 'bookmark' and event.zxid <= zxid:
                 told.append(event)
-            if event.id is not None:  # else more of the transaction comes
+            if event.id is not None:  # only the last event of a transaction has an id
                 position = event.zxid
     strange = [event for event in told if event.kind not in ('created', 'changed', 'deleted')]
     assert not strange, f'{node}: {strange}'
@@ -152,7 +153,7 @@ def parent_of(path):
 
 
 class Projection:
-    """What a watcher must see of a story that begins with no znode but the root."""
+    """Computes the events that a watcher must see. The story must begin with a tree that has only the root."""
 
     def __init__(self, story):
         self.story = story
@@ -194,7 +195,7 @@ def without_data(event):
 
 
 def comparable(event):
-    """Of a list of children only what a story tells is compared."""
+    """Reduces the stat of a `children` event to the fields that can be computed from a story."""
     if event['event'] != 'children':
         return event
     stat = event['stat']
@@ -203,7 +204,7 @@ def comparable(event):
 
 
 def difference(expected, seen):
-    """A sentence about the first event that is not as it should be; None if all are."""
+    """Describes the first difference between the two lists of events, or returns None if they are equal."""
     for number, (one, other) in enumerate(zip(expected, seen)):
         if one != other:
             return f'event {number} should be\n    {one}\nand is\n    {other}'
@@ -215,9 +216,9 @@ def difference(expected, seen):
 
 @promised()
 def check_story(story, ops, first_zxid, last_zxid, others=()):
-    """A story has a change at every zxid, and exactly those that clients were told of, and perhaps those
-    whose outcome they do not know. `others`: beginnings of the paths that other clients write. Their
-    sessions take zxids, too, at which no znode changes."""
+    """Checks that the story has a change at every zxid, contains every acknowledged write, and otherwise only writes
+    with an unknown outcome. `others` has the prefixes of paths that other clients write. With `others`, gaps are
+    allowed, because their sessions use zxids without changing a znode."""
     zxids = sorted({event['zxid'] for event in story})
     assert others or zxids == list(range(first_zxid + 1, last_zxid + 1)), 'zxids are missing, or come from nowhere'
     assert [event['zxid'] for event in story] == sorted(event['zxid'] for event in story)

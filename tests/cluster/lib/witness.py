@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the zxids say. Every change of the tree has a number, the next change the next number, and every
-reply says at which number it was true: so one order is claimed for all operations on all znodes, and
-only that order has to be checked. This is stronger than a search for any order, and it sees what a
-search by znode cannot: transactions, local reads, and how many changes there were in all."""
+"""Checks a history against its zxids.
+
+Changes of the tree have consecutive zxids, and every reply names the zxid at which it was true. So the service
+claims one order for all operations on all znodes, and only that order has to be checked. This is stronger than a
+search for any order. It also covers what a search per znode cannot: transactions, local reads, and the total number
+of changes."""
 import bisect
 import collections
 import dataclasses
@@ -14,8 +16,8 @@ from history import NOT_APPLIED, OK, REFUSED, UNKNOWN, Found, by_key, settled
 class Effect:
     """A change of one znode that is known to have happened."""
     zxid: int
-    found: Found | None  # the znode after it; None if it was deleted
-    op: object           # that did it; None if only a version and a zxid of it were seen
+    found: Found | None  # the znode after the change; None if it was deleted or no reply shows it
+    op: object           # the operation that made it; None if replies show only its version and zxid
 
 
 class Timeline:
@@ -46,8 +48,8 @@ class Timeline:
             self.effects[op.zxid] = Effect(op.zxid, op.found, op)
 
     def _observed(self):
-        """Every state that a reply shows was made by somebody: exactly once, and not by one who was
-        told that nothing happened."""
+        """Checks that every state in a reply comes from exactly one write, and not from one that was refused or not
+        applied."""
         shown = [op for op in self.ops if op.found is not None]
         for op in sorted(shown, key=lambda op: op.found.value is None):
             effect = self.effects.get(op.found.mzxid)
@@ -72,16 +74,16 @@ class Timeline:
             self.problem('a write has happened twice, or at another zxid than was said', writer, op)
 
     def last_effect(self, zxid):
-        """The last known change at or before a zxid; None before the first."""
+        """Returns the last known change at or before `zxid`, or None."""
         at = bisect.bisect_right(self.order, zxid)
         return self.effects[self.order[at - 1]] if at else None
 
     def may_hide(self, op, kinds=('put', 'create', 'delete')):
-        """Whether a change that nobody saw may have come before op returned."""
+        """Returns whether a write of these kinds with an unknown outcome may have taken effect before `op` returned."""
         return any(each.invoked < op.returned and each.kind in kinds for each in self.hidden)
 
     def check_states(self):
-        """Every reply shows the state at its own zxid."""
+        """Checks that every reply shows the state at its own zxid."""
         for op in self.ops:
             if op.zxid is None or op.returned is None:
                 continue
@@ -96,7 +98,7 @@ class Timeline:
             if effect is not None and not _is_delete(effect) and not self.may_hide(op, ('delete',)):
                 self.problem('it does not exist, says a reply, but it had been made', effect.op, op)
         elif op.found is None:
-            pass  # a 412 that does not say what there is
+            pass  # a 412 without the current state
         elif op.found.mzxid > op.zxid:
             self.problem('a reply shows something newer than its own zxid', op)
         elif effect is not None and effect.zxid > op.found.mzxid:
@@ -104,7 +106,7 @@ class Timeline:
                          effect.op, op)
 
     def check_versions(self):
-        """From one known change to the next the version grows by one and by what nobody saw."""
+        """Checks that between two known changes the version grows by one, plus at most the number of unknown writes."""
         before, between = None, 0
         for effect in (self.effects[zxid] for zxid in self.order):
             if _is_delete(effect):
@@ -121,12 +123,12 @@ class Timeline:
 
 
 def _growth(before, after):
-    """How many changes lie between two sights of a znode; before None: since it did not exist."""
+    """Returns the number of changes between two observed states of a znode. `before` is None if it did not exist."""
     if before is None:
         return after.version
     told = None not in (before.czxid, after.czxid)
     if before.czxid != after.czxid if told else after.version <= before.version:
-        return after.version + 1  # it was deleted, and made again
+        return after.version + 1  # it was deleted and created again
     return after.version - before.version - 1
 
 
@@ -135,13 +137,13 @@ def _is_delete(effect):
 
 
 def _agree(one, other):
-    """Whether two sights of one state fit; a field that was not shown fits everything."""
+    """Returns whether two observations of one state agree. A field that is None matches any value."""
     return all(a is None or b is None or a == b for a, b in zip(one, other))
 
 
 def real_time(ops):
-    """A reply's zxid is not below that of any reply which came before the request was made, and a
-    write's is above it."""
+    """Checks that a reply's zxid is at least that of every reply that ended before its request began. For a
+    successful write it must be greater. Local reads are exempt."""
     problems, best = [], None
     events = []
     for op in ops:
@@ -163,7 +165,7 @@ def real_time(ops):
 
 
 def local_reads(ops):
-    """A node's own state is as new as was demanded, and never gets older while the process lives."""
+    """Checks that local reads respect min_zxid, and that a node's state never goes back while its process runs."""
     problems, newest = [], {}
     events = []
     for op in ops:
@@ -182,7 +184,7 @@ def local_reads(ops):
 
 
 def transactions(ops):
-    """A transaction changes all of its znodes at one zxid, and that zxid is nobody else's."""
+    """Checks that a transaction changes all its znodes at one zxid, and that no other write has this zxid."""
     problems, owners = [], {}
     zxids = collections.defaultdict(dict)
     for op in ops:
@@ -200,8 +202,8 @@ def transactions(ops):
 
 
 def total(ops, timelines, first_zxid, last_zxid):
-    """Between two positions there are as many changes as were acknowledged, and of the unknown ones at
-    most all: nothing happened twice and nothing by itself."""
+    """Checks that the number of changes between the two zxids is that of the known writes, plus at most that of the
+    unknown ones. So no write took effect twice, and no change happened without a write."""
     effects = {zxid: effect for timeline in timelines for zxid, effect in timeline.effects.items()}
     known = {zxid for zxid in effects if first_zxid < zxid}
     if known and max(known) > last_zxid:
@@ -215,8 +217,8 @@ def total(ops, timelines, first_zxid, last_zxid):
 
 
 def check(ops, first_zxid=None, last_zxid=None):
-    """Sentences about everything in a history that no order of zxids explains. With the positions
-    before the first and after the last operation also the number of changes is checked."""
+    """Returns a message for everything in the history that contradicts the order of the zxids. If the zxids before
+    the first and after the last operation are given, it also checks the number of changes."""
     ops = settled(ops)
     timelines = [Timeline(key, own) for key, own in sorted(by_key(ops).items())]
     problems = real_time(ops) + local_reads(ops) + transactions(ops)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A run of clients on a cluster, from the first znode to the last look, and the verdict about it."""
+"""Runs clients on a cluster, from creating the first znode to reading the final state, and checks their history."""
 import threading
 import time
 
@@ -12,8 +12,8 @@ from history import OK, REFUSED, UNKNOWN, Found, Op
 from pace import patience
 from promise import promised
 
-FIRST, PROBES, FINAL = 0, 900, 1000  # clients before, beside and after all others
-SHOWN = 8               # problems that a failure tells
+FIRST, PROBES, FINAL = 0, 900, 1000  # numbers of the clients for the setup, the probes and the final reads
+SHOWN = 8               # maximum number of problems in a failure message
 
 MIX = {Client.get: 30, Client.put: 20, Client.compare_and_set: 15, Client.local_get: 10,
        Client.append: 8, Client.set_pair: 6, Client.get_pair: 6, Client.create: 3, Client.delete: 3}
@@ -22,18 +22,18 @@ MIX = {Client.get: 30, Client.put: 20, Client.compare_and_set: 15, Client.local_
 class Workload:
     def __init__(self, cluster, seed, clients=6, mix=None, think_s=(0.005, 0.03), padding=0,
                  pairs=PAIRS, calm=False):
-        """`calm`: clients wait for their answers, since none may fail."""
+        """`calm`: use long timeouts, for tests in which no request may fail."""
         self.cluster = cluster
         mix = MIX if mix is None else mix
         self.actions = (list(mix), list(mix.values()))
         self.think_s, self.padding, self.pairs = think_s, padding, pairs
-        self.through = list(cluster)  # nodes that clients ask
-        self.tries = 3                # after which a write that was not applied is given up
-        self.others = ()              # beginnings of the paths that other clients write
+        self.through = list(cluster)  # nodes that the clients use
+        self.tries = 3                # attempts for a write that is never applied
+        self.others = ()              # prefixes of the paths that other clients write
         self.hold_s, self.timeout_s = (CALM_HOLD_S, CALM_TIMEOUT_S) if calm else (HOLD_S, TIMEOUT_S)
         self.stopping = threading.Event()
         self.ended = None
-        self.answers = []             # of clients: (ns, node, outcome, is a write), in turn
+        self.answers = []             # (ns, node, outcome, is a write) of every operation, in order
         self.first = Client(FIRST, self, seed)
         self.first.keyed = 1
         self.clients = [Client(number, self, seed) for number in range(1, clients + 1)]
@@ -44,7 +44,7 @@ class Workload:
         self.file = cluster.directory / 'history.jsonl'
         cluster.at_close.append(self.abandon)
 
-    # ---- What clients need to know ----
+    # ---- For the clients --------------
 
     def count(self, op):
         self.answers.append((time.monotonic_ns(), op.node, op.outcome, op.is_write))
@@ -52,36 +52,36 @@ class Workload:
     def is_late(self):
         return self.ended is not None and time.monotonic() > self.ended + SETTLE_S
 
-    # ---- What tests need ----
+    # ---- For the tests ------
 
     def probe(self, node):
-        """A client for the test itself, which asks this node only."""
+        """Returns a client for the test to call directly. It uses only this node."""
         self.probes.append(Client(PROBES + len(self.probes), self, self.seed))
         self.probes[-1].through = [node]
         return self.probes[-1]
 
     def leave(self, *nodes):
-        """Returns when no client has a request at these nodes, and none will make one."""
+        """Stops using these nodes, and waits until no client has a request in flight there."""
         self.through = [node for node in self.through if node not in nodes]
         before = {client: client.requests for client in self.clients}
         self.cluster.wait(lambda: all(client.requests >= before[client] + 2 for client in self.clients),
                           f'the clients leave {", ".join(map(str, nodes))}')
 
     def forgive(self, node):
-        """The clients ask this node at once, though it has failed them lately."""
+        """Lets the clients use this node immediately, even if it has failed recently."""
         for client in self.clients:
             client.avoided.pop(node.number, None)
             client.silent.pop(node.number, None)
 
     def failures(self, since_ns=0):
-        """Requests since then that were neither done nor decided not to be."""
+        """Returns the requests since `since_ns` whose outcome was neither OK nor REFUSED."""
         return [answer for answer in list(self.answers)
                 if answer[0] >= since_ns and answer[2] not in (OK, REFUSED)]
 
     # ---- The run ----
 
     def begin(self):
-        """Makes the znodes that the clients need, then lets them go."""
+        """Creates the znodes that the clients need, then starts the clients."""
         self.first_zxid = self.through[0].ask('GET', '/v1/znodes').zxid
         for top in ('/r', '/p', '/q'):
             self.first.create(top)
@@ -97,14 +97,14 @@ class Workload:
         return self
 
     def acknowledged(self, since_ns=0, nodes=None):
-        """How many writes were acknowledged since then, by these nodes."""
+        """Returns how many writes these nodes (by default all) have acknowledged since `since_ns`."""
         numbers = None if nodes is None else {node.number for node in nodes}
         return sum(at >= since_ns and outcome == OK and is_write and
                    (numbers is None or node in numbers)
                    for at, node, outcome, is_write in list(self.answers))
 
     def wait_progress(self, nodes=None, writes=20, deadline_s=20):
-        """Waits until these nodes, or any, acknowledge so many writes from now on."""
+        """Waits until these nodes (by default all) have together acknowledged `writes` more writes."""
         now = time.monotonic_ns()
         where = 'any node' if nodes is None else ', '.join(map(str, nodes))
         self.cluster.wait(lambda: self._alive() and self.acknowledged(now, nodes) >= writes,
@@ -117,8 +117,8 @@ class Workload:
         return True
 
     def finish(self):
-        """Heals everything, lets every client come to an end, and holds all that it was told against
-        what all nodes hold."""
+        """Heals the cluster, lets the clients finish, and checks all their replies against the final state of all
+        nodes."""
         try:
             self.cluster.heal()
             self.cluster.wait_ready()
@@ -132,7 +132,7 @@ class Workload:
         self._check(tree)
 
     def abandon(self):
-        """Ends the clients wherever they are."""
+        """Stops the clients without retrying their open requests."""
         self.stopping.set()
         self.ended = -SETTLE_S
         for client in self.clients:
@@ -140,7 +140,7 @@ class Workload:
                 client.join(patience(4 * self.timeout_s))
 
     def _stop(self):
-        """What has no answer yet is repeated until it has one."""
+        """Stops the clients. They retry open keyed writes for up to SETTLE_S."""
         self.ended = time.monotonic()
         self.stopping.set()
         for client in self.clients:
@@ -150,8 +150,8 @@ class Workload:
         self._alive()
 
     def _look(self):
-        """Reads everything through every node, then each node's own state; what was still unknown may
-        happen meanwhile, so until nothing changes."""
+        """Reads all registers and pairs through every node, then returns the tree that all nodes have. Retries until
+        the state is stable, because writes with an unknown outcome may still take effect."""
         for node in self.cluster:
             for key in [*REGISTERS, *(path for pair in self.pairs for path in pair)]:
                 self.final.get(key, node)
@@ -174,7 +174,7 @@ class Workload:
     def _check(self, tree):
         ops = place_in_queue(self.ops(), tree)
         ops += final_reads(ops, {path: found for path, found in tree.items() if not path.startswith(self.others)}, self.last_zxid)
-        first_zxid = None if self.others else self.first_zxid  # the changes of others are not known
+        first_zxid = None if self.others else self.first_zxid  # the number of changes by other clients is unknown
         problems = witness.check(ops, first_zxid, self.last_zxid) + check_queue(tree)
         problems += linearizable.check(ops)
         unknown = sum(op.outcome == UNKNOWN for op in ops)
@@ -184,7 +184,7 @@ class Workload:
 
 
 def place_in_queue(ops, tree):
-    """A sequential znode that nobody was told of has a name all the same."""
+    """Looks up the paths of sequential znodes whose creation got no reply, by their values."""
     names = {data.partition('|')[0]: path for path, (data, _) in tree.items() if path.startswith(QUEUE)}
     for op in ops:
         if op.key == QUEUE:
@@ -193,8 +193,7 @@ def place_in_queue(ops, tree):
 
 
 def final_reads(ops, tree, zxid):
-    """The state at the end as reads: of every znode that there is, and of every one that a client knew.
-    """
+    """Converts the final state to reads: one for every znode that exists or that a client has used."""
     now = time.monotonic_ns()
     reads = []
     for key in {op.key for op in ops if op.key != QUEUE} | {path for path in tree if in_use(path, tree)}:
@@ -207,12 +206,12 @@ def final_reads(ops, tree, zxid):
 
 
 def in_use(path, tree):
-    """Whether clients write it: ephemerals are others'."""
+    """Returns whether the workload's clients may have written the path. Ephemerals belong to other clients."""
     return path != '/' and not path.startswith('/zookeeper') and tree[path][1]['ephemeralOwner'] is None
 
 
 def check_queue(tree):
-    """Later znodes have larger numbers."""
+    """Checks that sequential znodes are numbered in the order of their creation."""
     made = sorted((stat['czxid'], path) for path, (_, stat) in tree.items() if path.startswith(QUEUE))
     names = [path for _, path in made]
     return [] if names == sorted(names) else [f'numbers are not in the order of creation: {names}']
