@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures of the tests with containers. What they make has names and addresses of its own, and is gone
-afterwards, but for images that only hold Debian's packages."""
+"""Fixtures of the container tests. Everything that they create has unique names and addresses. It is removed
+afterwards, except for images that contain only Debian packages."""
 import pathlib
 import sys
 import uuid
@@ -20,7 +20,7 @@ built = []
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """One process runs them all: there is one image."""
+    """Runs all these tests in one process, so that they share one image."""
     for item in items:
         if HERE in item.path.parents:
             item.add_marker(pytest.mark.xdist_group('containers'))
@@ -62,7 +62,7 @@ def running(image):
 
 @pytest.fixture
 def cluster(running):
-    """Three nodes that are ready; one set for all tests, each of which leaves them so."""
+    """Three ready nodes. All tests share them, so each test must leave them usable."""
     running.up()
     running.wait_ready()
     yield running
@@ -70,7 +70,7 @@ def cluster(running):
 
 
 class Single:
-    """Containers that are run one by one, with volumes of their own."""
+    """Standalone containers with their own volumes."""
 
     def __init__(self, image):
         self.image, self.containers, self.volumes = image, [], []
@@ -80,7 +80,7 @@ class Single:
         return self.volumes[-1]
 
     def publish(self, *arguments):
-        """Starts a container that only this machine reaches, and returns it and its address."""
+        """Starts a container that is published only to this machine. Returns its id and address."""
         address = loopback_address()
         return self.run('-p', f'{address}:2181:2181', '-e', f'CURLEW_PUBLISHED={address}:2181', *arguments), address
 
@@ -90,7 +90,7 @@ class Single:
         return self.containers[-1]
 
     def ended(self, container):
-        """Exit status and log of a container that ends by itself."""
+        """Waits until the container exits by itself, and returns its exit status and log."""
         wait_until(lambda: not engine.inspect(container)['State']['Running'], 20, 'the container has ended')
         return engine.inspect(container)['State']['ExitCode'], engine.logs(container)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docker/compose.yaml from nothing, what it publishes, what stays, and what breaks."""
+"""Tests of docker/compose.yaml: the first start, the published ports, persistence, and failures."""
 import time
 
 import pytest
@@ -84,7 +84,7 @@ def test_the_leader_is_killed(cluster):
 
 
 def livez_inside(cluster, node):
-    """The status of /livez, asked where no network is needed."""
+    """Returns the status line of /livez, requested from inside the container."""
     script = r'exec 3<>/dev/tcp/127.0.0.1/2181; printf "GET /livez HTTP/1.1\r\nHost: localhost\r\n' \
              r'Connection: close\r\n\r\n" >&3; head -n 1 <&3'
     return engine.docker('exec', cluster.container(node), 'bash', '-c', script)
@@ -94,26 +94,26 @@ def livez_inside(cluster, node):
 def test_the_leader_loses_the_network(cluster):
     leader = cluster.leader()
     other = cluster.others(leader)[0]
-    cluster.wait_healthy(leader)  # before it is, failures do not count
+    cluster.wait_healthy(leader)  # during the start period, failed health checks do not count
     engine.docker('network', 'disconnect', cluster.network(), cluster.container(leader))
     try:
         assert cluster.client(other).put('/disconnected', 'x').status in (200, 201)
         wait_until(lambda: 'no quorum: this node reaches 1 of 3' in cluster.health(leader), 20, 'it is not ready')
         wait_until(lambda: cluster.state(leader)['Health']['Status'] == 'unhealthy', 20, 'it is unhealthy')
         assert ' 200 ' in livez_inside(cluster, leader)
-        assert cluster.state(leader)['Running']  # nobody has restarted what only has to wait
+        assert cluster.state(leader)['Running']  # a node that only has to wait is not restarted
     finally:
         engine.docker('network', 'connect', '--alias', f'n{leader}', cluster.network(), cluster.container(leader))
     started = time.monotonic()
     wait_until(lambda: cluster.health(leader) == 'ready', 20, f'it is ready again\n{cluster.log(leader)}')
     assert time.monotonic() - started < patience(6)
-    cluster.compose('up', '-d', '--force-recreate', '--no-deps', f'n{leader}')  # its port is published again
+    cluster.compose('up', '-d', '--force-recreate', '--no-deps', f'n{leader}')  # recreate it, so that its port is published again
     cluster.wait_ready()
     assert cluster.client(leader).data('/disconnected') == b'x'
 
 
 def test_addresses_change(cluster):
-    """n1 and n2 come back with each other's address; n3 knows them by their names."""
+    """n1 and n2 restart with each other's address. n3 finds them by their names."""
     before = {node: cluster.ip(node) for node in NODES}
     for node in (1, 2):
         engine.docker('stop', cluster.container(node))
@@ -133,10 +133,10 @@ def test_a_lost_volume_is_made_anew(cluster):
     cluster.compose('rm', '-fs', 'n3')
     engine.docker('volume', 'rm', cluster.volume(3))
     cluster.up()
-    cluster.wait_ready()  # which it is when it votes
+    cluster.wait_ready()  # the replacement is ready only when it votes
     assert cluster.client(3).data('/kept-by-two') == b'x'
     wait_until(lambda: cluster.ask(3, '/v1/cluster').json['tolerates'] == 1, DEADLINE_S, f'{members(cluster)}')
-    cluster.down('-v')  # n3 has another number now, which the other tests do not expect
+    cluster.down('-v')  # n3 has a new number, which the other tests do not expect
 
 
 def members(cluster):
@@ -145,7 +145,7 @@ def members(cluster):
 
 @pytest.mark.long(30)
 def test_three_nodes_become_five_and_three_again(cluster):
-    """The two are invited, and join by being started."""
+    """The two new nodes are invited, and join when they start."""
     for node in (4, 5):
         invitation = f'{{"peer":"n{node}"}}'.encode()
         assert cluster.client(1).request('POST', '/v1/cluster/members', invitation).status == 201
@@ -174,8 +174,8 @@ def test_a_stop_is_quick_whatever_is_open(cluster):
     assert time.monotonic() - started < patience(STOP_S)
     assert cluster.state(1)['ExitCode'] == 0
     assert 'msg="stopped"' in cluster.log(1)
-    assert poll.response().status == 204  # nothing has changed until then
+    assert poll.response().status == 204  # the poll ends without a change
     while stream.socket.recv(65536):
-        pass  # it ends
+        pass  # read until the stream ends
     engine.docker('start', cluster.container(1))
     cluster.wait_ready()

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The examples with containers in the manual print what it shows: see tests/rest/examples.py. They run under names and on an address of
-their own, with the image that was built for the tests. A loop replaces `--wait`, which the older docker-compose lacks."""
+"""The container examples in the manual print what the manual shows (see tests/rest/examples.py). They run with
+unique names, their own address and the image built for the tests. A loop replaces `--wait`, which the older
+docker-compose lacks."""
 import re
 
 import pytest

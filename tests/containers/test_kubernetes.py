@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docker/kubernetes/, as far as it can be seen without a Kubernetes: each field is one of the API, and containers with what
-the pods would get found a cluster, grow, shrink and get over the loss of a volume."""
+"""Tests docker/kubernetes/ as far as possible without Kubernetes. Every field must exist in its API. Containers that
+are configured like the pods must create a cluster, grow, shrink and survive the loss of a volume."""
 import re
 import shutil
 
@@ -11,7 +11,7 @@ from client import Client, expect, wait_until
 from examples import section
 from kubelet import DEADLINE_S, ROOT_TOKEN, Pods, expand, objects
 
-# ---- Fields of the API, as far as they are used ----
+# ---- The fields of the Kubernetes API that the manifests use ----
 
 LABELS = {str: str}
 META = {'name': str}
@@ -49,7 +49,7 @@ SPECS = {
 
 
 def strange(value, wanted, place):
-    """Places of fields that the API does not have, or not of that type."""
+    """Returns a message for every field that the API does not have, or that has the wrong type."""
     if isinstance(wanted, type):
         return [] if type(value) is wanted else [f'{place} is {value!r}']
     if type(value) is not type(wanted):
@@ -84,7 +84,7 @@ def test_what_belongs_together_has_the_same_names(found):
     container, = pods['template']['spec']['containers']
     ports = {each['name'] for each in container['ports']}
     assert {each['targetPort'] for kind, name in found if kind == 'Service' for each in found[kind, name]['spec']['ports']} == ports
-    assert container['lifecycle']['preStop']['exec']['command'][0] == 'sleep'  # nobody leaves because a pod ends
+    assert container['lifecycle']['preStop']['exec']['command'][0] == 'sleep'  # a terminating pod must not remove its member
 
 
 def test_variables_are_expanded_as_in_a_pod():
@@ -124,7 +124,7 @@ def await_voters(pods, count):
 
 
 def remove(pods, member):
-    """Who has just changed places may not be level yet: such a refusal passes."""
+    """Removes the member. Retries, because the request is refused until a new voter has caught up."""
     wait_until(lambda: pods.client(0).request('DELETE', member).status == 404, DEADLINE_S, f'{member} is gone')
 
 

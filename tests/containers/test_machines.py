@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The `bash` examples of the manual, typed on a workstation that reaches other machines by ssh. The packages and systemd are real."""
+"""Runs the `bash` examples of the manual on a workstation that reaches other machines by ssh. The packages and
+systemd are real."""
 import re
 
 import pytest
@@ -25,7 +26,8 @@ def reader(packages, tmp_path):
 
 
 def test_every_page_with_examples_has_a_test():
-    """Except those of Kubernetes, which Debian does not have, and the commands that run tests. test_takeover.py has from-zookeeper.md."""
+    """The exceptions are the examples for Kubernetes, which Debian does not have, and those that run tests.
+    test_takeover.py covers from-zookeeper.md."""
     assert {name for name in PAGES if examples(page(name), 'bash')} == {
         'README.md', INSTALL, FIRST, OPERATIONS, BACKUPS, TROUBLE, TLS, 'docs/deployment.md', 'docs/from-zookeeper.md', 'docs/testing.md'}
     assert blocks('docs/deployment.md') == blocks('docs/deployment.md', 'Kubernetes')

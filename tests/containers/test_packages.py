@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Debian packages of this checkout in a fresh container: they install, serve, upgrade and go. No systemd runs there, so its unit is
-verified, and the command in it started by hand."""
+"""Installs, runs, upgrades and removes the Debian packages of this checkout in a fresh container. systemd does not
+run there, so the test verifies the unit and starts its command directly."""
 import contextlib
 import re
 import subprocess
@@ -14,7 +14,7 @@ from client import wait_until
 IMAGE = f'curlew-test-systemd:{engine.TAG}'
 UNIT = '/lib/systemd/system/curlewd.service'
 NEXT = '99.0'
-# What dpkg, apt and systemd keep for themselves, whatever is installed.
+# Paths that dpkg, apt and systemd change whichever package is installed.
 KEPT = re.compile(r'/(var/(lib/(dpkg|systemd|apt)|cache|log)|etc/systemd|run|tmp|dev|root)(/|$)')
 
 
@@ -24,7 +24,7 @@ def dependencies(package):
 
 
 class Machine:
-    """A container with Debian, what the packages depend on, and the tools of systemd."""
+    """A container with Debian, the dependencies of the packages, and the tools of systemd."""
 
     def __init__(self, packages):
         needed = sorted({name for package in packages for name in dependencies(package)})
@@ -38,12 +38,12 @@ class Machine:
         return engine.docker('exec', self.name, 'sh', '-ec', script, **more)
 
     def changed(self):
-        """Files that are not as in the image, but for what the machine itself keeps."""
+        """Returns the paths that were added to the image or deleted from it, except those in KEPT."""
         paths = [line[2:] for line in engine.docker('diff', self.name).splitlines() if line[0] in 'AD']
         return [path for path in paths if not KEPT.match(path)]
 
     def start(self):
-        """The command of the unit, as a user who owns nothing but the state directory."""
+        """Runs the unit's command as a user that owns only the state directory."""
         command = re.search('^ExecStart=(.*)$', self(f'cat {UNIT}'), re.M)[1]
         self('mkdir -p /var/lib/curlew; chown -R 65000:65000 /var/lib/curlew')
         engine.docker('exec', '-d', '-u', '65000:65000', self.name, 'sh', '-c', f'echo $$ >/tmp/pid; exec {command}')
@@ -72,7 +72,8 @@ def install(machine, *packages):
 
 @contextlib.contextmanager
 def pretended_systemd(machine):
-    """The tools by which packages talk to systemd only note what they are asked; every service runs."""
+    """Replaces the tools that packages use to control systemd with stubs, which log their arguments. Every service
+    appears to be running."""
     tools = '/usr/local/bin/systemctl /usr/local/bin/deb-systemd-invoke'
     machine(f'mkdir -p /run/systemd/system; for tool in {tools}; do printf \'#!/bin/sh\\necho "$@" >>/tmp/asked\\n\' >$tool; chmod +x $tool; done')
     yield
@@ -80,7 +81,7 @@ def pretended_systemd(machine):
 
 
 def raise_version(package, directory):
-    """The same package with a later version, as if it had been built from a later commit."""
+    """Returns a copy of the package with a higher version, as if it were built from a later commit."""
     content, later = directory / package.stem, directory / f'later-{package.name}'
     engine.run('dpkg-deb', '-R', str(package), str(content))
     control = content / 'DEBIAN/control'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""One container, and volumes that are wrong, foreign, swapped, not writable or full."""
+"""Tests of a single container, and of volumes that are foreign, swapped, not writable or full."""
 import json
 import re
 
@@ -26,7 +26,7 @@ def test_one_container_is_a_durable_node(single):
 
 
 def test_whoever_is_published_for_others_wants_a_token(single):
-    """As with `docker run -p 2181:2181`; the address is this machine's all the same."""
+    """Simulates `docker run -p 2181:2181`, but really publishes only a loopback address."""
     address = loopback_address()
     container = single.run('-p', f'{address}:2181:2181', '-e', 'CURLEW_PUBLISHED=0.0.0.0:2181')
     single.healthy(container)
@@ -49,7 +49,7 @@ def test_the_image_is_small_and_harmless(image):
 
 
 def test_a_backup_is_read_from_standard_input(single, image):
-    """Its file system has no O_TMPFILE, and nothing is left in it."""
+    """The container's file system has no O_TMPFILE. No temporary file may be left behind."""
     container, address = single.publish()
     single.healthy(container)
     command = (f'curl -sSf http://{address}:2181/v1/snapshot | docker run --rm -i --entrypoint sh {image} '
@@ -66,7 +66,7 @@ def test_a_blank_node_that_waits_is_alive_but_not_healthy(single):
 
 
 def test_swapped_volumes_are_refused(cluster, single):
-    """n1 and n2 are started with each other's volume, as a mistake in a compose file would."""
+    """n1 and n2 start with each other's volume, as after a mistake in a compose file."""
     for node in (1, 2):
         engine.docker('stop', cluster.container(node))
     for node, other in ((1, 2), (2, 1)):
@@ -84,7 +84,7 @@ def test_a_foreign_volume_is_refused(single):
     container = single.run(*volume)
     single.healthy(container)
     engine.docker('rm', '-f', container)
-    status, log = single.ended(single.run('--hostname', 'n2', *PEERS, *volume))  # as n1 it would go on, with two others
+    status, log = single.ended(single.run('--hostname', 'n2', *PEERS, *volume))  # as n1 it would start, and wait for two others to join
     assert status == 78
     assert ('the data directory belongs to node 1, which was alone until now, but this host, n2, is node 2 in --peers: '
             'if its data is not needed, start with an empty directory') in log
@@ -110,7 +110,7 @@ def test_a_volume_below_the_reserve_takes_no_writes(single):
 
 
 def test_a_full_volume(single):
-    """Reads and deletes go on, writes are refused as not applied, and room that was made is used."""
+    """Writes are refused with the outcome `not_applied`, and the node stays ready."""
     container, address = single.publish('--tmpfs', '/data:uid=2180,mode=0700,size=160m',
                                         '-e', 'CURLEW_DISK_RESERVE_BYTES=8MiB', '-e', 'CURLEW_MAP_SIZE=64MiB')
     single.healthy(container)
@@ -129,7 +129,8 @@ def test_a_full_volume(single):
 
 
 def test_a_tree_in_memory_stays_below_the_limit_of_the_container(single):
-    """A tmpfs reports half of the host's memory. Without a check, the kernel kills the node, and again at each start."""
+    """A tmpfs reports half of the host's memory as its size. Without a check, the kernel would kill the node, and
+    again at each start."""
     container, address = single.publish('-m', '128m', '--memory-swap', '128m', '--tmpfs', '/live:uid=2180,mode=0700',
                                         '-e', 'CURLEW_LIVE_DIR=/live')
     single.healthy(container)

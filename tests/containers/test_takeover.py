@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The takeover of docs/from-zookeeper.md, typed word for word. Debian's ZooKeeper, Curlew's packages and systemd are real."""
+"""Runs the takeover in docs/from-zookeeper.md word for word. Debian's ZooKeeper, Curlew's packages and systemd are
+real."""
 import json
 import pathlib
 import select
@@ -14,11 +15,11 @@ from reader import WORKSTATION, Reader, blocks
 
 GUIDE = 'docs/from-zookeeper.md'
 SETTINGS = ['tickTime=2000', 'initLimit=10', 'syncLimit=5', 'dataDir=/var/lib/zookeeper', 'clientPort=2181']
-LONG_NAME = '/' + 'n' * 9000  # more than Curlew can keep
+LONG_NAME = '/' + 'n' * 9000  # longer than Curlew's limit for paths
 
 
 class Program:
-    """lib/holder.py on the workstation."""
+    """Runs lib/holder.py on the workstation."""
 
     def __init__(self, machines, hosts):
         machines.copy(WORKSTATION, pathlib.Path(__file__).parent / 'lib/holder.py', '/root')
@@ -42,7 +43,8 @@ class Site:
         self.hosts, self.program, self.owner, self.written = None, None, None, []
 
     def start_zookeeper(self):
-        """Servers and clients get addresses. A host resolves its own name to 127.0.1.1, and no other host resolves it during a reboot."""
+        """Configures servers and clients with addresses, not names. A host resolves its own name to 127.0.1.1, and
+        other hosts cannot resolve it during a reboot."""
         self.machines.boot(*self.names)
         addresses = [self.machines.run(name, 'hostname -i') for name in self.names]
         self.hosts = ','.join(addresses)
@@ -53,7 +55,7 @@ class Site:
         self.await_servers('zookeeper')
 
     def await_servers(self, service):
-        """Only this service runs on each host, and it serves clients."""
+        """Checks that only this service runs on each host, and waits until it serves clients."""
         ask = "timeout 5 bash -c 'exec 3<>/dev/tcp/127.0.0.1/2181; printf srvr >&3; cat <&3' || true"
         for name in self.names:
             assert self.machines.run(name, 'for each in zookeeper curlewd; do systemctl -q is-active $each && echo $each; done; true') == service
@@ -66,12 +68,12 @@ class Site:
         self.owner, self.written = self.program.write('start')['owner'], sorted({'start', *self.written})
 
     def check_program(self, moment):
-        """Its session still has the lock, and none of its writes is missing."""
+        """Checks that the program's session still holds the lock, and that none of its writes is missing."""
         self.written = sorted([*self.written, moment])
         assert self.program.write(moment) == {'lost': False, 'queue': ['holder', 'rival'], 'owner': self.owner, 'written': self.written}
 
     def request(self, method, path):
-        """A shell command that sends one request."""
+        """Returns a shell command that sends one ZooKeeper request."""
         return f'''python3 -c "from kazoo.client import KazooClient
 client = KazooClient('{self.hosts}'); client.start(60); client.{method}('{path}'); client.stop()"'''
 
@@ -81,7 +83,8 @@ client = KazooClient('{self.hosts}'); client.start(60); client.{method}('{path}'
         self.await_servers(service)
 
     def refuse_after_the_stop(self, switch):
-        """A znode that cannot be kept appears after the preparation. The switch must leave ZooKeeper running and enabled."""
+        """Creates a znode that Curlew cannot store, after the preparation. The switch must fail and leave ZooKeeper
+        running and enabled."""
         for name in self.names:
             self.machines.run(name, f'''cat >/usr/local/bin/curlewd <<'END'
 #!/bin/sh
@@ -131,7 +134,7 @@ def test_the_takeover_and_the_return(site, names):
 
     reader.type(*switch)
     site.await_servers('curlewd')
-    reader.type(switch[0], ['a.example has switched'])  # a second time changes nothing
+    reader.type(switch[0], ['a.example has switched'])  # running the switch again changes nothing
     site.await_servers('curlewd')
     reader.type('for host in $hosts; do on $host systemctl stop curlewd; done')
     reader.type(switch[0], ['a.example has switched'])  # even while Curlew is down

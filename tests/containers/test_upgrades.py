@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Upgrades that nobody notices: nodes restarted, or replaced by those of another image, one after the
-other, while clients write through the others and read the stream of all changes."""
+"""Clients do not notice rolling restarts and upgrades. Nodes are restarted, or replaced with another image, one
+after the other. During this, clients write through the other nodes and read the stream of all changes."""
 import http.client
 import threading
 import time
@@ -57,7 +57,7 @@ def test_a_rolling_upgrade(cluster):
 
 
 class Queue(threading.Thread):
-    """Puts elements into a queue through one node, until that has gone."""
+    """Appends elements to a queue through one node, until that node stops."""
 
     def __init__(self, address, port, number):
         super().__init__(daemon=True)
@@ -75,7 +75,7 @@ class Queue(threading.Thread):
             except (OSError, http.client.HTTPException) as error:
                 if isinstance(error, http.client.IncompleteRead):
                     self.problems.append(f'half a reply: {self.open}')
-                return  # nothing came: it was not received
+                return  # no reply at all: the node did not receive the request
             if reply.status == 503 and reply.slug == 'draining':
                 return
             if reply.status != 201:
@@ -85,7 +85,7 @@ class Queue(threading.Thread):
 
 
 def test_who_leaves_answers_what_it_has_received(cluster):
-    """Of each client at most the last request is without an answer, and repeated elsewhere it happens once."""
+    """At most the last request of each client gets no reply. Retried at another node, it takes effect once."""
     node = cluster.leader()
     other = cluster.others(node)[0]
     through = cluster.client(other)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Docker engine of this machine: whether it answers, the image under test, and commands to it."""
+"""The Docker engine of this machine: checks that it works, builds the image under test, and runs commands."""
 import json
 import os
 import pathlib
@@ -10,8 +10,8 @@ import zlib
 
 SOURCE = pathlib.Path(__file__).resolve().parents[3]
 BASE = 'debian:bookworm-slim'
-OWN_BASE = 'curlew-test-base:bookworm'  # made here where BASE is not there and cannot be fetched
-TAG = f'{zlib.crc32(str(SOURCE).encode()):08x}'  # several checkouts do not share what they build
+OWN_BASE = 'curlew-test-base:bookworm'  # built with mmdebstrap if BASE is not on this machine
+TAG = f'{zlib.crc32(str(SOURCE).encode()):08x}'  # keeps the images of different checkouts apart
 STAGE = 'label=curlew.stage=build'
 TIMEOUT_S = 600
 
@@ -21,7 +21,7 @@ class Failed(AssertionError):
 
 
 def run(*command, check=True, timeout_s=TIMEOUT_S, environ=None):
-    """Standard output of a command, which fails the test if it fails."""
+    """Runs a command and returns its standard output. With `check`, a failed command fails the test."""
     done = subprocess.run(command, capture_output=True, text=True, timeout=timeout_s, errors='replace',
                           stdin=subprocess.DEVNULL, env={**os.environ, 'DOCKER_BUILDKIT': '0', **(environ or {})})
     if check and done.returncode != 0:
@@ -34,14 +34,14 @@ def docker(*arguments, **more):
 
 
 def compose_command():
-    """Version 2 is a plugin of docker, version 1 a program of its own; None: neither is there."""
+    """Returns the command for Compose: the docker plugin (version 2), the separate program (version 1), or None."""
     if run('docker', 'compose', 'version', check=False):
         return ['docker', 'compose']
     return ['docker-compose'] if shutil.which('docker-compose') else None
 
 
 def why_not():
-    """Why containers cannot be tested on this machine; None if they can."""
+    """Returns the reason why containers cannot be tested on this machine, or None if they can."""
     if shutil.which('docker') is None:
         return 'there is no docker'
     try:
@@ -65,7 +65,7 @@ def size_of(image):
 
 
 def base_image():
-    """The base that is there; no registry is asked for it."""
+    """Returns a local base image, and builds one if there is none. Never pulls from a registry."""
     for name in (BASE, OWN_BASE):
         if has_image(name):
             return name
@@ -101,7 +101,7 @@ class Image:
                 f'built in {self.seconds:.0f} s, without the packages of the compiler')
 
     def remove(self):
-        """Keeps it if later tests of the same run need it."""
+        """Removes the images, unless CURLEW_KEEP_IMAGE says that a later stage of the run needs them."""
         if os.environ.get('CURLEW_KEEP_IMAGE'):
             return
         for name in (self.name, f'curlew-test-next:{TAG}'):

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A program of a ZooKeeper user, run on the workstation: holder.py HOSTS. It holds a lock that a second client waits for.
-
-It prints a line of JSON for each line that it reads, after it has written a znode. It closes its sessions when the input ends."""
+"""A ZooKeeper application that runs on the workstation: holder.py HOSTS. It holds a lock that a second client waits
+for. For each line of input, it writes a znode and prints a line of JSON. It closes its sessions when the input ends."""
 import json
 import sys
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the pods of docker/kubernetes/ as containers, with what a cluster would give them: environment, names, volumes,
-rights and probes. Of the scheduler and of services for clients there is nothing."""
+"""Runs the pods of docker/kubernetes/ as containers, with the environment, names, volumes, permissions and probes
+that Kubernetes would give them. It does not simulate the scheduler or the Service for clients."""
 import os
 import re
 import uuid
@@ -19,18 +19,18 @@ ROOT_TOKEN = 'the-token-of-the-secret-curlew-root'
 
 
 def objects():
-    """Everything that `kubectl apply` is given, by kind and name."""
+    """Returns all objects of the manifests, by (kind, name)."""
     found = [each for file in sorted(MANIFESTS.glob('*.yaml')) for each in yaml.safe_load_all(file.read_text()) if each]
     return {(each['kind'], each['metadata']['name']): each for each in found}
 
 
 def expand(text, known):
-    """$(NAME) as in a container's variables and commands: what is not known stays as it is."""
+    """Expands $(NAME) as Kubernetes does in a container's variables and commands. Unknown names stay unchanged."""
     return re.sub(r'\$\$|\$\(([^)]*)\)', lambda found: '$' if found[0] == '$$' else known.get(found[1], found[0]), text)
 
 
 def service_links(services):
-    """The variables that a pod gets for each service with an address, unless it asks for none."""
+    """Returns the variables that a pod gets for each service with an address, unless enableServiceLinks is false."""
     found = {}
     for service in services:
         prefix, port = service['metadata']['name'].upper().replace('-', '_'), service['spec']['ports'][0]['port']
@@ -41,17 +41,18 @@ def service_links(services):
 
 
 class Pods:
-    """Those of the StatefulSet, by their ordinals, and their volume claims."""
+    """The pods of the StatefulSet, by ordinal, and their volume claims."""
 
     def __init__(self, image, directory):
-        """Volumes lie in the directory, secrets that there are already as well: with a file for each key."""
+        """`directory` holds the volumes. It must already contain each secret, as a subdirectory with one file per
+        key."""
         self.image, self.network, self.directory = image, f'curlewtest{uuid.uuid4().hex[:8]}', directory
         self.objects = objects()
         self.set = self.objects['StatefulSet', 'curlew']['spec']
         self.spec = self.set['template']['spec']
         self.container, = self.spec['containers']
         self.address = loopback_address().rpartition('.')[0]
-        self.running, self.printed = {}, []  # containers by their ordinals; logs of those that are gone
+        self.running, self.printed = {}, []  # containers by ordinal; logs of deleted containers
         engine.docker('network', 'create', self.network)
 
     def name(self, ordinal):
@@ -69,7 +70,7 @@ class Pods:
     # ---- Volumes ----
 
     def claim(self, ordinal):
-        """A new one is a file system as it was made, that the pod's group may write to."""
+        """Returns the pod's volume. A new one looks like a fresh file system that the pod's group may write to."""
         template, = self.set['volumeClaimTemplates']
         volume = self.directory / f'{template["metadata"]["name"]}-{self.name(ordinal)}'
         if not volume.exists():
@@ -82,7 +83,7 @@ class Pods:
         return str(self.spec['securityContext'][name])
 
     def secret(self, source):
-        """The files belong to root and the pod's group."""
+        """Gives the secret's files to root and the pod's group, and returns their directory."""
         directory = self.directory / source['secretName']
         for file in directory.iterdir():
             os.chown(file, 0, int(self.rights('fsGroup')))
@@ -116,7 +117,7 @@ class Pods:
         engine.docker('rm', container)
 
     def scale(self, replicas):
-        """All at once, the last ones first when there are to be fewer."""
+        """Starts all missing pods without waiting for them. Deletes surplus pods, highest ordinal first."""
         assert self.set['podManagementPolicy'] == 'Parallel'
         for ordinal in sorted(self.running, reverse=True)[:-replicas]:
             self.delete(ordinal)
@@ -129,7 +130,7 @@ class Pods:
             engine.docker('rm', '-f', container, check=False)
         engine.docker('network', 'rm', self.network, check=False)
 
-    # ---- Looking ----
+    # ---- Inspection ----
 
     def host(self, ordinal):
         return f'{self.address}.{10 + ordinal}'
@@ -141,7 +142,7 @@ class Pods:
         return Client(2181, host=self.host(ordinal), token=ROOT_TOKEN)
 
     def passes(self, ordinal, probe):
-        """Asks what a kubelet would ask."""
+        """Sends the probe's request as a kubelet would, and returns whether it succeeds."""
         wanted = self.container[probe]['httpGet']
         assert self.port(wanted['port']) == 2181
         client = self.client(ordinal)
@@ -158,7 +159,7 @@ class Pods:
                        f'{self.name(ordinal)} is ready; log:\n{engine.logs(container)}')
 
     def check_logs(self):
-        """Nobody may ever have complained, but who was removed and runs on."""
+        """Checks that no node has logged a fault, except that it was removed from the cluster."""
         for text in [*self.printed, *map(engine.logs, self.running.values())]:
             for line in text.splitlines():
                 assert not FAULTS.search(line) or 'was removed from the cluster' in line, f'{line}\n{text[-4000:]}'

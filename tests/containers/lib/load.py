@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that notice what an upgrade must not do: a writer for each node, and a reader of the stream of
-all changes."""
+"""Clients that detect any disruption by an upgrade: a writer for each node, and a reader of the stream of all
+changes."""
 import http.client
 import itertools
 import json
@@ -11,20 +11,20 @@ from client import Client, wait_until
 from project import DEADLINE_S
 
 ROOT = '/load'
-PACE_S = 0.004  # between two writes
-AGAIN_S = 0.05  # before a stream is opened again
+PACE_S = 0.004  # pause between two writes
+AGAIN_S = 0.05  # pause before reopening a stream
 
 
 class Writer(threading.Thread):
-    """Writes through one node, as long as it may. Nothing is repeated: what fails is kept."""
+    """Writes through one node whenever it can take the lock `may`. It records failed writes and does not retry them."""
 
     def __init__(self, project, node):
         super().__init__(daemon=True, name=f'writer {node}')
         self.node = node
         self.client = Client(project.port(node), host=project.address, check=False, timeout_s=20)
-        self.acknowledged, self.failures = [], []  # (zxid, value); sentences
+        self.acknowledged, self.failures = [], []  # (zxid, value) pairs; error messages
         self.slowest_s = 0
-        self.may = threading.Lock()  # held for one write
+        self.may = threading.Lock()  # held during each write, and by Load.leave()
         self.stopping = False
 
     def run(self):
@@ -51,12 +51,12 @@ class Writer(threading.Thread):
 
 
 class Watcher(threading.Thread):
-    """Follows the stream as a browser does: when it ends it goes on behind the last id, at the next node."""
+    """Follows the stream as a browser does: when it ends, resumes after the last id, at the next node."""
 
     def __init__(self, project):
         super().__init__(daemon=True, name='watcher')
         self.project = project
-        self.events, self.resets, self.opened = [], [], 0  # (zxid, value); kinds
+        self.events, self.resets, self.opened = [], [], 0  # (zxid, value) pairs; unexpected events; number of streams opened
         self.position, self.last_id = 0, None
         self.stopping = False
 
@@ -112,7 +112,7 @@ class Load:
             writer.start()
 
     def leave(self, node):
-        """Writes through this node no more, until come_back."""
+        """Pauses the writes through this node until come_back()."""
         self.writers[node].may.acquire()
         self.writers[node].client.close()
 
@@ -120,7 +120,7 @@ class Load:
         self.writers[node].may.release()
 
     def progress(self, *nodes):
-        """Waits until each of the nodes has acknowledged more."""
+        """Waits until each of the nodes has acknowledged more writes."""
         for node in nodes:
             writer = self.writers[node]
             before = len(writer.acknowledged)
@@ -128,7 +128,8 @@ class Load:
                        f'writes through n{node} go on')
 
     def finish(self):
-        """Ends all, and fails if a write failed or a change was not told, exactly once and in order."""
+        """Stops all clients. Fails if a write failed, or if the stream did not report every change exactly once and
+        in order."""
         for writer in self.writers.values():
             writer.stopping = True
         for writer in self.writers.values():

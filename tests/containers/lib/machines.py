@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Containers that stand in for Debian machines: they run systemd and sshd, and reach each other as NAME.example."""
+"""Containers that simulate Debian machines: they run systemd and sshd, and reach each other as NAME.example."""
 import subprocess
 import uuid
 
@@ -15,7 +15,7 @@ RUN rm -f /usr/sbin/policy-rc.d && echo 'APT::Get::Assume-Yes "true"; APT::Insta
     echo 'StrictHostKeyChecking accept-new' >/root/.ssh/config
 ENV container=docker DEBIAN_FRONTEND=noninteractive
 '''
-# An image of its own, because Java is large. A test enables ZooKeeper where it needs one.
+# A separate image, because Java is large. ZooKeeper is disabled in it until a test enables it.
 ZOOKEEPER_IMAGE = f'curlew-test-zookeeper-machine:{engine.TAG}'
 ZOOKEEPER_RECIPE = '''
 RUN apt-get update && apt-get install zookeeperd python3-kazoo && update-rc.d zookeeper disable
@@ -56,7 +56,7 @@ class Machines:
         wait_until(lambda: self.run(name, 'systemctl is-active multi-user.target || true') == 'active', 60, f'{name} has booted')
 
     def reboot(self, name):
-        """As after a power failure."""
+        """Restarts the machine abruptly, as after a power failure."""
         engine.docker('restart', '-t', '0', self.containers[name])
         self.await_boot(name)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The cluster of docker/compose.yaml, under a name and on an address that nobody else uses."""
+"""Runs the cluster of docker/compose.yaml with a unique project name and address."""
 import uuid
 
 import engine
@@ -16,7 +16,7 @@ class Project:
     def __init__(self, image):
         self.name, self.address = f'curlewtest{uuid.uuid4().hex[:8]}', loopback_address()
         self.image = image
-        self.printed = {}  # what containers that are gone have logged
+        self.printed = {}  # logs by container, kept after the container is removed
 
     # ---- Compose ----
 
@@ -58,7 +58,7 @@ class Project:
         return self.state(node)['Health']['Status'] == 'healthy'
 
     def health(self, node):
-        """What `curlewd health` prints inside of the container."""
+        """Returns the output of `curlewd health` inside the container."""
         return engine.docker('exec', self.container(node), 'curlewd', 'health', check=False)
 
     def log(self, node):
@@ -71,7 +71,7 @@ class Project:
                 self.printed[container] = engine.logs(container)
 
     def check_logs(self):
-        """No node may ever have complained, but where a name led to the address that another node has now."""
+        """Checks that no node has logged a fault, except that a peer's name resolved to the address of another node."""
         self.keep_logs()
         for text in self.printed.values():
             for line in text.splitlines():
@@ -86,7 +86,7 @@ class Project:
         return Client(self.port(node), host=self.address, **more)
 
     def ask(self, node, url):
-        """The reply to a GET; None while there is none."""
+        """Returns the reply to a GET, or None if the node does not answer."""
         client = self.client(node, timeout_s=5)
         try:
             return client.request('GET', url)

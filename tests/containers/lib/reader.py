@@ -31,7 +31,8 @@ class Reader:
         self.shell.run("trap 'failed=\"$failed$BASH_COMMAND; \"' ERR")
 
     def type(self, command, expected=None):
-        """The fixture `packages` has run ./dev package. ssh must not read the commands that follow."""
+        """Runs one example. Skips `./dev package`, because the fixture `packages` has run it. Redirects standard
+        input, so that ssh does not read the commands that follow."""
         self.typed.append(command)
         execute(self.shell, [(command, expected)], lambda text: '{\n%s\n} </dev/null' % text.replace('./dev package', ':'))
         assert self.shell.run('printf %s "$failed"') == '', self.shell.stderr()[-4000:]
@@ -41,7 +42,8 @@ class Reader:
             self.type(command, expected)
 
     def await_voters(self, count):
-        """After a change of voters, nodes are not ready for a moment."""
+        """Waits until there are `count` voters and all are ready. After a change of voters, nodes are briefly not
+        ready."""
         states = 'curlew status >/dev/null && curlew members | cut -f 5,7 || true'
         wait_until(lambda: self.shell.run(states).splitlines() == ['voting\t-'] * count, 60, f'{count} nodes vote and are ready')
 
