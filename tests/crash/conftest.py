@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Fixtures of the crash tests. CURLEW_LONG=1 makes them go on for longer, CURLEW_SEED repeats one."""
+"""Fixtures for the crash tests. CURLEW_LONG=1 runs more rounds, and CURLEW_SEED repeats a run."""
 import os
 import pathlib
 import random
@@ -16,8 +16,8 @@ from ledger import LONG  # noqa: E402
 
 @pytest.fixture
 def seed():
-    """Decides everything that is random in a test; printed, and so shown when the test fails. The same each time, so that no
-    change is blamed for what it did not touch, but in long runs."""
+    """Seeds all randomness of a test. It is printed, so a failing test shows it. Only long runs pick a random seed:
+    the fixed default keeps an unrelated change from being blamed for a failure."""
     value = int(os.environ.get('CURLEW_SEED') or (random.SystemRandom().randrange(1 << 32) if LONG else 1))
     print(f'repeat with CURLEW_SEED={value}')
     return value
@@ -33,7 +33,7 @@ def library(module_path):
 
 @pytest.fixture
 def make(tmp_path):
-    """Makes daemons that are gone after the test, however it ends."""
+    """Creates daemons, and kills those that still run when the test ends."""
     made = []
 
     def run(*options, directory=None, **more):

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Writers that remember what was acknowledged, and the check that the service remembers it too.
+"""Writers that record their acknowledged writes, and a check that the service still has them.
 
-Each writer has a register (set again and again), creates znodes, deletes some, creates pairs in one
-multi, and numbers znodes with an Idempotency-Key. What got no answer is unknown until the next check,
-which may find it done or not done, but whole, once, and with a later zxid than what preceded it."""
+Each writer sets its own register repeatedly, creates and deletes znodes, creates pairs in one multi, and creates
+sequential znodes with an Idempotency-Key. A write without a reply has an unknown outcome until the next check. If it
+was applied, it must be complete, applied once, and have a later zxid than the writer's earlier writes."""
 import http.client
 import os
 import threading
@@ -15,7 +15,7 @@ from pace import patience
 from promise import BrokenPromise
 
 TOPS = ('/register', '/single', '/pair', '/queue')
-LONG = os.environ.get('CURLEW_LONG') == '1'  # tests go on for longer
+LONG = os.environ.get('CURLEW_LONG') == '1'  # run more rounds
 LOST = (OSError, http.client.HTTPException)
 
 
@@ -25,7 +25,7 @@ def require(condition, message, *details):
 
 
 def listing(api, path):
-    """{name: node} of all children with their data, read page by page; and the parent's stat."""
+    """Returns {name: node} for all children with their data, read page by page, and the parent's stat."""
     found, cursor = {}, {}
     while True:
         reply = api.get(path, view='children', detail='data', limit=10000, **cursor)
@@ -38,7 +38,7 @@ def listing(api, path):
 
 
 class Writer(threading.Thread):
-    """One client. Its lists are read only while it does not run."""
+    """One client. Other threads read its records only while it is not running."""
 
     def __init__(self, number, ledger, port, keyed=True):
         super().__init__(daemon=True)
@@ -55,7 +55,7 @@ class Writer(threading.Thread):
                 steps[own.turn % len(steps)](api, own)
                 own.turn += 1
         except LOST:
-            pass  # the daemon was killed: what was under way stays unknown
+            pass  # the daemon was killed: the outcome of the pending request stays unknown
         except Exception as error:  # noqa: B902 the check reports it
             self.failure = error
         finally:
@@ -102,7 +102,7 @@ class Writer(threading.Thread):
             own.queue[value] = (reply.json['path'], reply.zxid)
 
     def _answered(self, own, reply, good):
-        """Whether it was applied; 503 and 507 say that it was not."""
+        """Returns whether the write was applied. 503 and 507 mean that it was not."""
         own.pending = None
         if reply.status in good:
             require(reply.zxid > own.zxid, 'zxid does not grow', reply, own.zxid)
@@ -120,13 +120,13 @@ def send_queue(api, value, key):
 
 
 class Own:
-    """What one writer knows."""
+    """The state of one writer: its acknowledged writes and its pending request."""
 
     def __init__(self):
         self.turn, self.zxid, self.acknowledged = 0, 0, 0
         self.register = None  # (value, zxid, version)
         self.singles, self.pairs, self.queue = {}, {}, {}
-        self.pending = None   # the request under way
+        self.pending = None   # the request in flight
 
 
 class Ledger:
@@ -150,7 +150,7 @@ class Ledger:
             thread.start()
 
     def end(self):
-        """Waits for the writers; they end by themselves when the daemon is gone."""
+        """Stops the writers and waits for them. They also stop by themselves when the daemon dies."""
         for thread in self.threads:
             thread.stopping.set()
         for thread in self.threads:
@@ -163,7 +163,8 @@ class Ledger:
         return sum(own.acknowledged for own in self.own)
 
     def rounds(self, count, answers):
-        """So many, and more until there were more answers than that: on a busy machine a round may see none."""
+        """Yields `count` rounds, and further ones until more than `answers` writes are acknowledged. On a busy
+        machine a round may see no reply."""
         done = 0
         while done < count or self.acknowledged() <= answers:
             require(done < 10 * count, 'hardly anything was answered', self.acknowledged())
@@ -171,11 +172,11 @@ class Ledger:
             done += 1
 
     def await_each(self, count):
-        """Waits until each writer has had so many answers."""
+        """Waits until each writer has `count` acknowledged writes."""
         wait_until(lambda: min(own.acknowledged for own in self.own) >= count, what='writers are answered')
 
     def check(self, port):
-        """Holds the state against everything acknowledged, and settles what was unknown."""
+        """Compares the state with all acknowledged writes, and resolves the unknown outcomes."""
         api = Client(port, check=False)
         self._check_queue(api)
         self._check_registers(api)

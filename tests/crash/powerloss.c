@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// An LD_PRELOAD library that remembers how to undo what a process wrote below $POWERLOSS_DIR and
-// did not sync. After a kill the harness (powerloss.py) undoes a part of it, as a power loss would.
+// An LD_PRELOAD library that records how to undo the unsynced writes of a process below
+// $POWERLOSS_DIR. After a kill, the harness (powerloss.py) undoes some of them, as a power loss
+// would.
 //
-// $POWERLOSS_DIR    directory that is watched; its subdirectory "live" is not
-// $POWERLOSS_LOG    directory for the log "undo" and for unlinked files
-// $POWERLOSS_LIE    1: fsync and fdatasync do nothing and say that they did
-// $POWERLOSS_DELAY  microseconds that a sync takes (500); nothing is really synced
+//   $POWERLOSS_DIR    the watched directory; its subdirectory "live" is not watched
+//   $POWERLOSS_LOG    directory for the log "undo" and for unlinked files
+//   $POWERLOSS_LIE    1: fsync and fdatasync report success but make nothing durable
+//   $POWERLOSS_DELAY  microseconds that a sync takes (default 500); nothing is really synced
 //
-// While there is a file "hang" in the log's directory, no sync ends.
+// Syncs block while a file named "hang" exists in $POWERLOSS_LOG.
 //
-// Before a write the old content of every 512-byte sector it touches goes to the log; behind a sync
-// a record says up to which entry of the log the file (or the directory) is now durable. One mutex
-// covers the record and the write, so the log has the order of what happened.
+// Before a write, the old content of every 512-byte sector that it touches goes to the log. After a
+// sync, a record says up to which log entry the file or directory is durable. One mutex covers the
+// record and the write, so the log is in the order of the operations.
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -43,13 +44,13 @@ struct record {
     uint32_t magic;
     uint32_t type;
     uint64_t sequence; // SYNC: entries below it are durable
-    uint64_t inode;    // of the file; of the directory for SYNC of one
-    uint64_t offset;   // first sector that the write touches
-    uint64_t touched;  // bytes of the whole sectors that it touches
-    uint64_t old_size; // of the file
+    uint64_t inode;    // of the file, or of the directory that a SYNC covers
+    uint64_t offset;   // where the first touched sector starts
+    uint64_t touched;  // total bytes of the touched sectors
+    uint64_t old_size; // file size before the operation
     uint32_t path_length;
-    uint32_t other_length; // second path: target of a rename, backup of what was there
-    uint64_t data_length;  // old content of those sectors, as far as the file went
+    uint32_t other_length; // length of the second path, the target of a rename
+    uint64_t data_length;  // old sectors up to the end of file, or the path of a backup
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
@@ -100,8 +101,8 @@ static void find_symbols(void)
     find(&real_fallocate, "fallocate");
 }
 
-// The log may have entries of processes that ended without a power loss. An entry is longer than a byte, so no
-// number of theirs reaches the length of the log.
+// The log may hold entries of earlier processes that ended without a power loss. Every entry is
+// longer than one byte, so all their sequence numbers are below the size of the log.
 static void begin_behind_earlier_processes(void)
 {
     struct stat status;
@@ -153,14 +154,14 @@ static bool path_of(int descriptor, char path[PATH_MAX])
     return true;
 }
 
-// Whether writes to the descriptor are remembered; with the path that the file has now.
+// Returns whether writes to `descriptor` are logged, and stores the file's current path in `path`.
 static bool is_file_watched(int descriptor, char path[PATH_MAX], struct stat *status)
 {
     return log_descriptor >= 0 && path_of(descriptor, path) && is_watched(path) &&
            fstat(descriptor, status) == 0 && S_ISREG(status->st_mode) && status->st_nlink > 0;
 }
 
-// The path that a name stands for below a directory.
+// Resolves `name` relative to `directory`, and returns whether the result is a watched path.
 static bool resolve(int directory, const char *name, char path[PATH_MAX])
 {
     char base[PATH_MAX];
@@ -191,7 +192,8 @@ static void put(struct record *record, const char *path, const char *other, cons
         die("log");
 }
 
-// Remembers the whole sectors that [offset, offset + length) touches, as far as the file goes.
+// Logs the old content of the sectors that [offset, offset + length) touches, up to the end of the
+// file.
 static void remember(int descriptor, enum record_type type, const char *path,
                      const struct stat *status, uint64_t offset, uint64_t length)
 {
@@ -249,8 +251,7 @@ static uint64_t length_of(const struct iovec *parts, int count)
     return length;
 }
 
-// ---- writes
-// ---------------------------------------------------------------------------------------
+// ---- Writes ----
 
 ssize_t pwrite(int descriptor, const void *data, size_t length, off_t offset)
 {
@@ -340,7 +341,7 @@ int posix_fallocate(int descriptor, off_t offset, off_t length)
 int posix_fallocate64(int descriptor, off_t offset, off_t length)
     __attribute__((alias("posix_fallocate")));
 
-// Hole punching and zeroing forget content, so the range is remembered like a write.
+// Hole punching and zeroing destroy content, so the range is logged like a write.
 int fallocate(int descriptor, int mode, off_t offset, off_t length)
 {
     pthread_mutex_lock(&mutex);
@@ -353,8 +354,7 @@ int fallocate(int descriptor, int mode, off_t offset, off_t length)
 int fallocate64(int descriptor, int mode, off_t offset, off_t length)
     __attribute__((alias("fallocate")));
 
-// ---- syncs
-// ----------------------------------------------------------------------------------------
+// ---- Syncs ----
 
 static void hang_while_asked(void)
 {
@@ -401,8 +401,7 @@ int fdatasync(int descriptor)
     return sync_file(descriptor);
 }
 
-// ---- names
-// ----------------------------------------------------------------------------------------
+// ---- Directory entries ----
 
 static void remember_name(enum record_type type, const char *path, const char *other,
                           const void *backup, uint64_t inode)
@@ -414,7 +413,8 @@ static void remember_name(enum record_type type, const char *path, const char *o
     put(&record, path, other, backup);
 }
 
-// Keeps a second name of the file that is about to lose its own; empty when there is none.
+// Makes a hard link to a file that is about to be unlinked or replaced. `backup` is empty if the
+// file does not exist.
 static void keep_backup(const char *path, char backup[PATH_MAX])
 {
     backup[0] = '\0';

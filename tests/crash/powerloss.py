@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Plays a power loss: undoes at random what a killed process wrote and did not sync, as powerloss.c
-remembered it. Any subset of unsynced 512-byte sectors may be lost, file sizes may be old or new, and
-of the unsynced changes of names in a directory the last ones may be lost."""
+"""Simulates a power loss: undoes a random part of a killed process's unsynced writes, from the log of powerloss.c.
+Any subset of the unsynced 512-byte sectors may be lost, and file sizes may be old or new. In each directory, the
+most recent unsynced creates, renames and unlinks may be lost."""
 import collections
 import os
 import pathlib
@@ -18,7 +18,7 @@ Entry = collections.namedtuple('Entry', 'type sequence inode offset touched old_
 
 
 def build(directory):
-    """Compiles the library and returns its path; None without a compiler."""
+    """Compiles the library and returns its path, or None if there is no compiler."""
     compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
     if compiler is None:
         return None
@@ -29,7 +29,7 @@ def build(directory):
 
 
 def read_log(file):
-    """The entries of the log; a torn last one had no effect yet."""
+    """Yields the entries of the log. Skips a torn last entry, whose operation has had no effect."""
     data = file.read_bytes() if file.exists() else b''
     at = 0
     while at + HEADER.size <= len(data):
@@ -49,7 +49,7 @@ def read_log(file):
 
 
 class PowerLoss:
-    """The environment for a process, and what happens to its files when the power goes."""
+    """Provides the environment for a process, and applies a power loss to its files."""
 
     def __init__(self, library, directory, log, lie=False, delay_us=500):
         self.library, self.directory, self.log = library, pathlib.Path(directory), pathlib.Path(log)
@@ -64,7 +64,7 @@ class PowerLoss:
                 'ASAN_OPTIONS': 'verify_asan_link_order=0:' + os.environ.get('ASAN_OPTIONS', '')}
 
     def hang(self):
-        """From now on no flush ends, until reset."""
+        """Makes every flush block until `reset` is called."""
         (self.log / 'hang').touch()
 
     def reset(self):
@@ -72,7 +72,7 @@ class PowerLoss:
         self.log.mkdir(parents=True)
 
     def strike(self, random):
-        """Undoes a random part of what was not synced. The process must be dead."""
+        """Undoes a random part of the unsynced changes. The process must be dead."""
         data, names = self._unsynced()
         files = self._files_by_inode()
         for inode, entries in data.items():

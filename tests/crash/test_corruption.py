@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Damaged files: a node starts with everything or refuses and names the file; never with less."""
+"""Damaged files: a node either starts with all its data, or refuses to start and names the file."""
 import collections
 import itertools
 import pathlib
@@ -22,7 +22,7 @@ SECTOR = 512
 
 
 def snapshot(port):
-    """Everything that a client can see."""
+    """Returns the path, stat and data of every znode."""
     api = Client(port)
     tree = expect(api.get('/', view='tree', limit=10000), 200).json
     assert 'next' not in tree
@@ -31,7 +31,7 @@ def snapshot(port):
 
 @pytest.fixture(scope='module')
 def original(module_path):
-    """A data directory with checkpoints and a journal behind them, and what it holds."""
+    """Returns a data directory with checkpoints and later journal records, and a snapshot of its znodes."""
     directory = module_path / 'data'
     daemon = Daemon(directory, '--checkpoint-journal-bytes', 1 << 20).start()
     api = Client(daemon.port)
@@ -41,7 +41,7 @@ def original(module_path):
         zxid = expect(api.put(f'/n{number % 40:02d}', bytes([number % 256]) * 30000), 200).zxid
         checkpoints = re.findall(r'msg="checkpoint written" slot=\d+ zxid=(\d+)', daemon.log())
         if number > 120 and checkpoints and 8 < zxid - int(checkpoints[-1]) < 25:
-            break  # the next one is due after 35
+            break  # the next checkpoint is due after 35 writes
         time.sleep(0.01)
     content = snapshot(daemon.port)
     daemon.stop()
@@ -59,7 +59,7 @@ def used_sectors(path):
 
 
 def start_damaged(directory, content, damaged, what, environ=None):
-    """Starts a node on it; it must have everything or say which file is wrong."""
+    """Starts a node on the directory. It must have all the data, or exit and name the damaged file."""
     daemon = Daemon(directory, environ=environ)
     daemon.expected_errors = True
     daemon.spawn()
@@ -115,7 +115,7 @@ def test_flipped_bits_are_noticed(original, tmp_path, seed):
 
 
 def test_unreadable_places_are_noticed(original, tmp_path, seed):
-    """A disk does not give wrong bytes, mostly, but none."""
+    """A failing disk usually returns a read error rather than wrong bytes."""
     chance = random.Random(seed)
     directory, content = original
     disk = BadPlaces(tmp_path)
@@ -154,7 +154,7 @@ def test_a_damaged_file_is_noticed(original, tmp_path, damage):
 
 
 def check_missing(copy, content, path, what, damage):
-    """A removed file has no name to tell; its directory's will do."""
+    """Like start_damaged, but for a removed file it is enough that the node names its subdirectory."""
     named = path if damage != 'removed' else path.parent
     if named == copy:
         named = pathlib.Path(path.name)
@@ -174,7 +174,7 @@ def test_a_file_of_another_node_is_noticed(original, tmp_path):
 
 
 def refusal(directory):
-    """Why a node does not start on the directory."""
+    """Checks that a node refuses to start on the directory, and returns its log."""
     daemon = Daemon(directory)
     daemon.expected_errors = True
     daemon.spawn()
@@ -185,7 +185,8 @@ def refusal(directory):
 
 
 def restore(directory, target, *options):
-    """As docs/troubleshooting.md says, for a node that stands alone. Returns what a node has that starts on it."""
+    """Restores a single node as docs/troubleshooting.md describes. Returns a snapshot of the restored znodes, or the
+    finished process if the restore fails."""
     done = subprocess.run([binary(), 'restore', directory, *options, '--data-dir', target], capture_output=True,
                           text=True, timeout=patience(60), env=environment(), check=False)
     if done.returncode != 0:
@@ -229,7 +230,7 @@ def test_a_whole_checkpoint_is_saved_from_a_lost_journal(original, tmp_path):
 
 
 def test_unreadable_places_of_a_directory_are_left_out(original, tmp_path):
-    """The first groups of the journal, and the older checkpoint."""
+    """The unreadable blocks are in the first groups of the journal and in the older checkpoint."""
     directory, content = original
     copy = copy_of(directory, tmp_path)
     disk = BadPlaces(tmp_path)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A full disk: writes are refused before anything breaks, reads and deletes go on, and room is noticed
-without a restart."""
+"""A full disk: the node refuses writes before anything breaks, still serves reads and deletes, and notices free
+space without a restart."""
 import contextlib
 import http.client
 import os
@@ -19,7 +19,7 @@ MIB = 1 << 20
 
 @contextlib.contextmanager
 def mounted(mount, size):
-    """A file system of its own."""
+    """Mounts a tmpfs of the given size."""
     if os.geteuid() != 0:
         pytest.skip('NOT ROOT: a full disk was not tested (it needs mount -t tmpfs)')
     mount.mkdir(parents=True)
@@ -42,7 +42,7 @@ def disk(tmp_path):
 
 @pytest.fixture
 def node(make, disk, tmp_path):
-    """A daemon on the small disk; its volatile tree lies elsewhere."""
+    """A daemon on the small disk. Its live directory is on another file system."""
     daemon = make('--live-dir', tmp_path / 'live', '--disk-reserve-bytes', 16 * MIB,
                   directory=disk / 'data')
     daemon.expected_errors = True
@@ -55,7 +55,7 @@ def free_bytes(disk):
 
 
 def fill(disk, leave):
-    """Makes the ballast take all but so many bytes."""
+    """Grows a ballast file until only `leave` bytes are free."""
     with open(disk / 'ballast', 'ab') as file:
         while (more := free_bytes(disk) - leave) > 0:
             file.write(bytes(min(more, MIB)))
@@ -169,7 +169,7 @@ def test_a_node_that_fills_the_disk_by_itself_stays_alive(node, disk):
 
 
 def test_a_live_directory_that_fills_up_refuses_writes(make, disk, tmp_path):
-    """The tree on a small disk of its own: without a check every restart would fail again."""
+    """The database is on its own small disk. Without a check of that disk, every restart would fail again."""
     node = make('--live-dir', disk / 'live', '--disk-reserve-bytes', 16 * MIB,
                 directory=tmp_path / 'data')
     node.expected_errors = True
@@ -192,12 +192,12 @@ def test_a_live_directory_that_fills_up_refuses_writes(make, disk, tmp_path):
 
 
 def logged(node):
-    """But for requests that a busy machine made slow."""
+    """Returns the log lines, except those about slow requests, which a busy machine causes."""
     return [line for line in node.log().splitlines() if 'msg="slow request"' not in line]
 
 
 def test_a_node_logs_a_full_disk_once(make, disk, tmp_path):
-    """A new node finds room for its first segment and for no spare one."""
+    """The new node has space for its first segment, but not for a spare one."""
     fill(disk, 20 * MIB)
     node = make('--live-dir', tmp_path / 'live', '--disk-reserve-bytes', 16 * MIB,
                 directory=disk / 'data')
@@ -215,7 +215,7 @@ def test_a_node_logs_a_full_disk_once(make, disk, tmp_path):
 
 
 def test_a_live_tree_that_is_gone_ends_the_node_with_a_sentence(make, tmp_path):
-    """As when its file system has no room for a page, or cannot read one."""
+    """Truncation has the same effect as a file system that has no space for a page, or cannot read one."""
     node = make()
     node.expected_errors = True
     api = Client(node.start().port)
@@ -230,7 +230,8 @@ def test_a_live_tree_that_is_gone_ends_the_node_with_a_sentence(make, tmp_path):
 
 
 def test_a_small_disk_of_its_own_for_the_journal(make, tmp_path):
-    """A new node takes one as mkfs makes it. When it is full writes wait for a checkpoint; nothing ends."""
+    """A new node accepts a file system fresh from mkfs. When it is full, writes get 507 until the next checkpoint,
+    and the node keeps running."""
     node = make(directory=tmp_path / 'data')
     node.expected_errors = True
     with mounted(tmp_path / 'data' / 'journal', '100m') as disk:
@@ -258,7 +259,7 @@ def create_until_refused(port, number):
 
 
 def test_a_burst_does_not_fill_a_live_directory_to_its_end(make, disk, tmp_path):
-    """What waits when the reserve is reached is more than the reserve."""
+    """The writes that are pending when the reserve is reached are larger than the reserve."""
     node = make('--live-dir', disk / 'live', directory=tmp_path / 'data')
     node.expected_errors = True
     node.start()
@@ -267,7 +268,7 @@ def test_a_burst_does_not_fill_a_live_directory_to_its_end(make, disk, tmp_path)
             expect(reply, 507, 'disk-full')
     assert free_bytes(disk) > 0
     node.kill()
-    node.start()  # full still, or with room where a checkpoint was taken before the end
+    node.start()  # still full, unless a checkpoint was taken before the kill
     assert free_bytes(disk) > 0
     node.stop()
 
@@ -280,7 +281,7 @@ def test_exports_leave_the_room_of_writes_alone(node, disk):
     def export(path):
         return api.request('GET', f'/v1/znodes{path}?view=tree&detail=data', headers={'Accept': 'application/x-ndjson'}, check=False)
     assert len(export('/large').body.splitlines()) == 13
-    with pytest.raises(http.client.IncompleteRead):  # the first time that only a part fits
+    with pytest.raises(http.client.IncompleteRead):  # raised as soon as only part of the export fits
         for leave in range(free_bytes(disk) - 4 * MIB, 0, -4 * MIB):
             fill(disk, leave)
             expect(export('/large'), 200)

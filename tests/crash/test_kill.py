@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""kill -9 at any instant loses nothing that was acknowledged and doubles nothing."""
+"""A kill -9 at any moment loses no acknowledged write, and applies no write twice."""
 import random
 import time
 

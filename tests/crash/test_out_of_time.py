@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Requests that wait for a hanging disk. A switch of the format and an erasure get 504, and may still happen."""
+"""Requests that wait for a hanging disk. A format switch and an erasure get 504, and may still take effect."""
 import socket
 import struct
 import time

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A power loss takes any part of what was not synced and nothing that was acknowledged."""
+"""A power loss may destroy any unsynced data, but never an acknowledged write."""
 import random
 import time
 
@@ -12,7 +12,7 @@ ROUNDS = 500 if LONG else 25
 
 
 def lose_power(make, library, tmp_path, chance, lie, rounds):
-    """Rounds of write, power loss, restart, check. Returns what was undone."""
+    """Runs rounds of writes, power loss, restart and check. Returns counts of the undone changes."""
     loss = PowerLoss(library, tmp_path / 'data', tmp_path / 'log', lie)
     daemon = make('--checkpoint-journal-bytes', 1 << 20, directory=tmp_path / 'data',
                   environ=loss.environment()).start()
@@ -42,7 +42,7 @@ def test_nothing_acknowledged_is_lost_by_power_loss(make, library, tmp_path, see
 
 
 def test_a_device_that_lies_is_noticed(make, library, tmp_path, seed):
-    """The control: without syncs the same rounds must fail, by a refusal to start or by a loss."""
+    """The control experiment: without syncs, the same rounds must lose data or end in a refusal to start."""
     try:
         undone = lose_power(make, library, tmp_path, random.Random(seed), True, ROUNDS)
     except RuntimeError as error:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The power-loss harness itself: what was synced stays, what was not can go."""
+"""Tests of the power-loss harness itself: synced data survives, and unsynced data can be lost."""
 import pathlib
 import random
 import subprocess
@@ -14,7 +14,7 @@ ROUNDS = 20
 
 @pytest.fixture
 def play(library, tmp_path):
-    """Runs scripts in a watched directory, one process behind the other, strikes, and returns the content of the
+    """Runs scripts one after another in a watched directory, simulates a power loss, and returns the content of the
     files."""
     def run(script, seed, lie=False, then=()):
         directory = tmp_path / f'{seed}-{lie}'
@@ -84,7 +84,7 @@ def test_writes_behind_the_sync_are_not_covered_by_it(play):
 
 
 def test_a_later_process_syncs_what_an_earlier_one_wrote(play):
-    """As a node does at its start with a flush in whose middle it was killed."""
+    """A node does this at startup if it was killed in the middle of a flush."""
     written = 'f = os.open("a", os.O_RDWR | os.O_CREAT)\n' + 'os.pwrite(f, b"x" * 5000, 0)\n' * 5 + 'os.fsync(d)\n'
     synced = 'f = os.open("a", os.O_RDWR)\nos.fsync(f)\n'
     for seed in range(ROUNDS):
