@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Accepted differences from the first release: its tests that may fail today. They still run, and must fail, so that the list
-stays true. This file is also the plugin of pytest that checks that."""
+"""Accepted differences from the first release: its tests that fail with today's programs. They still run and must
+fail, so that the list stays accurate. This file is also the pytest plugin that checks this."""
 import pathlib
 import runpy
 
 import pytest
 
-# As in 'rest/test_multi.py::test_errors[exists]': 'the reason'
+# Maps a test's id to the reason, as in 'rest/test_multi.py::test_errors[exists]': 'the reason'
 ACCEPTED = {
     'cli/test_documents.py::test_the_guide_tells_the_truth':
         '`curlew put PATH` without a value is refused if standard input has data, here the rest of the script',
@@ -49,12 +49,12 @@ ACCEPTED = {
 # These tests expect the parser of libmicrohttpd 0.9. With 1.0 they fail for the released programs too, so they are skipped there.
 OLD_PARSER = {'test_ambiguous_requests_are_refused', 'test_an_empty_header_name_does_not_end_the_head', 'test_broken_request_lines_are_refused',
               'test_chunk_extensions_and_trailers_are_allowed', 'test_a_nul_byte_does_not_end_the_target'}
-# It runs for a fixed time, so on a busy machine it may end before it reaches the difference, and pass.
+# This test runs for a fixed time. On a busy machine it may end before it reaches the difference, and pass.
 TIMED = {'zookeeper/test_zk_judge.py::test_scripts_by_chance'}
 
 
 def pytest_collection_modifyitems(items):
-    # Not imported, because the modules of today's tests must not hide the released ones.
+    # Run the file instead of importing it, because the modules of today's tests must not hide the released ones.
     new_parser = runpy.run_path(str(pathlib.Path(__file__).parents[1] / 'rest' / 'http_library.py'))['NEW_PARSER']
     for item in items:
         if new_parser and item.originalname in OLD_PARSER:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sends random requests of all kinds to a few paths, so that the log of a release has odd cases that no test thinks of: wrong
-versions, refused transactions, repeated keys, lists that hide a znode, quotas that are full."""
+"""Sends random requests of all kinds to a few paths. The recorded log of a release then has odd cases that no test
+covers: wrong versions, refused transactions, repeated keys, access lists that hide a znode, and full quotas."""
 import json
 import random
 
@@ -12,7 +12,7 @@ BODIES = ['', '1', 'x', '{"a":1}', '{"a":{"b":null}}', 'y' * 20000]
 
 
 class Chance:
-    """Draws requests; `users` are headers with credentials, of which one goes with each request."""
+    """Generates random requests. `users` is a list of headers with credentials, and each request uses one of them."""
 
     def __init__(self, port, users, seed):
         self.api, self.users, self.random = Client(port, check=False), users, random.Random(seed)
@@ -28,13 +28,13 @@ class Chance:
         return self.random.randrange(-1, 5)
 
     def operation(self):
-        """One of a transaction."""
+        """Returns one operation for a transaction."""
         kind, path = self.draw('create', 'set', 'delete', 'check'), self.draw(*PATHS)
         more = {'create': {'data': 'm', 'sequential': self.draw(True, False)}, 'set': {'data': 'n'}}.get(kind, {})
         return {'op': kind, 'path': path, **more, **({'version': self.version()} if kind != 'create' and self.maybe('x') else {})}
 
     def request(self):
-        """(method, target, body)"""
+        """Returns (method, target, body) of a random request."""
         path, body = self.draw(*PATHS), self.draw(*BODIES)
         version = self.maybe(f'&version={self.version()}')
         return self.draw(

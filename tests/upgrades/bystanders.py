@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clients that a Crowd does not have: commands under a lock, a program that was written for ZooKeeper, and requests that are
+"""Kinds of clients that a `Crowd` lacks: commands under a lock, a ZooKeeper client (kazoo), and requests that are
 repeated at other nodes. All of them write below PLACE."""
 import itertools
 import json
@@ -16,16 +16,16 @@ from pace import leisure, patience
 from promise import promised
 
 PLACE = '/beside'
-SHORT_S = 0.05  # for which a command has the lock that changes hands
-names = (f'{PLACE}/{number}' for number in itertools.count(1))  # of locks and znodes
-AGAIN = {'max_tries': -1, 'delay': 0.05, 'max_delay': 0.5}  # how kazoo comes back to a lost connection
+SHORT_S = 0.05  # how long a short command holds the contended lock
+names = (f'{PLACE}/{number}' for number in itertools.count(1))  # unique paths for locks and znodes
+AGAIN = {'max_tries': -1, 'delay': 0.05, 'max_delay': 0.5}  # kazoo's retry policy after a lost connection
 logging.getLogger('kazoo').setLevel(logging.CRITICAL)
 
 
 # ---- Locks ----
 
 class LongCommand:
-    """Runs under a lock until its input ends."""
+    """A command that runs under a lock until its input ends."""
 
     def __init__(self, cluster, curlew):
         self.lock = next(names)
@@ -34,20 +34,20 @@ class LongCommand:
         self.token = int(self.process.stdout.readline())
 
     def check(self, node):
-        """The command runs, and it holds the lock, as this node says."""
+        """Asserts that the command still runs, and that `node` lists it as the lock's holder."""
         if self.process.poll() is not None:
             self.finish()
         reply = node.ask('GET', f'/v1/locks{self.lock}')
         assert reply.status == 200 and [place['token'] for place in reply.json['held']] == [self.token], f'{node}: {reply}'
 
     def finish(self):
-        """Ends the command. Fails if it was ended before."""
+        """Ends the command by closing its input. Fails if `curlew lock` has killed it before."""
         _, errors = self.process.communicate(timeout=patience(20))
         assert self.process.returncode == 0, f'{self.process.args}\nended with {self.process.returncode}: {errors.decode()}'
 
 
 class ShortCommands(threading.Thread):
-    """Runs one command after the other under a lock that others want, too."""
+    """Runs one command after another under a lock that other clients also want."""
 
     def __init__(self, cluster, curlew, directory):
         super().__init__(daemon=True)
@@ -80,7 +80,7 @@ class ShortCommands(threading.Thread):
 # ---- ZooKeeper ----
 
 class Kazoo(threading.Thread):
-    """Counts in one znode, owns another one, and watches a third."""
+    """A ZooKeeper client that increments a counter znode, owns an ephemeral znode, and watches a third znode."""
 
     def __init__(self, cluster):
         super().__init__(daemon=True)
@@ -110,17 +110,17 @@ class Kazoo(threading.Thread):
             self.failure = error
 
     def count(self, number):
-        """The version says how many writes there were."""
+        """Writes `number` to the counter. The znode's version then shows whether a write was lost or applied twice."""
         try:
             self.client.retry(self.client.set, self.counter, str(number).encode(), version=number - 1)
         except BadVersionError:
-            pass  # an attempt without an answer has written it
+            pass  # an earlier attempt succeeded, but its answer was lost
         data, stat = self.client.retry(self.client.get, self.counter)
         with promised():
             assert (int(data), stat.version) == (number, number), f'write {number} of kazoo was lost or doubled: {data} {stat}'
 
     def check(self, node):
-        """The watch tells of a change that comes through this node, and the ephemeral znode is there."""
+        """Asserts that the watch reports a change made through `node`, and that the ephemeral znode still exists."""
         version = node.ask('PUT', znode(self.bell), b'ring').json['stat']['version']
         self.cluster.wait(lambda: self.heard[-1] == version, f'the watch of kazoo tells of version {version}')
         found = node.ask('GET', znode(self.ephemeral))
@@ -145,7 +145,7 @@ REPEATED = f'{PLACE}/repeated'
 REQUESTS = (
     ('PATCH', znode(f'{REPEATED}/number', add=1, parents=True), None),
     ('PUT', znode(f'{REPEATED}/number', version=-1), b'5'),
-    ('PUT', znode(f'{REPEATED}/number', version=1 << 30), b'6'),  # is refused, and so is the next one
+    ('PUT', znode(f'{REPEATED}/number', version=1 << 30), b'6'),  # this request and the next one are refused
     ('DELETE', znode(f'{REPEATED}/none', recursive=True), None),
     ('POST', znode(f'{REPEATED}/n-', sequential=True), b'x'),
     ('POST', '/v1/multi', json.dumps({'ops': [
@@ -155,7 +155,7 @@ REQUESTS = (
 
 
 class Done:
-    """A request with a key of its own, and the answer of the node that was asked first."""
+    """A completed request with its own Idempotency-Key, and the reply of the node that received it first."""
     keys = itertools.count(1)
 
     def __init__(self, cluster, node, request):
@@ -165,14 +165,14 @@ class Done:
         self.reply = self.ask(node)
 
     def ask(self, node):
-        """The decision. A node that has none in time is asked again."""
+        """Sends the request to `node`, and returns the reply. Retries after a 5xx status or no reply."""
         def decision():
             reply = node.ask(*self.request, self.key)
             return reply if reply is not None and reply.status < 500 else None
         return self.cluster.wait(decision, f'{node} answers {self.request}')
 
     def repeat(self, node):
-        """This node must know that the request was done, and its result."""
+        """Repeats the request at `node`, and asserts that the node replays the original result."""
         reply = self.ask(node)
         with promised():
             assert reply.headers.get('Idempotency-Replayed') == 'true' and result(reply) == result(self.reply), \
@@ -180,19 +180,20 @@ class Done:
 
 
 def result(reply):
-    """What each release tells of a request that was done."""
+    """Returns the parts of a replayed reply that must be the same in every release."""
     return reply.status, reply.zxid, reply.headers['Location'], reply.json.get('number')
 
 
 class Repeater:
-    """Repeats requests at other nodes than the one that has done them."""
+    """Repeats requests at nodes other than the one that first received them."""
 
     def __init__(self, cluster):
         self.cluster = cluster
         self.done = [Done(cluster, node, request) for node in cluster for request in REQUESTS]
 
     def check(self, node):
-        """The node knows what all have done until now, and the others know what it does."""
+        """Asserts that `node` replays all earlier requests, and that the other nodes replay new requests sent to
+        `node`."""
         for done in self.done:
             done.repeat(node)
         fresh = [Done(self.cluster, node, request) for request in REQUESTS]

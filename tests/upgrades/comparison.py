@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tells what a release offers and a later one does not. The schema of what clients may ask only gets wider. Schemas in it that are marked
-as `reply` only get narrower, apart from new members, which clients ignore."""
+"""Finds what a release offers and a later one does not. The schema of what clients may send may only get wider.
+Parts of it that are marked as `reply` may only get narrower, except for new members, which clients ignore."""
 import operator
 
 import schemas
@@ -11,7 +11,7 @@ def kinds(type_):
     return named | {'integer'} if 'number' in named else named
 
 
-# Whether the first value, that of the narrower schema, allows no more than the second one.
+# For each keyword, a function that returns whether its first value allows no more than its second.
 NARROWER = {**{f'min{of}': operator.ge for of in ('imum', 'Length', 'Items', 'Properties')},
             **{f'max{of}': operator.le for of in ('imum', 'Length', 'Items', 'Properties')},
             'pattern': operator.eq,
@@ -28,19 +28,20 @@ def said(schema, keyword):
 
 
 def holds(keyword, old, new, reply):
-    """Whether the new value of a keyword keeps what the old one promised; None stands for a keyword that is not there."""
+    """Returns whether the new value of a keyword keeps the promise of the old one. None means that the keyword is
+    absent."""
     narrow, wide = (new, old) if reply else (old, new)
     if keyword == 'default':
         return old == new
     if wide is None:
         return True
-    if keyword == 'enum' and reply:  # a client may wait for a value that never comes again
+    if keyword == 'enum' and reply:  # no value may be removed either, because a client may wait for it
         return set(old) == set(new or [])
     return narrow is not None and NARROWER[keyword](narrow, wide)
 
 
 def compare(old, new, place='', reply=False):
-    """A line for each promise of the old schema that the new one breaks."""
+    """Returns one line for each promise of the old schema that the new one breaks."""
     reply = reply or old.get('reply', False)
     if old.get('component') and old['component'] == new.get('component'):
         place = f'{"reply" if reply else "request"} {old["component"]}'
@@ -59,14 +60,15 @@ def compare(old, new, place='', reply=False):
 
 
 def compare_alternatives(olds, news, place, reply):
-    """Holds each old alternative against the new one that is most like it. A reply may not have new ones."""
+    """Compares each old alternative with the most similar new one. A reply must not gain alternatives."""
     lines = [line for old in olds for line in min((compare(old, new, place, reply) for new in news), key=len)]
     added = [new for new in news if reply and not lines and all(compare(old, new, place, reply) for old in olds)]
     return lines + [f'{place}: can be {new.get("component", new)} now' for new in added]
 
 
 def inner(schema, keyword, reply):
-    """The schema of items, or of members that have no name in the schema; `false` allows none."""
+    """Returns the schema of `items` or `additionalProperties`. In a request, `false` becomes a schema that allows
+    nothing."""
     found = schema.get(keyword, True)
     return found if isinstance(found, dict) else {} if found or reply else {'enum': []}
 
@@ -82,5 +84,5 @@ def compare_members(old, new, place, reply):
 
 
 def differences(old, new):
-    """A line for each difference between two directories that offer.write() has made."""
+    """Returns one line for each incompatible difference between two directories that offer.write() has created."""
     return list(dict.fromkeys(compare(schemas.read(old), schemas.read(new))))

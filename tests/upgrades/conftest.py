@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of what the releases have promised; they use the tools of the other tests."""
+"""Fixtures for the tests of compatibility with earlier releases. These tests use the helpers of the other suites."""
 import pathlib
 import sys
 
@@ -7,7 +7,7 @@ import pytest
 
 TESTS = pathlib.Path(__file__).parents[1]
 sys.path.insert(0, str(TESTS / 'rest'))
-# Other folders have modules with the same names, and find their own ones first.
+# Append these, because other folders have modules with the same names and must find their own first.
 sys.path += [str(TESTS / folder) for folder in ('upgrades', 'cli', 'cluster/lib')]
 
 RELEASES = sorted(file.parent for file in pathlib.Path(__file__).parent.glob('*/slots.txt'))
@@ -15,5 +15,5 @@ RELEASES = sorted(file.parent for file in pathlib.Path(__file__).parent.glob('*/
 
 @pytest.fixture(params=RELEASES, ids=lambda release: release.name)
 def release(request):
-    """The directory with what a release has left behind; see make.py."""
+    """The directory with the recorded files of one release; see make.py."""
     return request.param

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Prints the limits that commands are decoded and executed with. They stay the same in every release: an older node stops at a
-// command that is beyond its own, or comes to another result.
+// Prints the limits that apply when commands are decoded and executed. They must be the same in
+// every release, because an older node stops at a command that exceeds its own limits, or computes
+// a different result.
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -60,7 +61,7 @@
     X(PAXOS_NODES_MAX)                                                                             \
     X(PAXOS_VALUE_MAX)
 
-// The last operation of the first format.
+// Returns the last operation of the first format.
 static int last_operation(void)
 {
     uint8_t type = OP_LAST;

@@ -1,8 +1,9 @@
-# These print what has to stay the same from release to release. make.py also builds them with the sources of a release.
+# These programs print results that must stay the same in every release. make.py also builds them with the sources of a
+# release.
 noinst_PROGRAMS += tests/upgrades/replay tests/upgrades/limits
 tests_upgrades_replay_LDADD = $(SERVER_LIBS)
 noinst_PROGRAMS += tests/upgrades/next_release
 tests_upgrades_next_release_SOURCES = tests/upgrades/next_release.c server/main.c
 tests_upgrades_next_release_LDADD = $(curlewd_LDADD)
-# Not the whole directory: `make dist` would also take what was built in it.
+# List the files instead of the whole directory, or `make dist` would include what was built in it.
 EXTRA_DIST += tests/upgrades/18 tests/upgrades/reworded.txt $(wildcard $(srcdir)/tests/upgrades/*.py $(srcdir)/tests/upgrades/*.patch)

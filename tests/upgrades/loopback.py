@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Nodes of tests/cluster/lib on addresses of this machine: that needs no rights, and no link can fail."""
+"""Runs the nodes of tests/cluster/lib on loopback addresses. This needs no privileges, but tests cannot break links."""
 import socket
 
 from examples import loopback_address
 
 
 class Loopback:
-    """Stands for a netns.Network, and for each of its namespaces."""
-    descriptor = 0  # every process has it
+    """Replaces a netns.Network and each of its namespaces."""
+    descriptor = 0  # a placeholder that is open in every process
 
     def __init__(self, size):
         self.size, self.place = size, loopback_address().rpartition('.')[0]
@@ -22,11 +22,11 @@ class Loopback:
     peer_address = client_address
 
     def prefix(self):
-        """Nothing has to be put before a command."""
+        """Commands need no prefix, because there is no namespace to enter."""
         return []
 
     def heal(self):
-        """Nothing is ever broken."""
+        """Does nothing, because no link can be broken."""
 
     def close(self):
-        """Nothing stays behind."""
+        """Does nothing, because there is nothing to clean up."""

@@ -1,15 +1,17 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""make.py COMMIT NAME: writes what a release has left behind to tests/upgrades/NAME. Run it once, on the day of the release, and
-never change its files afterwards: every later program must open them and give the same answers.
+"""make.py COMMIT NAME: records the data and the interfaces of a release in tests/upgrades/NAME. Run it once, on the
+day of the release. Never change the files afterwards: every later program must open them and give the same answers.
 
-- data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each rule. The
-  release's own tests of rules, locks, users and quotas ran against this node, then random requests, and a second node joined and left.
-- slots.txt: what replay.c prints for it, and limits.txt: what limits.c prints.
+- data.tar.xz: the data directory of a node with its whole log and no checkpoint, so that every start executes each
+  rule. The log comes from the release's own tests of rules, locks, users and quotas, from random requests, and from
+  a second node that joined and left.
+- slots.txt: the output of replay.c for that directory.
+- limits.txt: the output of limits.c.
 - requests.json: requests with an Idempotency-Key, a session or a token, and the replies to them.
-- replies.json: what is in the replies of a new node; see replies.py.
-- backup.xz and export.xz: a backup of that node, and what `curlewd export` prints of it.
-- offer/: what the programs offer; see offer.py."""
+- replies.json: the statuses, header names and JSON members in the replies of a new node; see replies.py.
+- backup.xz and export.xz: a backup of the first node, and the output of `curlewd export` for it.
+- offer/: the options, routes, problems and metrics of the programs; see offer.py."""
 import json
 import lzma
 import os
@@ -32,7 +34,7 @@ from daemon import Daemon  # noqa: E402
 from examples import loopback_address  # noqa: E402
 
 RULES = ['zookeeper_rules', 'multi', 'patch', 'acl', 'quotas', 'history_kept', 'idempotency', 'preconditions', 'delete_recursive', 'locks', 'users']
-NOT_SHARED = 'not test_lists_live_through_the_end_of_the_process and not test_a_user_is_made_changed_and_deleted'  # need a directory of their own
+NOT_SHARED = 'not test_lists_live_through_the_end_of_the_process and not test_a_user_is_made_changed_and_deleted'  # these tests need their own data directory
 RANDOM_REQUESTS = 2500
 COUNTED_AT_ONCE = 10000  # QUOTA_STEP_NODES of storage/state/quota.h
 OPTIONS = ['--access', 'open', '--key-retention', '168h']
@@ -43,14 +45,15 @@ def as_json(**members):
 
 
 def run_rules(tree, directory):
-    """Runs the release's own tests of its rules. The nodes that they share all work in this directory."""
+    """Runs the release's own tests of its rules. All nodes that these tests share use `directory`."""
     files = [f'tests/rest/test_{name}.py' for name in RULES]
     released.run(tree, sys.executable, '-m', 'pytest', '-q', '-p', 'one_directory', '-k', NOT_SHARED, *files,
                  CURLEW_SHARED=str(directory), PYTHONPATH=str(HERE))
 
 
 def send_random_requests(directory):
-    """As an administrator, as a user and without a credential. Then many keys expire at the same time."""
+    """Sends random requests as an administrator, as a user and without a credential. Then lets many Idempotency-Keys
+    expire at the same time."""
     node = Daemon(directory, '--access', 'open', '--key-retention', '1s').start()
     api = Client(node.port)
     root, user = ({'Authorization': f'Bearer {token}'} for token in (root_token(node), replies.TOKEN))
@@ -65,7 +68,7 @@ def send_random_requests(directory):
 
 
 def change_members(node, address, directory):
-    """A second node is invited, joins, changes its role and leaves."""
+    """Invites a second node, lets it join, changes its role and removes it."""
     members, api = '/v1/cluster/members', Client(node.port)
     expect(api.request('POST', members, as_json(peer=f'{address}:2282')), 201)
     second = Daemon(directory, '--peers', f'1={address}:2281', '--peer-address', f'{address}:2282').start()
@@ -78,7 +81,7 @@ def change_members(node, address, directory):
 
 
 def count_in_steps(api):
-    """A quota of more znodes than one command counts."""
+    """Sets a quota on a subtree with more znodes than one command can count."""
     parts = range(COUNTED_AT_ONCE // 1000 + 1)
     for part in parts:
         expect(api.put(f'/many/{part}', parents=True), 201)
@@ -89,10 +92,11 @@ def count_in_steps(api):
         expect(api.delete(f'/many/{part}', recursive=True), 204)
 
 
-# ---- Requests that later releases have to recognise -----------------------------------------------
+# ---- Requests that later releases must recognise -------------------------------------------------
 
 def keyed_requests(session, tag, place):
-    """(method, target, body, headers) with each query parameter and header that is part of what an Idempotency-Key stands for."""
+    """Yields (method, target, body, headers). The requests cover each query parameter and header that is part of the
+    hash stored with an Idempotency-Key."""
     yield 'PUT', '/v1/znodes/keyed', 'x', {'If-None-Match': '*'}
     yield 'PUT', '/v1/znodes/keyed?version=0', 'y', {}
     yield 'PUT', '/v1/znodes/tagged', 'z', {'If-Match': tag}
@@ -102,7 +106,7 @@ def keyed_requests(session, tag, place):
     yield 'POST', '/v1/znodes/keyed/container?container', '', {}
     yield 'POST', '/v1/znodes/keyed/short?ttl=1h', '', {}
     yield 'POST', '/v1/znodes/keyed/mine?ephemeral', 'x', {'Curlew-Session': session}
-    yield 'POST', '/v1/znodes/keyed', 'x', {}  # refused, since it exists
+    yield 'POST', '/v1/znodes/keyed', 'x', {}  # refused, because the znode exists
     yield 'PATCH', '/v1/znodes/keyed/number?add=5', '', {}
     yield 'DELETE', '/v1/znodes/keyed/deep?recursive&limit=5', None, {}
     yield 'DELETE', '/v1/znodes/keyed/fenced?version=0', None, {}
@@ -117,7 +121,7 @@ def keyed_requests(session, tag, place):
     yield 'PUT', '/v1/acl/keyed?version=0', '{"acl":["world:anyone:cdrwa"]}', {}
     yield 'PUT', '/v1/quotas/keyed', '{"max_nodes":100}', {}
     yield 'DELETE', '/v1/quotas/keyed', None, {}
-    yield 'DELETE', '/v1/tokens/0x1?user=keyed', None, {}  # there is none
+    yield 'DELETE', '/v1/tokens/0x1?user=keyed', None, {}  # there is no such token
 
 
 def send(api, request):
@@ -126,15 +130,15 @@ def send(api, request):
 
 
 def repeat(api, request):
-    """The request as a member of requests.json, with the reply of the release when it is repeated."""
+    """Repeats the request, and returns it with the release's reply as an item of requests.json."""
     reply = send(api, request)
     return {**dict(zip(('method', 'target', 'body', 'headers'), request)), 'status': reply.status,
             'replayed': 'Idempotency-Replayed' in reply.headers, 'reply': reply.body.decode()}
 
 
 def make_requests(node):
-    """Makes all requests without a credential and as a user. They are repeated when their znodes are gone, so the replies do not
-    depend on the time of a later test."""
+    """Sends all requests, without a credential and as a user, and returns the items of requests.json. The requests
+    are repeated after their znodes are deleted, so that the replies do not depend on when a later test runs."""
     api, root = Client(node.port), Client(node.port, token=root_token(node))
     expect(root.request('PUT', '/v1/users/release', as_json(grants={'/': 'admin'}, token=replies.TOKEN)), 201)
     user, repeated = {'Authorization': f'Bearer {replies.TOKEN}'}, []
@@ -176,7 +180,7 @@ def write_packed(path, data):
 
 
 def write_copies(curlewd, node, target):
-    """A backup of the node, and what the release exports from it."""
+    """Writes a backup of the node, and the release's export of that backup."""
     node.start()
     backup = expect(Client(node.port, token=root_token(node)).request('GET', '/v1/snapshot'), 200).body
     node.stop()

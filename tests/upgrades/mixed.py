@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Clusters whose nodes run different releases."""
+"""Helpers for clusters whose nodes run different releases."""
 import json
 import pathlib
 
@@ -22,12 +22,12 @@ def new() -> pathlib.Path:
 
 
 def next_release() -> pathlib.Path:
-    """Today's program with a frozen format: next_release.c."""
+    """Returns today's curlewd, built as if its newest format were frozen; see next_release.c."""
     return new().parent / 'tests/upgrades/next_release'
 
 
 def make(directory: pathlib.Path, programs: list[pathlib.Path], founders: int | None = None) -> Cluster:
-    """One node for each program. None of them runs yet."""
+    """Returns a cluster with one node for each program. No node is started yet."""
     cluster = Cluster(len(programs), directory / 'cluster', network=Loopback(len(programs)), founders=founders)
     for node, program in zip(cluster, programs):
         node.program = program
@@ -52,7 +52,7 @@ def ask_to_switch(node: Node, **more: list[int]) -> Reply:
 
 
 def wait_upgrade(node: Node, state: str, words: str = '') -> dict:
-    """Waits until the node shows this state of the upgrade, with these words in its detail."""
+    """Waits until the node reports the upgrade state `state`, with `words` in its detail."""
     def shown() -> dict | None:
         upgrade = (node.status() or {}).get('upgrade')
         return upgrade if upgrade and upgrade['state'] == state and words in upgrade['detail'] else None

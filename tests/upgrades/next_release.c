@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Makes curlewd stand for the next release, in the place of storage/state/format.c and history.c. Its newest format is frozen, so
-// clusters switch by themselves. If OTHER_RULE is set, its history is shorter: a rule that has changed without a new format.
+// Replaces storage/state/format.c and history.c, so that curlewd acts like the next release. Its
+// newest format is frozen, so clusters switch automatically. If OTHER_RULE is set, its history is
+// shorter, which simulates a rule that changed without a new format.
 #include <stdlib.h>
 
 #include "storage/state/format.h"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Asks the programs of a release what they offer, and writes it into a directory, as they print it."""
+"""Records what the programs of a release offer: help texts, the API contract, problems and metrics. Writes their
+output into a directory."""
 import contextlib
 import http.client
 import os
@@ -18,7 +19,8 @@ from daemon import environment  # noqa: E402
 from pace import patience  # noqa: E402
 from three import Cluster  # noqa: E402
 
-# Options whose refusal of a wrong value names its bounds or choices. The others take a file, an address or a name.
+# Matches the options whose error for a wrong value names the bounds or choices. The other options take a file, an
+# address or a name.
 REFUSING = re.compile(r'^  --(\S+) (N|BYTES|TIME|MODE|FORMAT|LEVEL|\S+\|\S+) ', re.M)
 HUGE = 2 ** 64 - 1
 
@@ -28,14 +30,16 @@ def printed(*command, check=True):
 
 
 def refusals(curlewd, options):
-    """What curlewd says of a value that is too large, or none of the choices. No node can start in this data directory."""
+    """Yields curlewd's error for each such option, given a value that is too large or not a valid choice. The
+    invalid data directory ensures that no node starts."""
     for name, kind in REFUSING.findall(options):
         yield printed(curlewd, f'--{name}={HUGE}{"ms" if kind == "TIME" else ""}', '--data-dir=/dev/null/none', check=False)
 
 
 @contextlib.contextmanager
 def follower(curlewd):
-    """A node of a cluster, which has metrics of the others. One that follows has all of them once it is ready."""
+    """Starts a cluster and yields a follower. Only a node of a cluster has metrics about peers, and a follower has
+    all of them as soon as it is ready."""
     with tempfile.TemporaryDirectory() as directory, mock.patch.dict(os.environ, CURLEWD=str(curlewd)):
         cluster = Cluster(pathlib.Path(directory))
         try:
@@ -56,7 +60,7 @@ def fetch(node, path):
 
 
 def texts(programs):
-    """(name of a file, text) of all that the programs in this directory offer."""
+    """Yields (file name, text) for everything that the programs in the directory `programs` offer."""
     curlewd, curlew = pathlib.Path(programs, 'curlewd'), pathlib.Path(programs, 'curlew')
     options = printed(curlewd, '--help')
     yield 'curlewd.txt', options
@@ -70,11 +74,11 @@ def texts(programs):
         yield 'openapi.yaml', contract
         slugs = yaml.load(contract, Loader=yaml.CSafeLoader)['x-problem-slugs']
         yield 'problems.jsonl', ''.join(fetch(node, f'/problems/{slug}') for slug in slugs)
-        yield 'metrics.txt', re.sub(r'^([^#].*) \S+$', r'\1', fetch(node, '/metrics'), flags=re.M)  # without the numbers
+        yield 'metrics.txt', re.sub(r'^([^#].*) \S+$', r'\1', fetch(node, '/metrics'), flags=re.M)  # without the values
 
 
 def write(directory, programs):
-    """Makes the directory. `programs` is another one, with curlewd and curlew of a release."""
+    """Writes the files into `directory`. `programs` is the directory with curlewd and curlew of a release."""
     for name, text in texts(programs):
         file = pathlib.Path(directory, name)
         file.parent.mkdir(parents=True, exist_ok=True)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A plugin of pytest: all nodes that test files share work in $CURLEW_SHARED, one after the other. So its log has what all the
-tests did."""
+"""A pytest plugin that runs all nodes that are shared within a test file in the data directory $CURLEW_SHARED, one
+after another. The log in that directory then contains the writes of all the tests."""
 import os
 import pathlib
 

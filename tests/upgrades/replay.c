@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// `replay DIRECTORY SCRATCH`: opens the data directory of a node, which must have its whole log, as a start does, and executes
-// the log once more, slot by slot. A line for each slot has: slot, zxid, hash of the state, hash of the results, and the types of
-// the operations. Every release must print the same lines for the log of an older one.
+// `replay DIRECTORY SCRATCH`: recovers the data directory of a node as a start does, and then
+// executes the log again, slot by slot. The directory must have its whole log. Prints one line per
+// slot: slot, zxid, hash of the state, hash of the results, and the types of the operations. Every
+// release must print the same lines for the log of an older one.
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Asks a new node a fixed list of requests and notes what is in each reply: its status, its headers and the members of its JSON.
-Releases answer the same list, so what is missing in a later reply shows."""
+"""Sends a fixed list of requests to a new node, and records the status, header names and JSON members of each reply.
+Every release gets the same list, so a comparison shows what a later reply lacks."""
 import json
 
 from client import Client, expect
@@ -8,8 +8,8 @@ from closed import root_token
 from streams import Stream
 
 TOKEN = 'a-token-that-each-release-must-accept-0123456789'
-EVENTS = 5  # of a stream that begins with what there is
-# Each znode, lock and user is made before it is looked at. Numbers such as tokens are the same on each new node.
+EVENTS = 5  # how many events to read from a stream that begins with a snapshot
+# Each znode, lock and user is created before it is read. Numbers such as tokens are the same on every new node.
 REQUESTS = '''
 PUT /v1/znodes/a hello
 PUT /v1/znodes/a?version=0 again
@@ -76,7 +76,8 @@ PUT /livez x
 
 
 def members(value):
-    """The names in the JSON, with what is in them; a list has those of all its items."""
+    """Returns the member names of a JSON value as nested dictionaries. For a list, merges the names of all its
+    items."""
     if isinstance(value, list):
         found = {}
         for item in value:
@@ -91,7 +92,7 @@ def merged(one, other):
 
 
 def missing(old, new):
-    """The paths of members that only the old reply has."""
+    """Yields the paths of members that only the old reply has."""
     for name, inner in old.items():
         if name in new:
             yield from (f'{name}.{rest}' for rest in missing(inner, new[name]))
@@ -100,7 +101,7 @@ def missing(old, new):
 
 
 def ask(node):
-    """What each reply of a new node has: {request: {status, headers, members}}."""
+    """Sends all requests to a new node, and returns {request: {status, headers, members}}."""
     user = json.dumps({'grants': {'/': 'admin'}, 'token': TOKEN}).encode()
     expect(Client(node.port, token=root_token(node)).request('PUT', '/v1/users/release', user), 201)
     api, replies = Client(node.port, token=TOKEN, check=False), {}

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Reads what offer.py has written as one JSON schema of all that clients may ask. An option with its value, a word of the command, a
-problem and a metric are members of it, as a request with its parameters is."""
+"""Converts the files that offer.py writes into one JSON schema of everything that clients may use. Its members are
+the requests with their parameters, the options with their values, the subcommands, the problems and the metrics."""
 import json
 import pathlib
 import re
@@ -8,11 +8,11 @@ import re
 import yaml
 
 OPTION = re.compile(r'^  (?:(-\w), |    )?(--\S+)(?: (\S+))? +(.*)$', re.M)
-# The end of its text: the default, in brackets or in words, and the variable.
+# Matches the end of an option's help text: the default, in brackets or after "default:", and the environment variable.
 TAIL = re.compile(r'(?:[(\[]([^()\[\]]+)[)\]]|default: (.*?))?(?: (\$\w+))?$')
 REFUSAL = re.compile(r'curlewd: (--\S+) is .*; it must be (?:between (\d+) and (\d+)|(.*))')
 DAEMON_WORD = re.compile(r'^   or: curlewd (\w+)|\[(--[\w-]+)', re.M)
-OPEN_LABELS = ('peer', 'version')  # their values are different in each cluster or release
+OPEN_LABELS = ('peer', 'version')  # the values of these labels differ between clusters or releases
 
 
 def group(members, required=(), **more):
@@ -20,7 +20,7 @@ def group(members, required=(), **more):
 
 
 def resolved(node, document):
-    """The node with what each $ref in it stands for, and the name of that as its `component`."""
+    """Returns the YAML node with each $ref replaced by its target. The target's name is stored as `component`."""
     if isinstance(node, list):
         return [resolved(item, document) for item in node]
     if not isinstance(node, dict):
@@ -33,7 +33,7 @@ def resolved(node, document):
 
 
 def schemas_of(things):
-    """Those of parameters, headers or bodies by their names."""
+    """Returns the schemas of parameters, headers or bodies, by name."""
     return {name: {'component': thing.get('component'), **thing['schema']} for name, thing in things.items()}
 
 
@@ -47,7 +47,8 @@ def read_reply(response):
 
 
 def read_operation(operation, parameters):
-    """A request and its replies. A new error is no difference, any other new status is one."""
+    """Returns the schema of a request and its replies. A new error status is compatible, but any other new status is
+    a difference."""
     named = {f'{parameter["in"]} {parameter["name"]}': parameter for parameter in parameters}
     body, replies = operation.get('requestBody', {}), operation['responses']
     return group({**schemas_of(named),
@@ -74,7 +75,7 @@ def read_problems(text):
 
 
 def read_options(text):
-    """Each option with its letter, its variable and its value, from the help of a program."""
+    """Parses the help of a program. Returns each option with its letter, its variable and its value."""
     found = {}
     for letter, name, value, meaning in OPTION.findall(re.sub(r'\n {10,}', ' ', text)):
         preset, words, variable = TAIL.search(meaning).groups()
@@ -87,7 +88,7 @@ def read_options(text):
 
 
 def read_daemon(text, refusals):
-    """The options of curlewd with the bounds or choices of their values, and its words."""
+    """Returns the schema of curlewd: its options with the bounds or choices of their values, and its subcommands."""
     options = read_options(text)
     for line in refusals.splitlines():
         name, minimum, maximum, choices = REFUSAL.match(line).groups()
@@ -97,7 +98,7 @@ def read_daemon(text, refusals):
 
 
 def read_metrics(text):
-    """Each metric with its type, and its labels with their values."""
+    """Returns the schema of the metrics: each one with its type, its labels and their values."""
     found, metric = {}, {}
     for line in text.splitlines():
         if line.startswith('# TYPE '):
@@ -111,7 +112,7 @@ def read_metrics(text):
 
 
 def read(directory):
-    """The schema of a release."""
+    """Returns the schema of the release that is recorded in `directory`."""
     directory = pathlib.Path(directory)
     texts = {file.name: file.read_text(encoding='utf-8') for file in directory.glob('*.*')}
     words = {file.stem: group(read_options(file.read_text(encoding='utf-8'))) for file in sorted(directory.glob('curlew/*'))}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Data of each release opens whole in today's programs, and they still recognise its requests, sessions and tokens."""
+"""Today's programs open the data of each release without loss, and recognise its requests, sessions and tokens."""
 import itertools
 import json
 import lzma
@@ -36,12 +36,12 @@ def run(*command, stdin=b''):
 
 
 def printed_by(tool, *arguments):
-    """The lines of a program beside this file."""
+    """Runs a tool that is built from this folder, and returns the lines of its output."""
     return run(pathlib.Path(binary()).parent / 'tests' / 'upgrades' / tool, *arguments).decode().splitlines()
 
 
 def keeps(old, new):
-    """Whether everything in the old JSON is in the new one, which may have more members."""
+    """Returns whether everything in the old JSON is also in the new one, which may have more members."""
     if isinstance(old, dict):
         return isinstance(new, dict) and all(name in NEW_EACH_TIME or (name in new and keeps(value, new[name])) for name, value in old.items())
     if isinstance(old, list):
@@ -50,7 +50,7 @@ def keeps(old, new):
 
 
 def test_the_log_gives_the_same_state_at_each_slot(release, directory, tmp_path):
-    """Nodes of two releases execute one log during an upgrade."""
+    """During an upgrade, nodes of two releases execute the same log."""
     old = (release / 'slots.txt').read_text(encoding='utf-8').splitlines()
     new = printed_by('replay', directory, tmp_path)
     different = next(((a, b) for a, b in itertools.zip_longest(old, new) if a != b), None)
@@ -62,13 +62,14 @@ is  {different[1]}"""
 
 
 def test_limits_of_the_state_are_the_same(release):
-    """A larger limit is no harmless growth: an older node stops at a command that is beyond its own. It needs a new format."""
+    """Even raising a limit needs a new format, because an older node stops at a command that exceeds its own limit."""
     old = (release / 'limits.txt').read_text(encoding='utf-8').splitlines()
     assert sorted(set(old) - set(printed_by('limits'))) == []
 
 
 def test_a_node_recognises_old_requests_sessions_and_tokens(release, directory):
-    """A client repeats a request at a node of another release, and must not hear that its key was used for something else."""
+    """A client may repeat a request at a node of another release. That node must not reply that the key was used for
+    a different request."""
     node = Daemon(directory, '--access', 'open', '--key-retention', '168h').start()
     api = Client(node.port)
     for request in json.loads((release / 'requests.json').read_text(encoding='utf-8')):
@@ -83,7 +84,8 @@ def test_a_node_recognises_old_requests_sessions_and_tokens(release, directory):
 
 def test_a_directory_keeps_its_data_through_the_switch(directory):
     def persistent_znodes():
-        """From a backup, so that the state is also written and read as a checkpoint. The other kinds can expire at any moment."""
+        """Reads them from a backup, so that the state is also written and read as a checkpoint. Other kinds of
+        znodes are left out, because they can expire at any moment."""
         backup = Client(node.port, token=root_token(node)).request('GET', '/v1/snapshot').body
         znodes = map(json.loads, run(binary(), 'export', '-', stdin=backup).splitlines())
         return {znode['path']: (znode['data'], znode.get('acl'), znode['stat']['mzxid'])
@@ -113,7 +115,8 @@ def test_a_backup_becomes_a_new_cluster(release, tmp_path):
 
 
 def what_an_import_makes(lines):
-    """What an export says of the znodes that an import can make again: ephemeral ones end with their sessions."""
+    """Returns the exported znodes that an import can recreate. Ephemeral znodes are left out, because they end with
+    their sessions."""
     znodes = [json.loads(line) for line in lines.splitlines()]
     return {znode['path']: {name: value for name, value in znode.items() if name != 'stat'}
             for znode in znodes if znode.get('stat', {}).get('ephemeralOwner') is None and not znode['path'].startswith('/zookeeper')}

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Programs that were written for a release work with every later one: all that it offered is still there, with the same defaults."""
+"""Programs that were written for a release work with every later one: everything that it offered still exists, with
+the same defaults."""
 import pathlib
 
 import pytest
@@ -9,7 +10,7 @@ from comparison import differences
 from daemon import binary
 
 HERE = pathlib.Path(__file__).parent
-# Differences that are corrections: a part of the line, and the reason.
+# Accepted differences. Maps a part of the reported line to the reason.
 ACCEPTED = dict.fromkeys([
     ', is live/ in the data directory',
     ', is open if only this machine can reach the node, judged by --published, or else by --listen, --peers and --peer-address',
@@ -24,7 +25,7 @@ ACCEPTED['reply 200 application/json: can be HistorySummary now'] = 'only a clie
 
 
 def unexpected(lines, accepted):
-    """The lines that are not accepted, and what is accepted in vain."""
+    """Returns the lines that are not accepted, and one line for each accepted difference that did not occur."""
     return [line for line in lines if not any(part in line for part in accepted)] + \
         [f'accepted, but not there: {part}' for part in accepted if not any(part in line for line in lines)]
 
@@ -113,7 +114,7 @@ curlew_requests_total{op="read",result="done"}
 curlew_requests_total{op="write",result="done"}
 """}
 
-# What is replaced in the sample, by what, and the line that tells the difference.
+# Each row has a text in the sample, its replacement, and the line that reports the difference.
 BREAKS = [
     ('  /a:', '  /b:', 'request GET /a: is gone'),
     ('    put:', '    post:', 'request PUT /b: is gone'),
@@ -193,7 +194,8 @@ HARMLESS = [
 
 
 def changed(tmp_path, old, new):
-    """The differences between the sample and one in which a piece of text, which stands there once, is another."""
+    """Replaces `old`, which must occur once in the sample, with `new`. Returns the differences from the original
+    sample."""
     assert not old or ''.join(SAMPLE.values()).count(old) == 1, old
     for directory, texts in (('old', SAMPLE), ('new', {name: text.replace(old, new) if old else text for name, text in SAMPLE.items()})):
         for name, text in texts.items():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Copies between the commands and nodes of the first release and those of today."""
+"""Export and import between the first release and today's programs."""
 import pytest
 
 import released
@@ -19,7 +19,7 @@ def node(tmp_path):
 
 
 def commands(node, home):
-    """The old one and today's."""
+    """Returns the `curlew` of the first release and today's."""
     return [Curlew(f'127.0.0.1:{node.port}', home=home, program=program) for program in (released.build() / 'curlew', None)]
 
 

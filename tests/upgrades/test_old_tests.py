@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which old tests run against today's programs, and what the list of accepted differences demands."""
+"""Tests of old_tests.py and accepted.py: which released tests are selected, and that accepted ones must fail."""
 import pathlib
 import subprocess
 import sys
@@ -29,7 +29,7 @@ GUIDE = 'Words\n```sh\ncurl\n```\n'
 
 
 def write(root, text, names='first', guide=GUIDE):
-    """Makes a tree with one file of tests, and returns the directory of all tests."""
+    """Creates a source tree with one test file, and returns its `tests` directory."""
     folder = root / 'tests' / 'rest'
     folder.mkdir(parents=True)
     (root / 'docs').mkdir()

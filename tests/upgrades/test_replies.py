@@ -7,7 +7,7 @@ from replies import ask, missing
 
 
 def differences(old, new):
-    """What an old reply has and the new one has not."""
+    """Yields a line for a changed status, and for each header or member that only the old reply has."""
     if old['status'] != new['status']:
         yield f'status was {old["status"]}, is {new["status"]}'
     yield from (f'header {name} is gone' for name in old['headers'] if name not in new['headers'])

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three nodes of the first release are upgraded one by one, go back, are upgraded again and switch their format, while all kinds
-of clients work. No client may notice."""
+"""Three nodes of the first release are upgraded one by one, downgraded, upgraded again and switched to the new
+format. All kinds of clients keep working throughout, and none may notice."""
 import contextlib
 import math
 import threading
@@ -16,7 +16,7 @@ from command import Curlew, command
 from crowd import Crowd
 from history import OK, REFUSED
 
-REPORTS_S = 0.06  # about the time until the leader has heard of a request, and acts
+REPORTS_S = 0.06  # about how long the leader needs to hear of a request to switch, and to act on it
 
 
 @pytest.fixture
@@ -27,7 +27,7 @@ def cluster(tmp_path):
 
 
 def persistent_crowd(cluster):
-    """Clients that repeat each write until it is decided, and watchers."""
+    """Returns a crowd of watchers, and of clients that retry each write until its outcome is known."""
     crowd = Crowd(cluster, 1, list(cluster))
     crowd.workload.others = (PLACE,)
     crowd.workload.tries = math.inf
@@ -37,7 +37,8 @@ def persistent_crowd(cluster):
 
 
 def replace(cluster, program, end):
-    """Ends each node and starts it with this program, the leader last. Yields it when all are ready."""
+    """Stops each node with `end` and restarts it with `program`, the leader last. Yields each restarted node when
+    all nodes are ready."""
     while left := [node for node in cluster if node.program != program]:
         leader = cluster.leader()
         node = min(left, key=lambda node: node is leader)
@@ -49,7 +50,8 @@ def replace(cluster, program, end):
 
 
 def switch(cluster, end):
-    """Switches the format. The leader ends at about the same moment: before, during or after the switch. Yields each node."""
+    """Switches the format, and stops the leader with `end` at about the same moment: before, during or after the
+    switch. Yields each node when it has switched."""
     leader = cluster.leader()
     asked = cluster.others(leader)[0]
     asking = threading.Thread(target=mixed.ask_to_switch, args=[asked])

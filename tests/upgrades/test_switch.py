@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""When a cluster switches its format, what becomes of the nodes that were not there, and what operators read when it cannot."""
+"""Switching the format: when a cluster switches, what happens to nodes that were down, and what operators see when
+it cannot switch."""
 import json
 import shutil
 import subprocess
@@ -18,7 +19,7 @@ LARGE = b'x' * 900_000
 
 @pytest.fixture
 def start(tmp_path):
-    """Starts the founders, and writes one znode."""
+    """Returns a function that starts the initial members of a cluster, and writes one znode."""
     made = []
 
     def started(*programs, founders=None, options=(), write=True):
@@ -43,7 +44,8 @@ def put(node, path, value=b'1'):
 
 
 def has_switched(node):
-    """The node has the data from before, and takes part under the new format."""
+    """Asserts that the node has switched to format 19, accepts writes, still has the earlier data, and has no
+    warnings."""
     wait_upgrade(node, 'finished', 'uses format 19')
     put(node, '/after')
     assert node.ask('GET', znode('/before')).json['data'] == '1'
@@ -62,14 +64,14 @@ def invite(cluster, node):
 
 
 def fails_to_start(node, program):
-    """Returns what the program logs before it ends with status 78."""
+    """Asserts that `program` exits with status 78 on the node's directory, and returns its log."""
     node.program = program
     done = subprocess.run(node.command(), capture_output=True, text=True, env=environment(), timeout=patience(20), check=False)
     assert done.returncode == 78, done.stderr
     return done.stderr
 
 
-# ---- On request ----
+# ---- Switching on request ----
 
 def test_an_old_member_prevents_the_switch_even_if_it_is_named(start, tmp_path):
     cluster = start(new(), old(), new())
@@ -88,7 +90,7 @@ def multi(*ops):
     return 'POST', '/v1/multi', json.dumps({'ops': ops}).encode()
 
 
-# Requests that only format 19 grants, with their status before the switch.
+# Requests that need format 19, with their status before the switch.
 FEATURES = [
     (multi({'op': 'set_acl', 'path': '/before', 'acl': ['world:anyone:cdrwa']}), 409),
     (('DELETE', '/v1/old-values/before'), 409),
@@ -183,7 +185,7 @@ def test_an_old_node_that_receives_the_switch_ends_and_loses_nothing(start):
     if not late.alive():
         assert late.process.returncode == 71
         assert 'has format version 19 of the state' in fails_to_start(late, old())
-        late.process = None  # its end was expected
+        late.process = None  # this exit was expected
     restart(late, new())
     has_switched(late)
 
@@ -213,7 +215,8 @@ def test_the_old_release_restores_a_backup_from_before_the_switch(start):
 
 
 def wait_reported(nodes):
-    """Each node has sent a new report on return. A node tells callers of a new format only from its next report on."""
+    """Waits until each node has sent a new report. A node announces a new format to connecting nodes only from its
+    next report on."""
     zxid = nodes[0].ask('PUT', znode('/reported'), b'').zxid
     for node in nodes:
         node.cluster.wait(lambda: all(member['zxid'] >= zxid for member in node.status()['members']), f'{node} has new reports')
@@ -247,7 +250,7 @@ def test_a_lost_directory_is_replaced_after_the_switch(start):
     has_switched(cluster[3])
 
 
-# ---- By itself ----
+# ---- Switching automatically ----
 
 @pytest.mark.parametrize('size', [1, 3])
 def test_an_empty_cluster_switches_immediately(start, size):
@@ -267,7 +270,7 @@ def test_the_cluster_switches_when_all_nodes_have_run_for_their_time(start, tmp_
     metrics = cluster[1].ask('GET', '/metrics').body.decode()
     assert '\ncurlew_format 18\n' in metrics and '\ncurlew_release_format 19\n' in metrics
     cluster[3].environ = {'CURLEW_WAY_BACK': '0s'}
-    restart(cluster[3], old())  # which ignores the variable
+    restart(cluster[3], old())  # the old release ignores the variable
     wait_upgrade(cluster[1], 'waiting', 'node 3 runs 0.2.0')
     restart(cluster[3], next_release())
     wait_upgrade(cluster[1], 'held', 'node 3 holds the switch back')
@@ -303,7 +306,7 @@ def test_a_changed_rule_is_noticed_and_prevents_the_switch(start, tmp_path):
     assert status.returncode == 1 and b'node 3 has a different state than node 1, since slot' in status.stdout
     assert b'Node 3 is not well: its state differs' in status.stdout
     assert 'node 3 has a different state than node 1' in refusal(cluster[1])
-    restart(odd, new())  # as the manual says: the start rebuilds its state
+    restart(odd, new())  # as the manual says: a restart rebuilds the node's state
     cluster[1].switch_format()
     for node in cluster:
         has_switched(node)
