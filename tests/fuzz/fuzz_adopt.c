@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: a snapshot and a log of ZooKeeper. They are refused as damaged, or they give a tree
-// that can be surveyed and becomes the first state of a cluster.
+// Fuzz target: a ZooKeeper snapshot and transaction log. Either they are refused as damaged, or
+// they yield a tree that can be surveyed and becomes the first state of a cluster.
 //
-// The input is a byte of flags, and then pieces with a length of 16 bits: the snapshot without its
-// last seal, and the bodies of records. The target adds the checksums, so that they hide no code.
+// The input is one byte of flags, followed by pieces with a 16-bit length each: the snapshot
+// without its last seal, then the bodies of the records. The target adds the checksums, so that the
+// fuzzer reaches the code after their checks.
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -38,7 +39,7 @@ static void append_piece(struct reader *input, struct buffer *into)
         buffer_append(into, reader_bytes(input, length), length);
 }
 
-// Also frees the content.
+// Also frees `content`.
 static void write_file(const char *path, struct buffer *content)
 {
     FILE *file = fopen(path, "wb");
@@ -139,7 +140,8 @@ static void complete(struct state *state)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct state *state; // opening one takes longer than all the rest
+    // Reused, because opening a state takes longer than the rest of a run.
+    static struct state *state;
     struct failure failure;
     struct survey survey;
     struct reader input;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: the rows of a checkpoint, as they arrive behind its checksums. Whatever they are,
-// the loaded tables can be listed to their end without a crash.
+// Fuzz target: the rows of a checkpoint, after its checksums have been verified. For any rows,
+// listing the loaded tables must finish without a crash.
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>

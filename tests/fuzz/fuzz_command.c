@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: decoding of commands, results and batches. What decodes is encoded again to the same
-// bytes, so no input means two things. The first byte chooses the decoder.
+// Fuzz target: decoding of commands, results and batches. An input that decodes must encode to the
+// same bytes again, so every value has one encoding. The first byte selects the decoder.
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: what one client of ZooKeeper's protocol says, however it is cut into pieces, while
-// its commands are executed, lost or refused, others change znodes that it watches, and barriers
-// pass late. Whatever can take several turns takes as many as possible. Each request is answered
-// once, in their order, and no zxid falls.
+// Fuzz target: the bytes of one ZooKeeper client, split into arbitrary pieces. In between, its
+// commands are executed, lost or refused, other clients change znodes that it watches, and read
+// barriers pass late. Work that can be spread over several iterations takes as many as possible.
+// Each request must get one reply, in request order, and the zxid must never decrease.
 //
-// The first byte tells whether he has a session already. Then a byte below SAYS_MAX is followed by
-// so many bytes of the client; the others are things that happen.
+// If the first byte is not 0, the client starts with a session. After it, a byte below SAYS_MAX
+// gives the number of client bytes that follow. Any other byte selects an `enum happening`.
 #include <string.h>
 
 #include "tests/unit/storage/fixture.h"
@@ -31,14 +31,14 @@ struct harness {
     struct zk_client client;
     struct fifo submitted;
     struct read_wait *barrier;
-    uint64_t seen; // the watches were told of changes up to here
+    uint64_t seen; // zxid up to which changes were matched with watches
     bool joined;
-    struct buffer said;  // by the client, as far as no request was found in it
-    bool greeted;        // it has said the first frame
-    bool answered_hello; // and it was answered
+    struct buffer said;  // client bytes that are not yet a complete frame
+    bool greeted;        // the client has sent its first frame
+    bool answered_hello; // the first frame has got its reply
     int32_t xids[REQUESTS_MAX];
     size_t asked, answered;
-    bool vague; // a request has the xid of events
+    bool vague; // a request has used ZK_XID_EVENT, so replies cannot be matched
     uint64_t zxid;
 };
 
@@ -95,7 +95,7 @@ static void get_status(void *context, struct node_status *status)
     *status = (struct node_status){.alone = true, .serving = true};
 }
 
-// ---- What the worker does ----------------------------------------------------------------------
+// ---- The worker's part -------------------------------------------------------------------------
 
 static void completed(void *context, struct zk_pending *pending)
 {
@@ -132,7 +132,7 @@ static bool follow(void *context, const struct change *change)
     return true;
 }
 
-// All that was done is told before anything is answered that shows it.
+// Fires the watches for all executed changes. This must precede any reply that shows them.
 static void advance(struct harness *harness)
 {
     struct view *view;
@@ -163,7 +163,7 @@ static void go_on(struct harness *harness)
     } while (progress != ZK_WAITS && harness->client.phase != ZK_LOST);
 }
 
-// ---- What was said and answered ----------------------------------------------------------------
+// ---- Requests and replies ----------------------------------------------------------------------
 
 static int32_t int_at(const uint8_t *at)
 {
@@ -178,7 +178,7 @@ static uint64_t long_at(const uint8_t *at)
     return (uint64_t)(uint32_t)int_at(at) << 32 | (uint32_t)int_at(at + 4);
 }
 
-// Frames that are whole; returns the length of the first with its own length, or 0.
+// Returns the size of the first frame including its length prefix, or 0 if it is incomplete.
 static size_t whole_frame(const uint8_t *data, size_t length)
 {
     size_t announced = length >= 4 ? (size_t)(uint32_t)int_at(data) : 0;
@@ -217,7 +217,8 @@ static void check_reply(struct harness *harness, const uint8_t *frame, size_t le
     ASSERT(int_at(frame + 16) == ZK_OK || length == REPLY_HEADER_BYTES);
 }
 
-// A client without a session is told a word's answer, or that its session is over.
+// Checks and discards the output. Output to a client without a session is not checked: it is the
+// reply to a four-letter command, or says that the session has expired.
 static void take_replies(struct harness *harness)
 {
     struct buffer *out = &harness->client.out;
@@ -234,7 +235,7 @@ static void take_replies(struct harness *harness)
     buffer_clear(out);
 }
 
-// ---- What happens ------------------------------------------------------------------------------
+// ---- Events on the node ------------------------------------------------------------------------
 
 static void keep_result(void *context, const struct origin *origin, struct blob *result)
 {
@@ -353,7 +354,7 @@ static void end(struct harness *harness)
     zk_watches_deinit(&harness->watches);
     buffer_deinit(&harness->said);
     live_free(atomic_load(&harness->service.live));
-    harness->fixture->state = NULL; // it was closed by that
+    harness->fixture->state = NULL; // live_free has closed it
     fixture_teardown(&fixture);
 }
 

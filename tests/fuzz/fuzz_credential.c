@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: what clients show to say who they are. Each line is a request of one connection; its first letter says how the
-// rest is shown (enum way). Whatever that is, he is let in as the one whose token it is, and as nobody else: nothing is left
-// over from the request before, and what is wrong never counts as nothing, for which his certificate would speak.
+// Fuzz target: client credentials. Each input line is one request on the same connection, and its
+// first letter selects how the rest is presented (`enum way`). The client may be authenticated only
+// as the owner of the token. Nothing may carry over from the previous request. An invalid
+// credential must never count as a missing one, because the client's certificate would then
+// authenticate it.
 #include <gnutls/gnutls.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -13,18 +15,18 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum way {
-    AS_IT_IS = 'a', // Authorization
+    AS_IT_IS = 'a', // the whole Authorization header
     AS_BEARER = 'b',
     AS_BASIC = 'u',
     AS_COOKIE = 'c',
-    AS_COOKIE_OF_A_CHANGE = 'o', // with an Origin
+    AS_COOKIE_OF_A_CHANGE = 'o', // a PUT with an Origin header
     AS_COOKIE_WITHOUT_ORIGIN = 'p',
     AS_COOKIE_FROM_ELSEWHERE = 'x',
-}; // any other letter: nothing is shown
+}; // any other letter: no credential
 
 enum { LINE_MAX_BYTES = 4096 };
 
-static const char certified[] = "board"; // by the subject of the connection
+static const char certified[] = "board"; // the user that `subject` identifies
 static const char subject[] = "CN=board,O=Shop";
 static const struct client_address guest = {.wire = 3, .subject = subject};
 
@@ -34,7 +36,7 @@ static const struct holder {
 } holders[] = {{"root", "the-root-token-of-all-nodes-0123456789"},
                {"web", "clw_00112233445566778899aabbccddeeff"}};
 
-// ---- Once --------------------------------------------------------------------------------------
+// ---- One-time setup ----------------------------------------------------------------------------
 
 struct stage {
     struct fixture *fixture;
@@ -44,7 +46,7 @@ struct stage {
     char directory[SCRATCH_PATH_MAX];
     char given[SCRATCH_PATH_MAX + 16];
     char own[SCRATCH_PATH_MAX + 16];
-    char cookie[64]; // its name, with "="
+    char cookie[64]; // the cookie's name, followed by "="
 };
 
 static struct stage stage;
@@ -90,7 +92,7 @@ static void make_root_token(void)
            ERROR_OK);
 }
 
-// The service says it itself when it sets one.
+// Takes the cookie's name from a Set-Cookie header that the service writes.
 static void learn_name_of_cookie(const struct client_address *client)
 {
     struct request request = {.service = &stage.service, .client = client};
@@ -123,7 +125,7 @@ static void set_stage(const struct client_address *client)
     atexit(clear_stage);
 }
 
-// ---- Who he should be: NULL is nobody ----------------------------------------------------------
+// ---- The expected user (NULL: authentication must fail) ----------------------------------------
 
 static const char *holder_of(const char *name, size_t name_length, const char *token, size_t length)
 {
@@ -152,7 +154,8 @@ static const char *named_by(const char *text, size_t length)
                                      length - (size_t)(colon - text) - 1);
 }
 
-// The first of that name, if it says anything.
+// Copies the value of the first cookie with the service's name. Returns false if it is missing or
+// empty.
 static bool find_cookie(const char *text, char value[LINE_MAX_BYTES])
 {
     size_t name = strlen(stage.cookie), length;
@@ -172,7 +175,7 @@ static bool find_cookie(const char *text, char value[LINE_MAX_BYTES])
 
 // ---- Requests ----------------------------------------------------------------------------------
 
-// As access.c asks.
+// Authenticates a request as access.c does, and checks the result.
 static void ask(struct asker *asker, const char *authorization, const char *expected, bool silent)
 {
     struct problem problem = {0};
@@ -215,7 +218,8 @@ static void ask_by_name(struct asker *asker, const char *text, size_t length)
     gnutls_free(encoded.data);
 }
 
-// What he shows as it is; that it lets nobody else in is seen by what the credential was taken for.
+// Uses `text` as the whole header. If it is accepted, the user must own the token that was parsed
+// from it.
 static void ask_as_it_is(struct asker *asker, const char *text)
 {
     struct problem problem = {0};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: frames between nodes and the introductions in them. The first byte says in which pieces
-// the bytes come, and whether the rest is a stream as it is or bodies that are put into right frames,
-// so that the fuzzer gets past the checksums.
+// Fuzz target: frames between nodes, and the introductions in them. The first byte selects the size
+// of the pieces in which the bytes arrive. It also selects whether the rest is a raw stream, or
+// bodies that the target wraps in valid frames so that the fuzzer gets past the checksums.
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -23,7 +23,7 @@ static void put(struct buffer *into, uint8_t type, const uint8_t *body, size_t l
     buffer_append(into, body, length);
 }
 
-// What decodes is encoded again to the same bytes.
+// An introduction that decodes must encode to the same bytes again.
 static void check_hello(const struct frame *frame)
 {
     struct introduction introduction;
@@ -61,7 +61,7 @@ static void check_stream(const struct buffer *stream, size_t piece)
     frame_reader_deinit(&reader);
 }
 
-// Bodies: type, length u16, bytes.
+// Wraps each body in a frame. Input format: u8 type, u16 length, bytes.
 static void put_bodies(struct buffer *stream, const uint8_t *data, size_t size)
 {
     struct reader reader;

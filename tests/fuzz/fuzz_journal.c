@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzzes recovery of the journal: whatever stands in a segment, opening ends, never reports an
-// entry with a wrong hash or out of order, and what opens well goes on and opens well again.
+// Fuzz target: journal recovery. For any segment content, opening must terminate and must never
+// report an entry with a wrong hash or out of order. A journal that opens must accept an append and
+// open again.
 //
-// The first byte chooses what the rest means: 0 the segment file, 1 what follows a valid header,
-// 2 edits (u16 offset, u8 inverted bits) of a valid journal, 3 payloads of groups with right
-// checksums, each after a u8 count of blocks, 4 groups of records, right in form (see make_record).
+// The first byte selects what the rest is:
+//   0  the segment file
+//   1  the bytes after a valid header
+//   2  edits of a valid journal (u16 offset, u8 bits to invert)
+//   3  payloads of groups with valid checksums, each after a u8 count of blocks
+//   4  groups of well-formed records (see make_record)
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,12 +28,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static const char first_name[] = "journal/0000000000000001";
 
-// ---- What is checked ---------------------------------------------------------------------------
+// ---- Checks ------------------------------------------------------------------------------------
 
-// What was reported so far, kept without the help of the rules that recovery itself goes by.
+// The state that recovery has reported so far, tracked independently of recovery's own rules.
 struct report {
     struct paxos_scalars scalars;
-    uint32_t pending; // entries that a SYNC announced
+    uint32_t pending; // entries that a SYNC announced and that are still to come
 };
 
 static enum error check_start(void *context, const struct paxos_scalars *scalars,
@@ -122,9 +126,9 @@ static void open_append_open(struct fixture *fixture)
     ASSERT(open_checked(fixture, &report) == ERROR_OK);
 }
 
-// ---- What is opened ----------------------------------------------------------------------------
+// ---- Journals to open --------------------------------------------------------------------------
 
-// A journal of five groups in two segments and a spare.
+// Writes a journal with five groups in two segments, and a spare segment.
 static void write_valid(struct fixture *fixture)
 {
     struct report report;
@@ -195,8 +199,8 @@ static uint64_t put_payloads(struct fixture *fixture, uint8_t *bytes, const uint
     return at;
 }
 
-// From 8 bytes: type, node, round, slot, count, length / 16, what to get wrong, epoch. Everything
-// that the bytes do not make wrong continues the log.
+// Builds a record from 8 bytes: type, node, round, slot, count, length / 16, fault bits, epoch.
+// Fields that the bytes do not corrupt continue the log correctly.
 static void make_record(struct fixture *fixture, const uint8_t *data, struct paxos_record *record)
 {
     struct paxos_scalars *scalars = &fixture->scalars;
@@ -228,7 +232,7 @@ static void make_record(struct fixture *fixture, const uint8_t *data, struct pax
     fixture->hashes[entry->slot % FIXTURE_SLOTS_MAX] = entry->hash;
 }
 
-// Groups of: u8 count of records, u8 what to get wrong in the head, records of 8 bytes.
+// Input format of each group: u8 record count, u8 fault bits for the head, 8 bytes per record.
 static uint64_t put_records(struct fixture *fixture, uint8_t *bytes, const uint8_t *data,
                             size_t size)
 {

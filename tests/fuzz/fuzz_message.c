@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: decoding of consensus messages. What decodes is encoded again to the same bytes. The
-// first byte says whether a right checksum is put behind the rest, so that the fuzzer gets past it.
+// Fuzz target: decoding of consensus messages. A message that decodes must encode to the same bytes
+// again. The first byte selects whether the target appends a valid checksum, so that the fuzzer
+// gets past it.
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

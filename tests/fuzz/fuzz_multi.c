@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// JSON bodies of a multi: every op that comes out is one that the state machine knows, and whatever
-// is refused says why.
+// Fuzz target: JSON bodies of a multi. Every parsed op must be one that the state machine knows,
+// and every refusal must give a reason.
 #include <stdint.h>
 
 #include "api/resources/multi_parse.h"

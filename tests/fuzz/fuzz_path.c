@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: path rules. What is legal must be what the tree can hold, and a prefix is legal just
-// when its final name is.
+// Fuzz target: path rules. The tree must be able to hold every valid path. The prefix of a
+// sequential znode must be valid exactly if the final name is.
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

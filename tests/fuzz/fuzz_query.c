@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Query strings. The first byte chooses which parameters the resource has. What parses must have
-// values inside the table's bounds, and what does not must say why.
+// Fuzz target: query strings. The first byte selects the parameters that the resource allows.
+// Parsed values must be within the table's bounds, and every refusal must give a reason.
 #include <stdint.h>
 #include <string.h>
 

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: everything that may come over a connection between nodes, at both ends. The first byte
-// says which end, what the owner answers to an introduction, and how much is there already: nothing,
-// so that the rest is HTTP/2, or a conversation, so that the rest is frames of nodes (type, length
-// u16, bytes), which are put into right ones; and whether this end has a secret.
+// Fuzz target: the input of an HTTP/2 connection between nodes, at either end. The bits of the
+// first byte select:
+// - the end, and whether it has a secret
+// - how the owner responds to an introduction
+// - whether the input arrives in pieces
+// - whether the rest is raw HTTP/2, or node frames (u8 type, u16 length, bytes) that the target
+//   wraps in valid frames and sends after a valid HTTP/2 start
 #include <arpa/inet.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -67,7 +70,7 @@ static void put_http2(struct buffer *into, uint8_t type, uint8_t flags, uint32_t
     buffer_append(into, payload, length);
 }
 
-// Gets as far as the first frame of nodes, by somebody who answers.
+// Appends what a correct peer sends before its first node frame.
 static void put_start(struct buffer *into, bool dialled)
 {
     static const char request[] = "\x83\x86\x01\x01n\x04\x0e/paxos/control";
@@ -111,7 +114,7 @@ static void run(struct session *session, const struct buffer *input, size_t piec
         size_t length = input->length - at < piece ? input->length - at : piece;
         useful = session_receive(session, input->data + at, length) &&
                  session_pull(session, &out, 1 << 20);
-        // What is answered is bounded by what is asked.
+        // The size of the output is bounded by the size of the input.
         ASSERT(out.length < 4096 + 40 * input->length);
     }
     buffer_deinit(&out);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: one block of a snapshot that ZooKeeper has packed with Snappy. What it unpacks to
-// does not depend on the bytes that the buffer had before, and leaves them alone.
+// Fuzz target: one Snappy-compressed block of a ZooKeeper snapshot. Decompression must neither
+// depend on nor change the bytes that are already in the output buffer.
 #include <string.h>
 
 #include "base/assert.h"

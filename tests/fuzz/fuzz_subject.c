@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: the subject of a client's certificate, whose text is the name of a user. An authority may let people choose a part
-// of it, so no two subjects may have the same text: it is read back, and must say what the certificate does. The first byte
-// says what the rest is: a certificate, the bytes of a subject, or attributes: kind, length, value.
+// Fuzz target: the subject of a client certificate, whose text identifies a user. A certificate
+// authority may let people choose part of the subject, so no two subjects may have the same text.
+// The target parses the text back and compares it with the certificate. The first byte selects what
+// the rest is: a certificate, the bytes of a subject, or attributes (kind, length, value).
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,11 +12,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-enum { CERTIFICATE, SUBJECT, ATTRIBUTES }; // of the first byte, modulo 8
+enum { CERTIFICATE, SUBJECT, ATTRIBUTES }; // first byte modulo 8; 2 to 7 mean ATTRIBUTES
 enum { ATTRIBUTES_MAX = 16 };
 enum { DER_BITS = 0x03, DER_SEQUENCE = 0x30, DER_SET = 0x31 };
 
-// Some that have a name in RFC 4514, some that have not.
+// Attribute types, with their names from RFC 4514.
 static const struct attribute_type {
     const char *name;
     const char *oid; // DER
@@ -23,10 +24,12 @@ static const struct attribute_type {
              {"O", "\x06\x03\x55\x04\x0a"},
              {"OU", "\x06\x03\x55\x04\x0b"},
              {"DC", "\x06\x0a\x09\x92\x26\x89\x93\xf2\x2c\x64\x01\x19"}};
-// UTF-8, printable, IA5; and those that have no text: Teletex, BMP, universal, visible, bits.
+// String types: UTF-8, printable and IA5, then those that must yield no text: Teletex, BMP,
+// universal, visible and bit string.
 static const uint8_t strings[] = {0x0c, 0x13, 0x16, 0x14, 0x1e, 0x1c, 0x1a, DER_BITS};
 
-// A kind: two bits of the type, three of the string, and whether it belongs to the part of the name before.
+// In the input, the kind byte has two bits for the type, three for the string type, and one that
+// joins the attribute to the previous part (RDN) of the name.
 struct attribute {
     const struct attribute_type *type;
     uint8_t string;
@@ -58,7 +61,7 @@ static void put_whole(struct buffer *into, uint8_t tag, struct buffer *content)
 #define PUT_TEXT(into, text) buffer_append(into, text, sizeof(text) - 1)
 #define ECDSA                "\x30\x0a\x06\x08\x2a\x86\x48\xce\x3d\x04\x03\x02"
 
-// Signed by nobody: that is looked at before.
+// The certificate has no valid signature: the TLS handshake checks that before the subject is read.
 static void put_certificate(struct buffer *into, const struct buffer *subject)
 {
     struct buffer body = {0}, whole = {0};
@@ -129,7 +132,8 @@ static bool is_hex(char byte)
     return byte != '\0' && strchr("0123456789abcdefABCDEF", byte) != NULL;
 }
 
-// Takes one value, up to what ends it, without its backslashes. As "#..." it is the DER of the value.
+// Reads and unescapes one value, and returns a pointer to its terminator. A value of the form
+// "#..." is DER in hexadecimal.
 static const char *read_value(const char *text, struct buffer *value)
 {
     if (*text == '#') {
@@ -172,7 +176,7 @@ static const char *check_attribute(const char *text, const struct attribute *att
     return text;
 }
 
-// The parts of the name stand in the opposite order there.
+// The text lists the parts of the name in reverse order.
 static void check_text(const char *text, const struct attribute *attributes, size_t count)
 {
     size_t end = count;

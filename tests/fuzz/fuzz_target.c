@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Raw request targets: what decodes is UTF-8 without NUL and has exactly the slashes that stood in
-// the raw form, and encoding it again gives the same path back.
+// Fuzz target: raw request targets. A decoded path must be UTF-8 without NUL, and have as many
+// slashes as the raw form. Encoding and decoding it again must give the same path.
 #include <stdint.h>
 #include <string.h>
 

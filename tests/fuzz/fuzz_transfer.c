@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: decoding of the frames of a checkpoint's transfer. What decodes is within its bounds and is
-// encoded again to the same bytes. The first byte says whether a right checksum is put behind the rest.
+// Fuzz target: decoding of checkpoint transfer frames. A frame that decodes must be within its
+// bounds and encode to the same bytes again. The first byte selects whether the target appends a
+// valid checksum.
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Fuzz target: what stands between TLS and a protocol, after the handshake. The bytes are a play of both sides: who says how much,
-// who reads, who leaves, and in which pieces what the client has sent arrives. However that goes, each side hears what the
-// other has said and nothing else, one record at most is held each way, and once both have left it is over.
+// Fuzz target: the tunnel between TLS and a protocol, after the handshake. The input is a script
+// for both sides: which one sends, reads or closes, how much, and in which pieces the client's
+// bytes arrive. Each side must receive only what the other has sent, in order. The tunnel may
+// buffer at most one record in each direction, and must finish once both sides have closed.
 #include <errno.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
@@ -28,17 +29,17 @@ enum act {
     CLIENT_HAS_SAID_ALL,
     CLIENT_BREAKS_OFF,
     CLIENT_CHANGES_KEYS,
-    CLIENT_STAMMERS, // bytes that are no record
+    CLIENT_STAMMERS, // sends bytes that are not a valid TLS record
     PROTOCOL_SAYS,
     PROTOCOL_HEARS,
     PROTOCOL_HAS_SAID_ALL,
     PROTOCOL_LEAVES,
-    BYTES_ARRIVE, // of what the client has sent
+    BYTES_ARRIVE, // some of the client's bytes reach the tunnel
     TUNNEL_TURNS,
     ACT_COUNT
 };
 
-// ---- Once --------------------------------------------------------------------------------------
+// ---- One-time setup ----------------------------------------------------------------------------
 
 struct stage {
     char directory[SCRATCH_PATH_MAX];
@@ -108,9 +109,9 @@ static void set_stage(void)
     ASSERT(gnutls_certificate_allocate_credentials(&stage.trust) == 0);
 }
 
-// ---- A play ------------------------------------------------------------------------------------
+// ---- One run -----------------------------------------------------------------------------------
 
-// What one side has said, each byte by its place, and how much of it the other has heard.
+// The bytes sent and received in one direction. The value of each byte follows from its offset.
 struct speech {
     size_t said;
     size_t heard;
@@ -119,9 +120,9 @@ struct speech {
 struct play {
     struct tunnel tunnel;
     gnutls_session_t client;
-    int wire;           // the client's end; -1: he has left
-    int inner;          // the protocol's
-    struct buffer sent; // by the client, and has not arrived yet
+    int wire;           // the client's socket; -1 once it is closed
+    int inner;          // the protocol's socket
+    struct buffer sent; // bytes that the client has sent and that have not arrived yet
     struct speech up;
     struct speech down;
 };
@@ -211,7 +212,7 @@ static void compare(const uint8_t *letters, ssize_t got, struct speech *speech)
     ASSERT(speech->heard <= speech->said);
 }
 
-// Whoever has nothing to say, or nobody to hear him, says nothing.
+// Sends `length` bytes from one side. A failed send counts as nothing sent.
 static void say(struct play *play, bool client, size_t length)
 {
     uint8_t letters[256 * UNIT];
@@ -223,7 +224,7 @@ static void say(struct play *play, bool client, size_t length)
     speech->said += done > 0 ? (size_t)done : 0;
 }
 
-// Between letters there are messages of TLS itself, after each of which GnuTLS wants to be asked again.
+// TLS's own messages can come between the data. GnuTLS returns GNUTLS_E_AGAIN after each, so retry.
 static ssize_t hear_client(struct play *play, uint8_t *letters, size_t length)
 {
     ssize_t got = GNUTLS_E_AGAIN;
@@ -242,7 +243,7 @@ static void hear(struct play *play, bool client, size_t length)
     compare(letters, got, client ? &play->down : &play->up);
 }
 
-// One turn of visitors.c. Returns whether there was something to do.
+// Runs one iteration of the loop in visitors.c. Returns whether there was work to do.
 static bool turn(struct play *play)
 {
     static uint8_t scratch[TLS_RECORD_MAX];
@@ -302,7 +303,7 @@ static void act(struct play *play, enum act act, size_t much)
     }
 }
 
-// Who has left is not waited for, and who is there takes what still comes.
+// Closes both sides, checks that the tunnel finishes without waiting for them, and frees the run.
 static void close_play(struct play *play)
 {
     leave(&play->inner);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Requests of ZooKeeper's clients: whatever the bytes, a command that is made of them is one that every node understands, and
-// any outcome of it has a reply.
+// Fuzz target: requests of ZooKeeper clients. For any input, the resulting command must be one that
+// every node can decode, and both its success and its failure must have a reply.
 #include <stdint.h>
 
 #include "base/assert.h"
@@ -8,7 +8,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-// As if every operation had failed, or none.
+// Builds the reply for a result in which every operation ends with `error`, which may be ERROR_OK.
 static void reply(const struct zk_written *written, uint32_t count, enum error error)
 {
     struct result result = {.error = (uint8_t)error,

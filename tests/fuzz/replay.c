@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { FILE_MAX = 1 << 20, TRUNCATIONS_MAX = 2000, FLIPS_MAX = 2000 };
 
-// Hands over a copy of its own size, so that a read past the end is seen by the sanitizers.
+// Passes a copy of exactly `size` bytes, so that the sanitizers catch a read past the end.
 static void run(const uint8_t *data, size_t size)
 {
     uint8_t *copy = malloc(size > 0 ? size : 1);
