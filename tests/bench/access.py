@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of access control and TLS, of a single node: what a token and TLS add to the processor time of a request, and how
-long others wait while many clients come with a handshake."""
+"""Benchmarks of access control and TLS on a single node: how much processor time a token and TLS add to a request,
+and how long other requests wait during many TLS handshakes."""
 import json
 import os
 import pathlib
@@ -17,17 +17,17 @@ sys.path.insert(0, str(ROOT / "tests/rest"))
 from certificates import make_authority, make_certificate  # noqa: E402
 
 PARTS = ["tokens", "tls", "handshakes"]
-PAIRS = 5 * ROUNDS  # of loads in turn: two in a hundred are looked for
+PAIRS = 5 * ROUNDS  # many pairs of loads, to detect a difference of 2%
 CLIENTS = 64
 HANDSHAKES = int(os.environ.get("BENCH_HANDSHAKES", "10000"))
-HANDSHAKES_S = 600  # at most
-ASIDE = ["chrt", "--idle", "0"]  # who asks gets the processor at once, as if they ran on machines of their own
+HANDSHAKES_S = 600  # time limit
+ASIDE = ["chrt", "--idle", "0"]  # idle priority, to imitate clients on other machines
 ROOT_TOKEN = "the-root-token-of-the-bench-0123456789"
 TOKEN = "the-token-of-an-application-0123456789"
 
 
 def costs(ours, theirs):
-    """Medians of the processor seconds for 100,000 requests of two loads that run in turn."""
+    """Runs two loads alternately, and returns the median processor seconds per 100,000 requests of each."""
     pairs = [(ours()["cost_s"], theirs()["cost_s"]) for _ in range(PAIRS)]
     return [statistics.median(column) for column in zip(*pairs)]
 
@@ -62,7 +62,7 @@ def tokens(directory):
 
 
 def certificate(directory):
-    """The files of a certificate and its key."""
+    """Creates a certificate, and returns its file and the file of its key."""
     files = pathlib.Path(directory) / "certificates"
     make_authority(files)
     make_certificate(files, "127.0.0.1")
@@ -84,7 +84,7 @@ def calling(port, kind, clients, requests, seconds, *most):
 
 
 def told(callers):
-    """What they print when they are done."""
+    """Waits for the callers to finish, and returns their figures."""
     result = json.loads(callers.communicate()[0])
     if result["errors"]:
         print(f"   ! {result['errors']} connections or requests failed")
@@ -92,7 +92,7 @@ def told(callers):
 
 
 def tls(directory):
-    """Of a node, and of a bare server that leaves TLS to the HTTP library."""
+    """Measures the cost of TLS for a node, and for a bare server that leaves TLS to the HTTP library."""
     files = certificate(directory)
     node = with_certificate(directory, files)
     size = len(request(node.port, "GET", "/v1/znodes/r")[1])
@@ -111,8 +111,8 @@ def tls(directory):
 
 
 def handshakes(directory):
-    """Plain requests at a rate that leaves room: alone, beside processes that only compute, as clients do, and beside those
-    clients that come."""
+    """Measures plain requests at a moderate rate: alone, next to processes that only use the processor as clients
+    would, and next to clients that connect with TLS."""
     server = with_certificate(directory, certificate(directory))
 
     def p99(seconds):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of `curlewd adopt`: for how long clients get no reply while three nodes replace three ZooKeepers, all on one machine.
-The silence is the longest time between two acknowledged writes of a client that retries immediately."""
+"""Benchmark of `curlewd adopt`: how long clients get no reply while three nodes replace three ZooKeepers, all on one
+machine. The "silence" is the longest time between two acknowledged writes of a client that retries immediately."""
 import logging
 import pathlib
 import shutil
@@ -20,12 +20,13 @@ from switch_clients import TIMEOUT_S, Clients  # noqa: E402
 
 SMALL = 1000
 PER_PARENT = 1000
-WRITES = 100  # of each client, before and after each step
+WRITES = 100  # per client, before and after each step
 CLIENTS = ("eager", "java", "kazoo")
 
 
 def snapshot(znodes):
-    """A snapshot at zxid 1 with so many znodes of 100 bytes, in whole thousands. ZooKeeper loads it much faster than it creates them."""
+    """Returns a snapshot at zxid 1 with `znodes` znodes of 100 bytes, in whole thousands. ZooKeeper loads a snapshot
+    much faster than it creates znodes."""
     def znode(path, children=0, data=b""):
         return text(path) + text(data) + struct.pack(">qqqqqiiiqq", -1, 1, 1, 0, 0, 0, children, 0, 0, 1)
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""This build beside another curlewd, such as that of an earlier commit. Each load runs on both in turn, several times.
-A row shows both medians, the median ratio of the pairs, and the range of the middle half of these ratios."""
+"""Compares this build with another curlewd, such as that of an earlier commit. Each load runs on both alternately,
+several times. A row shows both medians, the median ratio of the pairs, and the interquartile range of these ratios."""
 import contextlib
 import itertools
 import statistics
@@ -13,7 +13,7 @@ import distant
 from measure import ROUNDS, SECONDS, curlewd, load, program, request, row, setting
 from nodes import Cluster, priced
 
-PAIRS, LOAD_S = 5 * ROUNDS, SECONDS / 4  # many short ones, because the machine drifts
+PAIRS, LOAD_S = 5 * ROUNDS, SECONDS / 4  # many short loads, because machine speed drifts
 READ, WRITE = ("GET", "/v1/znodes/r"), ("PUT", "/v1/znodes/w/k%u?parents", 100)
 LOCAL = ("GET", "/v1/znodes/r?consistency=local")
 FIGURES = {"rate": ("rate", "req/s", 1), "cost_s": ("processor", "us", 10), "p50_us": ("p50", "us", 1),
@@ -22,7 +22,7 @@ PARTS = ["single", "reads", "writes", "distant"]  # the last one runs only if it
 
 
 def pair(name, both, load_once, keys=("rate", "cost_s")):
-    """`both`: the servers of this build and of the other one. They take turns to go first."""
+    """`both` holds the servers of this build and of the other one. The order alternates."""
     results = [[priced(servers, lambda: load_once(servers)) for servers in both[::order]][::order]
                for order in ([1, -1] * PAIRS)[:PAIRS]]
     for key in keys:
@@ -43,7 +43,7 @@ def call(server, kind, requests):
 
 @contextlib.contextmanager
 def started(other, start):
-    """Two sets of servers. `start` gets a name for their directory."""
+    """Starts the servers of both builds. `start` is called with a name for their directory."""
     with contextlib.ExitStack() as stack:
         both = []
         for name, daemon in (("ours", program()), ("other", other)):
@@ -73,7 +73,8 @@ def reads(both):
 
 
 def write(protocol, ports, clients, depth=1):
-    """These loads are longer, because the sessions of ZooKeeper's clients count in the processor time."""
+    """Runs a write load for twice the usual time, because the processor time includes opening and closing the
+    sessions of ZooKeeper clients."""
     if protocol == "HTTP":
         return load(ports, clients, *WRITE, seconds=2 * LOAD_S, keys=10000)
     return beside_zookeeper.load(ports, clients, "set", 100, depth, seconds=2 * LOAD_S)
@@ -92,7 +93,8 @@ def writes(both):
 
 
 def distant_writes(both, delay_ms):
-    """A follower's clients wait twice as long as the leader's. The median of both together would be that of either."""
+    """Measures the leader and the followers separately. A follower's clients wait twice as long, so a common median
+    would show only one of the two groups."""
     def at(nodes, protocol, clients):
         def load_once(cluster):
             ports = cluster.ports()[nodes]

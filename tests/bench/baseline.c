@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The limit that Curlew is measured against: a bare libmicrohttpd server. GET answers a fixed reply
-// of the given size; PUT parks the request, a second thread writes 150 bytes for each parked one,
-// flushes once for all of them, and resumes them.
+// The baseline that Curlew is measured against: a bare libmicrohttpd server. GET returns a fixed
+// reply of the given size. PUT suspends the request; a second thread writes 150 bytes for each
+// suspended request, flushes once for all of them, and resumes them.
 //
-// Usage: baseline PORT REPLY_BYTES FILE WORKERS [CERTIFICATE KEY]; with PEM files it speaks TLS, as the library does by itself.
+// Usage: baseline PORT REPLY_BYTES FILE WORKERS [CERTIFICATE KEY]
+// With PEM files it uses the library's own TLS support.
 #include <fcntl.h>
 #include <microhttpd.h>
 #include <pthread.h>
@@ -142,7 +143,7 @@ int main(int argc, char **argv)
 
     if (argc != 5 && argc != 7)
         return 64;
-    // With epoll version 0.9.75 spins while somebody who speaks TLS says nothing.
+    // With epoll, libmicrohttpd 0.9.75 spins while a TLS client is silent.
     flags |= argc == 7 ? MHD_USE_TLS | MHD_USE_POLL_INTERNAL_THREAD : MHD_USE_EPOLL_INTERNAL_THREAD;
     if (argc == 7) {
         tls[0] = (struct MHD_OptionItem){MHD_OPTION_HTTPS_MEM_CERT, 0, read_text(argv[5])};

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The performance table: every figure beside the limit of a bare libmicrohttpd server, all measured
-in one run on one machine. Figures are ratios because machines differ; both sides run in turn and the
-medians are compared because machines are noisy. Nothing here passes or fails."""
+"""Prints the performance table: each figure next to that of a bare libmicrohttpd server, all measured in one run on
+one machine. Machines differ, so the figures are ratios. Machines are noisy, so both sides run alternately and their
+medians are compared. There is no pass or fail."""
 import argparse
 import http.client
 import json
@@ -56,7 +56,7 @@ def reads_and_writes(directory):
     request(server.port, "PUT", "/v1/znodes/w", b"")
     size = len(request(server.port, "GET", "/v1/znodes/r")[1])
     fixed, raw = baseline(size, f"{directory}/fixed"), baseline(100, f"{directory}/raw")
-    # More workers, because the library's own threads stall when exactly 128 sockets of one are ready.
+    # Use more workers, because a thread of the library stalls when exactly 128 of its sockets are ready.
     many = baseline(size, f"{directory}/many", workers=4)
     reads(server, fixed, raw)
     writes(server, fixed, many)
@@ -66,7 +66,7 @@ def reads_and_writes(directory):
 
 
 def idle_connections(port, count):
-    """Keep-alive connections that have made one request."""
+    """Returns keep-alive connections that have each made one request."""
     opened = []
     for _ in range(count):
         one = socket.create_connection(("127.0.0.1", port))
@@ -94,7 +94,7 @@ def many_connections(directory, count):
 
 
 def side_by_side(name, servers, path, keys):
-    """Throughput and p99 of writes at 64 connections to two servers in turn."""
+    """Compares the throughput and p99 of writes on 64 connections, alternating between two servers."""
     results = [[load(server.port, 64, "PUT", path, 100, seconds=2 * SECONDS, keys=keys) for server in servers]
                for _ in range(ROUNDS)]
     for what, key, unit in (("rate", "rate", "req/s"), ("p99", "p99_us", "us")):
@@ -111,7 +111,7 @@ def fill(port, nodes, size=100):
 
 
 def live_directories(directory, memory):
-    """Random writes over a tree of 100,000 znodes: the live tree beside the journal, or in memory."""
+    """Compares random writes to 100,000 znodes with the database on the journal's disk and in memory."""
     servers = [curlewd(f"{directory}/beside"), curlewd(f"{directory}/apart", "--live-dir", memory)]
     for server in servers:
         request(server.port, "PUT", "/v1/znodes/w", b"")
@@ -122,7 +122,7 @@ def live_directories(directory, memory):
 
 
 def old_values(directory):
-    """What the default history of format 19 costs, beside format 18, once it is full."""
+    """Measures the cost of the default history of format 19 when it is full, compared with format 18."""
     for size, connections, keys in ((100, 64, 10000), (4000, 64, 1000), (500000, 4, 10)):
         servers = [curlewd(f"{directory}/format{number}-{size}") for number in (19, 18)]
         request(servers[0].port, "PUT", "/v1/cluster/format", '{"format":19}')
@@ -151,7 +151,7 @@ def tree_bytes(port):
 
 
 def backups(port, until, seconds):
-    """Each needs a checkpoint of its own, because there were writes."""
+    """Downloads backups in a loop. Concurrent writes make each one need a new checkpoint."""
     while not until.is_set():
         started = time.monotonic()
         request(port, "GET", "/v1/snapshot")
@@ -159,7 +159,7 @@ def backups(port, until, seconds):
 
 
 def checkpoints(directory):
-    """The tree cannot use its free pages while a checkpoint reads it, so it grows."""
+    """Measures how much the database grows: it cannot reuse free pages while a checkpoint reads it."""
     server = curlewd(f"{directory}/checkpoints")
     request(server.port, "PUT", "/v1/znodes/w", b"")
     fill(server.port, 100000, size=1000)
@@ -201,7 +201,7 @@ def load_million(server, nodes):
 
 
 def check_million(port, nodes):
-    """What was loaded is there: a fast empty tree would make fine figures."""
+    """Checks that the loaded znodes exist, because an empty tree would give misleadingly good figures."""
     for parent in range(nodes // 100000):
         page = json.loads(request(port, "GET", f"/v1/znodes/big/p{parent}?view=children&limit=1000")[1])
         if page["stat"]["numChildren"] != 100000 or len(page["children"]) != 1000:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of ZooKeeper's clients: the same load at three nodes of Curlew, at three ZooKeepers and at the limit
-(limit.c), in turn, on one machine. A ratio is the median of the ratios in each turn."""
+"""Benchmarks with ZooKeeper clients. Each round runs the same load against three Curlew nodes, three ZooKeepers and
+the upper bound (limit.c), all on one machine. A printed ratio is the median of the ratios of the rounds."""
 import contextlib
 import json
 import os
@@ -29,7 +29,7 @@ FAILOVERS = int(os.environ.get("BENCH_FAILOVERS", "5"))
 
 
 class Ensemble:
-    """ZooKeepers with the face of a Cluster."""
+    """ZooKeeper servers with the interface of a Cluster."""
 
     def __init__(self, directory, count):
         self.nodes = ensemble.ensemble(directory, count)
@@ -68,7 +68,7 @@ def load(ports, connections, operation, size=0, depth=1, seconds=SECONDS):
 
 
 def fill(port):
-    """The znodes that the loads read and write, sent in groups."""
+    """Creates the znodes that the loads read and write, 500 requests at a time."""
     client = Raw(*reversed(address(port)))
     client.hello(timeout_ms=40000)
     requests = [(1, 1, create("/w")), *((1, 1, create(f"/w/k{number:05}", "x" * 100)) for number in range(KEYS))]
@@ -82,14 +82,15 @@ def fill(port):
 
 
 def row_of_three(name, unit, turns, aims=("", "")):
-    """`turns`: for each turn the figures of Curlew, ZooKeeper and the limit."""
+    """`turns` holds the figures of Curlew, ZooKeeper and limit.c for each round."""
     ours, theirs, limit = (statistics.median(column) for column in zip(*turns))
     to_theirs, to_limit = (statistics.median(turn[0] / max(turn[other], 1e-9) for turn in turns) for other in (1, 2))
     row(name, ours, unit, theirs, to_theirs, f"{aims[0]:8} {limit:12,.1f} {to_limit:6.2f}  {aims[1]}")
 
 
 def compare(clusters, name, figures, connections, *arguments, **more):
-    """Rows of one load. A figure has a name, a key of FIGURES, and its aims beside ZooKeeper and beside the limit."""
+    """Prints the rows of one load. Each of `figures` has a name, a key of FIGURES, and its targets relative to
+    ZooKeeper and to limit.c."""
     def once(cluster):
         ports = cluster.ports()
         result = priced(cluster, lambda: load(ports, connections, *arguments, **more))
@@ -104,7 +105,7 @@ def compare(clusters, name, figures, connections, *arguments, **more):
 # ---- Fail-over ---------------------------------------------------------------------------------
 
 def write(ports, client):
-    """One write through any node that takes it; returns the connection that did."""
+    """Writes once through any node that accepts the write, and returns the connection used."""
     at = 0
     while True:
         try:
@@ -122,7 +123,7 @@ def write(ports, client):
 
 
 def outage_ms(cluster):
-    """From the death of the leader to the next write of a client of another node."""
+    """Returns the time from killing the leader to the next successful write through another node."""
     leader = cluster.leader()
     ports = [node.port for node in cluster.nodes if node is not leader]
     client = write(ports, None)
@@ -137,7 +138,7 @@ def outage_ms(cluster):
 
 
 def failovers(both):
-    """The limit has no elections."""
+    """Compares only Curlew and ZooKeeper, because limit.c has no elections."""
     ours, theirs = (sorted(outage_ms(one) for _ in range(FAILOVERS)) for one in both)
     for what, at in (("median", FAILOVERS // 2), ("longest", -1)):
         row(f"the leader is killed, next write: {what}", ours[at], "ms", theirs[at], ours[at] / theirs[at], "<= 0.05")
@@ -181,7 +182,7 @@ def table(directory, only):
             stack.callback(clusters[-1].stop)
         for cluster in clusters[:2]:
             fill(cluster.ports()[0])
-            load(cluster.ports(), 64, "set", 100, seconds=3 * SECONDS)  # Java is slow until it has compiled what it runs
+            load(cluster.ports(), 64, "set", 100, seconds=3 * SECONDS)  # warms up Java's JIT compiler
             load(cluster.ports(), 64, "get", seconds=3 * SECONDS)
         if only in (None, "requests"):
             requests(clusters)

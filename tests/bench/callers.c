@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Clients that speak TLS, or for comparison do not: each is a thread that connects, asks so many times, and connects again,
-// with a whole handshake each time. Prints one JSON line with how many requests and connections there were, and in which time.
+// A load generator for TLS, or for plain HTTP as a comparison. Each client is a thread that
+// connects, sends a given number of requests and reconnects, with a full handshake each time.
+// Prints one JSON line with the numbers of requests and connections and the elapsed time.
 //
-// Usage: callers tls|plain HOST:PORT CLIENTS PATH REQUESTS_OF_A_CONNECTION SECONDS [CONNECTIONS]; with the last one it ends after
-// so many connections of all clients together.
+// Usage: callers tls|plain HOST:PORT CLIENTS PATH REQUESTS_OF_A_CONNECTION SECONDS [CONNECTIONS]
+// CONNECTIONS ends the run after that many connections in total.
 #include <arpa/inet.h>
 #include <errno.h>
 #include <gnutls/gnutls.h>
@@ -29,7 +30,7 @@ static struct {
     uint64_t until_ns;
     gnutls_certificate_credentials_t trust;
     gnutls_priority_t priority;
-    atomic_ulong begun; // connections
+    atomic_ulong begun; // connection attempts
     atomic_ulong connections;
     atomic_ulong requests;
     atomic_ulong errors;
@@ -37,7 +38,7 @@ static struct {
 
 struct wire {
     int fd;
-    gnutls_session_t tls; // NULL: in clear
+    gnutls_session_t tls; // NULL without TLS
 };
 
 static void die(const char *what)
@@ -67,12 +68,12 @@ static ssize_t receive(const struct wire *wire, char *into, size_t room)
     if (wire->tls == NULL)
         return recv(wire->fd, into, room, 0);
     do {
-        got = gnutls_record_recv(wire->tls, into, room); // a ticket of the server is no reply
+        got = gnutls_record_recv(wire->tls, into, room); // retry after a session ticket
     } while (got == GNUTLS_E_AGAIN || got == GNUTLS_E_INTERRUPTED);
     return got;
 }
 
-// The whole reply, by its Content-Length.
+// Sends the request and reads the whole reply, using its Content-Length. Returns true for 2xx.
 static bool ask(const struct wire *wire)
 {
     char reply[REPLY_MAX];

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What one `curlew get` costs beside `curl` doing the same: processor time of the process, and the size of the program.
-Both are started in turn, so that a busy machine is the same for them. python3 tests/bench/command.py [ROUNDS]"""
+"""Compares the processor time of one `curlew get` with that of the equivalent `curl`, and prints the size of the
+program. The two run alternately, so that a busy machine affects both equally.
+
+Usage: python3 tests/bench/command.py [ROUNDS]"""
 import os
 import pathlib
 import statistics
@@ -17,7 +19,7 @@ ROUNDS = 200
 
 
 def processor_ms(command, environ):
-    """Of one run, in user space and in the kernel."""
+    """Returns the processor time of one run, user and system together."""
     process = subprocess.Popen(command, env=environ, stdout=subprocess.DEVNULL)
     _, status, usage = os.wait4(process.pid, 0)
     process.returncode = os.waitstatus_to_exitcode(status)

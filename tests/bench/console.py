@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How soon the console is there, in a browser that has never seen it and in one that has: its first paint, and a znode's value.
-python3 tests/bench/console.py [ROUNDS [ROUND_TRIP_MS]]
+"""Measures how fast the console loads with a cold and a warm browser cache: the time until the first paint, and
+until a znode's value is shown.
 
-Times mean something on an idle machine only. On a busy one take the processor time, and a round trip of 8000 ms, so that
-nothing else counts."""
+Usage: python3 tests/bench/console.py [ROUNDS [ROUND_TRIP_MS]]
+
+Elapsed times are meaningful only on an idle machine. On a busy one, look at the processor time, and use a round trip
+of 8000 ms so that it dominates everything else."""
 import asyncio
 import contextlib
 import pathlib
@@ -22,9 +24,9 @@ from daemon import Daemon  # noqa: E402
 ROUNDS = 15
 ROUND_TRIP_MS = 50
 chromium.DEADLINE_S = 200
-FAST, SLOW = 1e9, 2e6  # bits a second
+FAST, SLOW = 1e9, 2e6  # bits per second
 PIECE = 1460
-# Notes when the page was painted first, and when the value was.
+# Records when the page is first painted, and when the value is painted.
 NOTE = '''self.painted = new Promise((done) => new PerformanceObserver(() => done(true)).observe({type: 'paint', buffered: true}));
 new MutationObserver((_, observer) => {
     if (!document.querySelector('pre')?.textContent.includes('a value')) return;
@@ -36,16 +38,16 @@ FIGURES = '''[performance.getEntriesByName('first-contentful-paint')[0].startTim
 
 
 def processor_ms(browser):
-    """That all processes of the browser have taken."""
+    """Returns the processor time used by all processes of the browser."""
     return 1000 * sum(process['cpuTime'] for process in browser.call('SystemInfo.getProcessInfo')['processInfo'])
 
 
 class Link:
-    """A way to a port that takes time. A connection begins with a round trip, as TCP does."""
+    """A slow network link to a port. As in TCP, opening a connection takes one round trip."""
 
     def __init__(self, port, round_trip_s, bits_a_second):
         self.target, self.delay, self.rate = port, round_trip_s / 2, bits_a_second / 8
-        self.free = {'up': 0, 'down': 0}  # when the wire is free again
+        self.free = {'up': 0, 'down': 0}  # when each direction becomes idle
         self.loop = asyncio.new_event_loop()
         server = self.loop.run_until_complete(asyncio.start_server(self._connect, '127.0.0.1', 0))
         self.port = server.sockets[0].getsockname()[1]
@@ -53,7 +55,7 @@ class Link:
 
     async def _connect(self, reader, writer):
         await asyncio.sleep(2 * self.delay)
-        with contextlib.suppress(OSError):  # the node has ended
+        with contextlib.suppress(OSError):  # the node has stopped
             there, back = await asyncio.open_connection('127.0.0.1', self.target)
             await asyncio.gather(self._carry(reader, back, 'up'), self._carry(there, writer, 'down'))
 
@@ -76,7 +78,7 @@ class Link:
 
 
 def look(browser, url):
-    """The figures of a first look at the page, and of a second one."""
+    """Loads the page twice in a new browser context, and returns the figures of both loads."""
     context = browser.call('Target.createBrowserContext')['browserContextId']
     figures = []
     for _ in range(2):

@@ -13,7 +13,8 @@ why_not = netns.why_not
 
 
 class Distant:
-    """Like nodes.Cluster, but its clients must start within `entered`. Each way between leader and follower takes `delay_ms`."""
+    """Like nodes.Cluster, but clients must be started inside `with entered()`. The one-way delay between leader and
+    follower is `delay_ms`."""
 
     def __init__(self, directory, delay_ms):
         self.cluster = cluster.Cluster(3, directory, ["--heartbeat", "100ms", "--checkpoint-journal-bytes", "64MiB"])
@@ -29,7 +30,7 @@ class Distant:
             raise
 
     def ports(self):
-        """The leader's comes first, so a single client asks the leader."""
+        """Returns the leader's address first, so that a single client connects to the leader."""
         if self.cluster.leader() is not self.led_by:
             sys.exit("the leader has changed, so the delays are wrong")
         return [(node.address, cluster.CLIENT_PORT) for node in (self.led_by, *self.cluster.others(self.led_by))]

@@ -30,7 +30,7 @@ __attribute__((constructor)) static void open_counts(void)
     program_start = getauxval(AT_PHDR) / PAGE_BYTES * PAGE_BYTES;
 }
 
-// The compiler chooses the name of the symbol.
+// The compiler dictates the name of the symbol.
 void count_call(void *function, void *caller) __asm__("__cyg_profile_func_enter");
 
 void count_call(void *function, void *caller)

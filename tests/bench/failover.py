@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How long a cluster of three is without a leader: from the fault to the first write that was sent after
-it and is acknowledged through another node. Both other nodes are asked at the instant of the fault, and
-the first answer counts. Clients write through them all the time; what fails there is counted. The last two rows
-are no faults: leadership is handed over, or another node stops voting and votes again. There the longest write that
-waited for it counts.
+"""Measures how long a cluster of three has no leader: from the fault until another node acknowledges a write that
+was sent after it. Both other nodes get such a write at the moment of the fault, and the first reply counts. Clients
+write through them throughout, and their failed requests are counted.
 
-Needs network namespaces (root). Nothing here passes or fails."""
+The last two rows are not faults: leadership is handed over, or a follower stops voting and votes again. They show
+the longest write that overlapped the change.
+
+Needs network namespaces (root). There is no pass or fail."""
 import argparse
 import collections
 import json
@@ -27,13 +28,13 @@ import netns  # noqa: E402
 from cluster import Cluster, knows_peers  # noqa: E402
 from http_client import Lost, NotSent  # noqa: E402
 
-WAIT_S = 30  # after which a write is given up
-AROUND_S = 0.1  # a change of the voters is seen that much later at most
-LATELY = 1000  # requests of a writer, more than it has in a second
+WAIT_S = 30  # timeout of a write
+AROUND_S = 0.1  # maximum delay in noticing a change of voters
+LATELY = 1000  # requests remembered per writer: over a second's worth
 
 
 class Writer(threading.Thread):
-    """Writes through one node, one request behind the other."""
+    """Writes through one node, one request at a time."""
 
     def __init__(self, node, number):
         super().__init__(daemon=True)
@@ -42,7 +43,7 @@ class Writer(threading.Thread):
         self.stopping = threading.Event()
         self.done, self.failed = 0, 0
         self.longest_s = 0.0
-        self.lately = collections.deque(maxlen=LATELY)  # (when it ended, seconds)
+        self.lately = collections.deque(maxlen=LATELY)  # (end time, duration in seconds)
 
     def run(self):
         while not self.stopping.wait(0.001):
@@ -77,7 +78,7 @@ class Probe:
 
 
 def first_acknowledged(probes, begin):
-    """Seconds until one of the writes is acknowledged; None if all failed."""
+    """Returns the seconds until one of the writes is acknowledged, or None if all fail."""
     waiting = {probe.socket: probe for probe in probes}
     while waiting:
         for ready in select.select(list(waiting), [], [], WAIT_S)[0] or list(waiting):
@@ -112,7 +113,7 @@ def stop(cluster, leader):
 
 
 def silence(cluster, leader):
-    """Every packet between it and the others is lost, and nobody is told."""
+    """Silently drops every packet between the leader and the other nodes."""
     cluster.network.isolate(leader.number)
     return cluster.network.heal
 
@@ -121,7 +122,7 @@ FAULTS = {'kill -9': kill, 'SIGTERM': terminate, 'SIGSTOP': stop, 'silent partit
 
 
 def writers_through(cluster, nodes):
-    """They write when this returns."""
+    """Starts one writer per node, and returns when all of them are writing."""
     writers = [Writer(node, number) for number, node in enumerate(nodes)]
     for writer in writers:
         writer.start()
@@ -135,7 +136,7 @@ def still_write(cluster, writers, what):
 
 
 def end(writers):
-    """(requests that failed, longest request in seconds)"""
+    """Stops the writers. Returns (failed requests, longest request in seconds)."""
     for writer in writers:
         writer.stopping.set()
     for writer in writers:
@@ -144,13 +145,13 @@ def end(writers):
 
 
 def measure(cluster, fault, chance):
-    """(seconds to the next acknowledged write, requests that failed, longest request in seconds)"""
+    """Returns (seconds to the next acknowledged write, failed requests, longest request in seconds)."""
     cluster.wait_ready()
     leader = cluster.leader()
     others = cluster.others(leader)
     probes = [Probe(node) for node in others]
     writers = writers_through(cluster, others)
-    time.sleep(chance.uniform(0, 0.2))  # anywhere between two heartbeats
+    time.sleep(chance.uniform(0, 0.2))  # a random point between two heartbeats
     begin = time.monotonic()
     over = fault(cluster, leader)
     for probe in probes:
@@ -165,7 +166,7 @@ def measure(cluster, fault, chance):
 
 
 def pause(cluster, writers, target, body, done):
-    """The longest request that waited while the cluster did what it was asked to."""
+    """Requests a change of the cluster, and returns the duration of the longest write that overlapped it."""
     leader = cluster.leader()
     cluster.wait(lambda: leader.ask('PUT', target, json.dumps(body).encode()).status < 300, f'{target} is taken')
     cluster.wait(done, f'{target} has come about')
@@ -176,7 +177,7 @@ def pause(cluster, writers, target, body, done):
 
 
 def change_voters(cluster, writers):
-    """A follower stops voting and votes again."""
+    """Makes a follower a spare, and then a voter again."""
     leader = cluster.leader()
     member = f'/v1/cluster/members/n{cluster.others(leader)[0].number}'
     return max(pause(cluster, writers, member, {'role': role}, lambda: leader.ask('GET', member).json['role'] == role)
@@ -192,7 +193,7 @@ WISHES = {'hand-over': hand_over, 'change of voters': change_voters}
 
 
 def measure_wish(cluster, wish):
-    """As measure, of what an operator may ask for at any time."""
+    """Like `measure`, but for a change that an operator may request at any time."""
     cluster.wait_ready()
     writers = writers_through(cluster, cluster.others())
     pause_s = wish(cluster, writers)
@@ -228,7 +229,7 @@ def main():
         sys.exit(f'fail-over cannot be measured here: {reason}')
     chance = random.Random(arguments.seed)
     directory = pathlib.Path(tempfile.mkdtemp(prefix='failover-', dir=TESTS.parent / 'build'))
-    cluster = Cluster(3, directory, ['--heartbeat', '100ms'])  # also on a slow machine
+    cluster = Cluster(3, directory, ['--heartbeat', '100ms'])  # even on a slow machine
     print(f'{"fault":18} {"runs":>4} {"median ms":>9} {"p99":>9} {"max":>9} {"longest req.":>13} {"max":>9} '
           f'{"failed":>8}')
     try:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Latencies are kept one by one, for exact percentiles.
+// Every latency is stored, so that percentiles are exact.
 #include "tests/bench/figures.h"
 
 #include <arpa/inet.h>

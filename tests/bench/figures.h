@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the load generators have in common: the servers that they are told, and the line that they print.
+// Code shared by the load generators: the list of servers, and the line of results.
 #pragma once
 
 #include <netinet/in.h>
@@ -11,21 +11,22 @@ struct figures {
     uint32_t *samples_us10; // latency in tenths of a microsecond
     size_t count;
     size_t errors;
-    double open_ms; // that it took to open all connections
+    double open_ms; // time taken to open all connections
 };
 
-// Ends the program with the reason in errno.
+// Prints `what` and the error in errno, and exits.
 _Noreturn void die(const char *what);
 uint64_t now_ns(void);
 
 void figures_init(struct figures *figures);
-// One more reply, to what was sent then.
+// Records the latency of a reply whose request was sent at `sent_ns`.
 void figures_add(struct figures *figures, uint64_t sent_ns);
-// Requests per second since the start, latency percentiles, the processor time of the load itself for 100,000 requests and
-// the monotonic time of the end, as a line of JSON.
+// Prints one line of JSON: requests per second since `started_ns`, latency percentiles, the load
+// generator's own processor time per 100,000 requests, and the monotonic end time.
 void figures_print(struct figures *figures, uint64_t started_ns);
 
-// Takes HOST:PORT[,HOST:PORT]... apart, in place. Returns how many there are; 0: that is no such list, or they are too many.
+// Parses HOST:PORT[,HOST:PORT]... in place. Returns the number of servers, or 0 if the list is
+// malformed or has more than `most`.
 size_t servers_parse(char *list, struct sockaddr_in *servers, size_t most);
 int connect_to(const struct sockaddr_in *server);
 size_t number_from(const char *variable, size_t usual);

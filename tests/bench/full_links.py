@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Seven nodes on links of 100 Mbit/s, and at each a client that writes 1 MB again and again: what is answered,
-and how much of it stands in the log twice. The leader's link carries every value six times, so 2.1 MB/s is all
-that there can be.
+"""Runs seven nodes on 100 Mbit/s links, each with a client that repeatedly writes 1 MB. Measures the throughput, and
+how much data is logged twice. The leader's link carries every value six times, so the upper bound is 2.1 MB/s.
 
-Needs network namespaces (root). Nothing here passes or fails."""
+Needs network namespaces (root). There is no pass or fail."""
 import argparse
 import pathlib
 import shutil

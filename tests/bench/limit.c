@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// A cluster that does only what zk_load requires. Each node has one thread and one epoll, and sends fixed replies.
-// It has no tree, no sessions and no election.
+// An upper bound for performance: a cluster that does only what zk_load requires. Each node has one
+// thread and one epoll instance, and sends fixed replies. It has no tree, no sessions and no
+// elections.
 //
-// A round takes all writes that wait. It costs one message to each follower, one write and flush on each node, and one
-// message back. The first of these decides it. A follower hears of the decision only if it has a client to tell.
+// A round takes all waiting writes. It costs one message to each follower, one write and flush on
+// each node, and one acknowledgement from each follower. The first acknowledgement decides the
+// round. A follower gets a separate message about the decision only if it has clients to notify.
 //
 // Usage: limit JOURNAL NODE SOCKET...
 //
-// Node 0 leads and inherits a socket to each follower. A follower inherits one to the leader. Prints "port=N".
+// Node 0 leads and inherits a socket to each follower. A follower inherits one to the leader.
+// Prints "port=N".
 #include <endian.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
@@ -22,13 +25,13 @@
 #include "tests/bench/figures.h"
 
 enum {
-    NODES_MAX = 3, // with more, the first answer would be no quorum
+    NODES_MAX = 3, // with more, one acknowledgement would not make a quorum
     DESCRIPTORS_MAX = 32768,
     WAITING_MAX = 1 << 16,
     BLOCK_BYTES = 4096,
     CHUNK_BYTES = 1 << 20,
     JOURNAL_BYTES = 16 << 20,
-    // Of ZooKeeper's protocol:
+    // Constants of ZooKeeper's protocol.
     GET = 4,
     SET = 5,
     EVENT_XID = -1,
@@ -37,32 +40,32 @@ enum {
     STAT_BYTES = 68,
     VALUE_BYTES = 4 + 100,
     EVENT_BYTES = 14,
-    WATCHED_BYTES = 2, // of the path "/w"
+    WATCHED_BYTES = 2, // length of the watched path "/w"
 };
 
-// Writes that travel together.
+// Writes that are replicated together.
 struct group {
-    uint32_t writes[NODES_MAX]; // by the node that has their clients
+    uint32_t writes[NODES_MAX]; // counted by the node that received them
     uint32_t bytes;
-    uint32_t fires; // one of them changes the watched znode
+    uint32_t fires; // one of the writes changes the watched znode
 };
 
-// The bytes of `fresh` follow it.
+// A message between nodes. It is followed by `fresh.bytes` bytes of payload.
 struct message {
     uint32_t round;
-    struct group fresh;   // from the leader: to be flushed; from a follower: forwarded
-    struct group decided; // from the leader
+    struct group fresh;   // from the leader: writes to flush; from a follower: forwarded writes
+    struct group decided; // set only by the leader
 };
 
 struct connection {
     struct buffer in, out;
-    unsigned writes; // that are not answered
+    unsigned writes; // number of unanswered writes
     bool is_peer, greeted, watches, has_left;
 };
 
 struct waiting {
     int fd;
-    uint32_t xid, bytes; // of the reply
+    uint32_t xid, bytes; // `bytes` is the size of the reply
 };
 
 struct server {
@@ -72,7 +75,7 @@ struct server {
     uint32_t round;
     bool in_round;
     struct group next, proposed;
-    struct waiting waiting[WAITING_MAX]; // a ring
+    struct waiting waiting[WAITING_MAX]; // a ring buffer
     unsigned answered, asked;
     struct connection connections[DESCRIPTORS_MAX];
 };
@@ -90,7 +93,7 @@ static void reply(struct server *server, int fd, uint32_t xid, uint32_t bytes)
     buffer_append(&server->connections[fd].out, zeros, bytes - sizeof xid);
 }
 
-// A client may have left.
+// Ignores errors, because the client may have disconnected.
 static void transmit(struct server *server, int fd)
 {
     struct buffer *out = &server->connections[fd].out;
@@ -100,7 +103,7 @@ static void transmit(struct server *server, int fd)
     buffer_clear(out);
 }
 
-// The number of the socket stays in use until its writes are answered.
+// Keeps the descriptor open until its writes are answered, so that its number is not reused.
 static void close_if_done(struct server *server, int fd)
 {
     struct connection *client = &server->connections[fd];
@@ -138,7 +141,7 @@ static void queue_write(struct server *server, struct waiting write, size_t byte
     server->next.bytes += (uint32_t)bytes;
 }
 
-// Returns the length of the request, or 0 if it is not whole. A new session is a write.
+// Returns the length of the request, or 0 if it is incomplete. Opening a session counts as a write.
 static size_t take_request(struct server *server, int fd, const uint8_t *data, size_t length)
 {
     struct connection *client = &server->connections[fd];
@@ -157,7 +160,7 @@ static size_t take_request(struct server *server, int fd, const uint8_t *data, s
     } else if (be32toh(head[2]) == GET) {
         client->watches |= data[bytes - 1] != 0;
         reply(server, fd, head[1], HEADER_BYTES + VALUE_BYTES + STAT_BYTES);
-    } else { // the end of the session
+    } else { // a request to close the session
         queue_write(server, (struct waiting){fd, head[1], HEADER_BYTES}, bytes);
     }
     return bytes;
@@ -165,7 +168,7 @@ static size_t take_request(struct server *server, int fd, const uint8_t *data, s
 
 // ---- Rounds ------------------------------------------------------------------------------------
 
-// The file is written in advance, so a flush changes nothing but its blocks.
+// The file is filled in advance, so a flush writes only data blocks and no metadata.
 static void flush(struct server *server, size_t bytes)
 {
     size_t blocks = (bytes / BLOCK_BYTES + 1) * BLOCK_BYTES;
@@ -188,7 +191,7 @@ static void tell(struct server *server, int fd, const struct message *message)
     transmit(server, fd);
 }
 
-// The decision of the last round travels with the next one.
+// Begins the next round. Its message also carries the decision of the previous round.
 static void begin_round(struct server *server, const struct group *decided)
 {
     server->proposed = server->next;
@@ -226,7 +229,7 @@ static void follow(struct server *server, const struct message *message)
     answer(server, &message->decided);
 }
 
-// Returns the length of the message, or 0 if it is not whole.
+// Returns the length of the message, or 0 if it is incomplete.
 static size_t take_message(struct server *server, const uint8_t *data, size_t length)
 {
     struct message message;

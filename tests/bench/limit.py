@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Three processes of limit.c."""
+"""Starts a cluster of three processes of limit.c."""
 import socket
 
 from measure import BUILD, Server
 
 
 def link():
-    """Both ends of a TCP connection."""
+    """Returns both ends of a new TCP connection."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         return socket.create_connection(listener.getsockname()), listener.accept()[0]
 

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// A closed-loop HTTP load generator: N keep-alive connections, one request under way on each.
-// Prints one JSON line with requests per second, latency percentiles and the monotonic time of its end.
-// It shares the machine with the server, so what it does per request is as little as possible.
+// A closed-loop HTTP load generator: N keep-alive connections, each with one request in flight.
+// Prints one JSON line with requests per second, latency percentiles and the monotonic end time. It
+// shares the machine with the server, so it does as little as possible per request.
 //
-// Usage: load HOST:PORT[,HOST:PORT]... CONNECTIONS SECONDS METHOD PATH [BODY_BYTES]; the connections
-// are spread over the servers. "%u" in PATH is replaced by a random number below KEYS (environment,
-// default 100000). Also from the environment:
+// Usage: load HOST:PORT[,HOST:PORT]... CONNECTIONS SECONDS METHOD PATH [BODY_BYTES]
 //
-// RATE     requests per second of all connections together, spread evenly (as fast as they can)
-// LIMIT    replies after which it ends (none)
-// BODY     the body of each request, in place of BODY_BYTES
-// HEADERS  a file of header lines; request N has the line N of it, and behind the last comes the first
-// REPLIES  a file to which the bodies of all replies are written
+// The connections are spread over the servers. "%u" in PATH is replaced by a random number below
+// KEYS. Environment variables:
+//
+//   KEYS     default: 100000
+//   RATE     total requests per second, evenly spaced (default: as fast as possible)
+//   LIMIT    number of replies after which to stop (default: no limit)
+//   BODY     the body of each request, instead of BODY_BYTES
+//   HEADERS  a file of header lines; request N gets line N, wrapping around at the end
+//   REPLIES  a file to which the bodies of all replies are written
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,16 +36,16 @@ struct connection {
 struct load {
     struct sockaddr_in servers[SERVERS_MAX];
     size_t server_count;
-    bool numbered;       // there is a number in the request
-    char *request;       // the one sent last
+    bool numbered;       // the path contains "%u"
+    char *request;       // the last request sent
     size_t front_length; // bytes before the number
-    char *tail;          // what stands behind it
+    char *tail;          // the text after the number
     size_t tail_length;
-    size_t tail_head;   // of that up to where more header lines go
+    size_t tail_head;   // offset in `tail` for extra header lines
     char *headers;      // the lines of HEADERS, each with its "\r\n"
     char *next_header;  // the line for the next request
-    FILE *replies;      // NULL: not kept
-    uint64_t period_ns; // 0: as fast as they can
+    FILE *replies;      // NULL: replies are discarded
+    uint64_t period_ns; // 0: no rate limit
     uint64_t next_ns;   // when the next request is due
     size_t limit;
     size_t sent;
@@ -74,7 +76,7 @@ static void write_body(struct load *load, const char *body, size_t body_bytes)
     load->tail_length = load->tail_head + 2 + body_bytes;
 }
 
-// Puts the request together but for the number that stands for "%u" and a line of HEADERS.
+// Builds the request, except for the number that replaces "%u" and the line from HEADERS.
 static void prepare(struct load *load, const char *method, const char *path, size_t body_bytes)
 {
     const char *mark = strstr(path, "%u");
@@ -143,7 +145,7 @@ static void send_request(struct load *load, struct connection *connection)
     load->sent++;
 }
 
-// Sends what is due on connections that wait for nothing.
+// Sends the requests that are due on idle connections.
 static void send_due(struct load *load)
 {
     while (load->idle_count > 0 && load->sent < load->limit) {
@@ -164,7 +166,8 @@ static void open_connection(const struct sockaddr_in *server, struct connection 
     connection->reply = malloc(connection->capacity);
 }
 
-// Whether the reply is complete; *ok tells whether its status is 2xx, *content its body.
+// Returns whether the reply is complete. Sets `*ok` if its status is 2xx, and `*content` to its
+// body.
 static bool reply_complete(struct connection *connection, bool *ok, const char **content)
 {
     static const char field[] = "Content-Length:";
@@ -233,7 +236,7 @@ static void run(struct load *load, unsigned connections, double seconds)
     figures_print(&load->figures, started_ns);
 }
 
-// A file whose lines end with "\n" becomes header lines.
+// Reads a file and returns its lines with "\r\n" instead of "\n".
 static char *read_headers(const char *name)
 {
     FILE *file = fopen(name, "r");

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Locks: how soon the next one holds when a holder is killed, how many are taken and freed in a second beside what the
-same takes without /v1/locks, and what thousands of holders cost those who write."""
+"""Benchmarks of locks: how soon the next client gets a lock whose holder is killed; how many locks are taken and
+released per second, with and without /v1/locks; and how much thousands of holders slow down writes."""
 import json
 import multiprocessing
 import os
@@ -19,7 +19,7 @@ RUNS = 100
 PROCESSES, THREADS = 2, 16
 
 
-# ---- From one to the next ------------------------------------------------------------------------
+# ---- Handover ------------------------------------------------------------------------------------
 
 def take(port):
     return subprocess.Popen(["curl", "-sNd", "me", f"http://127.0.0.1:{port}/v1/locks/job"], stdout=subprocess.PIPE)
@@ -31,7 +31,7 @@ def await_waiter(port):
 
 
 def handover(directory):
-    """From the kill -9 of a holder's curl to the token of the next one, which has waited for it."""
+    """Measures the time from kill -9 of the holder's curl until the waiting client gets its token."""
     times = []
     with watch.server(f"{directory}/handover") as one:
         holder = take(one.port)
@@ -51,14 +51,14 @@ def handover(directory):
     row(f"  the slowest of {RUNS}", max(times), "ms")
 
 
-# ---- Taken and freed -----------------------------------------------------------------------------
+# ---- Taking and releasing ------------------------------------------------------------------------
 
 def take_and_leave(port, name):
-    """One request, whose connection is closed once it holds."""
+    """Takes the lock with one request, and releases it by closing the connection."""
     with socket.create_connection(("127.0.0.1", port)) as one:
         one.sendall(f"POST /v1/locks/{name} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\nme".encode())
         reply = b""
-        while not reply.partition(b"\r\n\r\n")[2].endswith(b"\n\r\n"):  # a chunk that ends with a line
+        while not reply.partition(b"\r\n\r\n")[2].endswith(b"\n\r\n"):  # a chunk that ends with a newline
             piece = one.recv(4096)
             if not piece:
                 raise ConnectionError(reply)
@@ -74,14 +74,15 @@ def ask(pipe, *what):
 
 
 def by_hand(pipe, name):
-    """What a lock takes without /v1/locks, but for the stream that binds the session: on one connection for all."""
+    """Does the work of a lock without /v1/locks, on one reused connection. Omits the stream that would tie the
+    session to a connection."""
     session = json.loads(ask(pipe, "POST", "/v1/sessions", b'{"timeout_ms":10000}'))
     ask(pipe, "POST", f"/v1/znodes/w/{name}?ephemeral", b"me", session["credential"])
     ask(pipe, "DELETE", f"/v1/sessions/{session['id']}", b"", session["credential"])
 
 
 def repeat(port, alone, counted):
-    """Threads that take locks, each one of its own, until the time is over."""
+    """Runs threads that each take and release their own lock for SECONDS."""
     until = time.monotonic() + SECONDS
 
     def work():

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What the tables of the bench share: servers, loads, rows."""
+"""Code shared by all benchmarks: starting servers, running loads and printing rows."""
 import contextlib
 import ctypes
 import http.client
@@ -19,7 +19,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
 SECONDS = float(os.environ.get("BENCH_SECONDS", "2"))
 ROUNDS = int(os.environ.get("BENCH_ROUNDS", "3"))
-START_S = 30  # for a server to print its port
+START_S = 30  # time limit for a server to print its port
 
 
 class Server:
@@ -31,7 +31,7 @@ class Server:
         self.process = subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, pass_fds=inherited)
 
     def wait(self):
-        """Until it has printed its port."""
+        """Waits until the process has printed its port."""
         late = threading.Timer(START_S, self.process.kill)
         late.start()
         for line in self.process.stdout:
@@ -61,13 +61,15 @@ class Server:
 
 
 def resident_mib(process, kind="VmRSS"):
-    """RssAnon is what the kernel cannot give back by itself; the rest are pages of files."""
+    """Returns resident memory in MiB. RssAnon is the part that the kernel cannot reclaim; the rest is file-backed
+    pages."""
     text = pathlib.Path(f"/proc/{process.pid}/status").read_text()
     return int(re.search(rf"{kind}:\s+(\d+)", text).group(1)) / 1024
 
 
 def processor_s(process):
-    """Processor time, of user and system. /proc has it only in steps of 10 ms, so this reads the clock of the process."""
+    """Returns user plus system processor time. Reads the CPU clock of the process, because /proc has a resolution of
+    only 10 ms."""
     clock = ctypes.c_int()
     if ctypes.CDLL(None).clock_getcpuclockid(process.pid, ctypes.byref(clock)) != 0:
         raise ProcessLookupError(process.pid)
@@ -75,7 +77,7 @@ def processor_s(process):
 
 
 def program():
-    """The daemon to measure. CURLEWD names another one, such as that of an earlier commit."""
+    """Returns the daemon to measure. CURLEWD selects another one, such as that of an earlier commit."""
     return os.environ.get("CURLEWD", BUILD / "curlewd")
 
 
@@ -88,19 +90,19 @@ def curlewd(data, *options):
 
 
 def baseline(size, file, workers=2, tls=()):
-    """`tls`: the files of a certificate and its key."""
+    """Starts baseline.c. `tls` holds the certificate file and the key file."""
     return Server([BUILD / "tests/bench/baseline", "0", str(size), file, str(workers), *tls], r"port=(\d+)").wait()
 
 
 @contextlib.contextmanager
 def setting(**variables):
-    """Environment variables for the loads and servers that start inside."""
+    """Sets environment variables for the loads and servers started in the `with` block."""
     with unittest.mock.patch.dict(os.environ, {name: str(value) for name, value in variables.items()}):
         yield
 
 
 def address(port):
-    """A port is a number on loopback, or a pair of host and number."""
+    """Returns (host, port). `port` is either such a pair already, or a port number on loopback."""
     return ("127.0.0.1", port) if isinstance(port, int) else port
 
 
@@ -109,7 +111,7 @@ def addresses(ports):
 
 
 def load(ports, connections, method, path, body=0, seconds=SECONDS, keys=100000):
-    """One load; the connections are spread over the ports."""
+    """Runs load.c once and returns its figures. The connections are spread over the ports."""
     out = subprocess.run([BUILD / "tests/bench/load", addresses(ports), str(connections), str(seconds), method, path, str(body)],
                          check=True, stdout=subprocess.PIPE, env={**os.environ, "KEYS": str(keys)},
                          timeout=seconds + 60)
@@ -134,7 +136,7 @@ def row(name, value, unit, limit=None, ratio=None, aim=""):
 
 
 def in_turn(key, *loads):
-    """The median of a figure for each load; the loads run in turn, several times."""
+    """Runs the loads alternately, ROUNDS times, and returns the median of the figure `key` for each load."""
     results = [[load_once()[key] for load_once in loads] for _ in range(ROUNDS)]
     return [statistics.median(column) for column in zip(*results)]
 

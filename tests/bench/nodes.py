@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of a cluster: all its nodes, the load and what it is compared with share one machine, so the
-figures tell what replication costs, not what a cluster on machines of its own can do. The limits are those
-of the bare server and, for local reads, of a single node."""
+"""Benchmarks of a cluster. The nodes, the load and the baseline share one machine, so the figures show the cost of
+replication, not what a cluster on separate machines can do. The baseline is the bare server or, for local reads, a
+single node."""
 import json
 import os
 import socket
@@ -14,7 +14,7 @@ import time
 from measure import ROOT, ROUNDS, SECONDS, START_S, Server, baseline, compare, curlewd, load, program, request, row
 
 PARTS = ["writes", "reads", "catch_up", "failover", "links"]
-MISSED_S = 8  # of writes that the node which catches up was away for
+MISSED_S = 8  # seconds of writes that a node misses before it catches up
 CATCH_UP_S = 120
 FAILOVER_RUNS = 10
 SCRIPT_S = 600
@@ -29,13 +29,13 @@ def free_ports(count):
 
 
 def leader_first(cluster):
-    """The ports of its nodes. A single client takes the first."""
+    """Returns the ports of the nodes, the leader's first. A single client uses the first one."""
     leader = cluster.leader()
     return [node.port for node in sorted(cluster.nodes, key=lambda node: node is not leader)]
 
 
 class Cluster:
-    """Nodes on loopback that serve; the leader is asked for when it matters."""
+    """A running cluster on loopback. The leader is looked up each time it is needed."""
 
     def __init__(self, directory, count, *options):
         peers = ",".join(f"{i}=127.0.0.1:{port}" for i, port in enumerate(free_ports(count), 1))
@@ -78,7 +78,7 @@ class Cluster:
 
 
 def priced(servers, load_once):
-    """A load, with the processor time of the servers for 100,000 of its requests."""
+    """Runs a load, and adds `cost_s` to its figures: the servers' processor seconds per 100,000 requests."""
     before = servers.processor_s()
     result = load_once()
     result["cost_s"] = (servers.processor_s() - before) * 100000 / max(1, result["requests"])
@@ -86,7 +86,7 @@ def priced(servers, load_once):
 
 
 def side_by_side(ours, theirs):
-    """Medians of all figures of two loads that run in turn."""
+    """Runs two loads alternately, and returns the medians of all figures of each."""
     results = [(ours(), theirs()) for _ in range(ROUNDS)]
     return [{key: statistics.median(one[key] for one in column) for key in column[0]} for column in zip(*results)]
 
@@ -107,7 +107,7 @@ def write_rows(name, cluster, ports, bare, connections, aims):
 def writes(cluster, directory):
     request(cluster.nodes[0].port, "PUT", "/v1/znodes/w", b"")
     bare = baseline(150, f"{directory}/fixed")
-    # More workers, because the library's own threads stall when exactly 128 sockets of one are ready.
+    # Use more workers, because a thread of the library stalls when exactly 128 of its sockets are ready.
     many = baseline(150, f"{directory}/many", workers=4)
     try:
         write_rows("1 connection, to the leader", cluster, cluster.leader().port, bare, 1, {"p50_us": "<= 1.80"})
@@ -149,19 +149,20 @@ def reads(cluster, directory):
 def is_ready(server):
     try:
         return request(server.port, "GET", "/readyz")[0] == 200
-    except (AttributeError, OSError):  # it has printed no port yet, or does not listen
+    except (AttributeError, OSError):  # no port printed yet, or not listening
         return False
 
 
 def keep_to(process, processors):
-    """Lets all threads of a process run on these processors only."""
+    """Pins all threads of a process to these processors."""
     for thread in os.listdir(f"/proc/{process}/task"):
         os.sched_setaffinity(int(thread), processors)
 
 
 def catch_up(cluster):
-    """What the clients of the others notice while a node that was away catches up. It has one processor for
-    itself, as a machine of its own would, and the others and the load share the rest; the disk is one."""
+    """Measures the effect on clients of the other nodes while a restarted node catches up. That node gets one
+    processor to itself, to imitate a separate machine. The other nodes and the load share the rest. All use the same
+    disk."""
     all_processors = os.sched_getaffinity(0)
     its_own = {max(all_processors)}
     rest = all_processors - its_own or all_processors
@@ -203,14 +204,14 @@ def catch_up(cluster):
 
 
 def revive(cluster, server):
-    """Starts a node again that was killed, which gets another port."""
+    """Restarts a killed node. It gets a new client port."""
     back = Server(server.process.args, server.pattern)
     cluster.nodes[cluster.nodes.index(server)] = back
     return back
 
 
 def in_namespaces(script, *arguments):
-    """The table of a script that makes a cluster of its own in network namespaces."""
+    """Runs a benchmark script that creates its own cluster in network namespaces."""
     print(flush=True)
     try:
         subprocess.run([sys.executable, ROOT / "tests/bench" / script, *arguments], timeout=SCRIPT_S)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What many sessions cost: opening and renewing them, what renewals leave in the journal, and how long other
-requests wait while many end at once. One node, the clients on the same machine. Nothing here passes or
-fails."""
+"""Measures the cost of many sessions: opening and renewing them, what renewals write to the journal, and how long
+other requests wait while many sessions end together. Runs one node, with the clients on the same machine. There is
+no pass or fail."""
 import argparse
 import collections
 import json
@@ -17,12 +17,12 @@ import time
 from measure import curlewd, request, row
 
 CONNECTIONS = 16
-AHEAD = 32  # requests under way on a connection
+AHEAD = 32  # requests in flight per connection
 GONE_S = 120
 
 
 class Pipe:
-    """One connection with several requests under way."""
+    """One connection with several requests in flight."""
 
     def __init__(self, port):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
@@ -36,7 +36,7 @@ class Pipe:
         self.socket.sendall(head.encode() + b"\r\n" + body)
 
     def receive(self):
-        """Status and body of the next reply."""
+        """Returns the status and body of the next reply."""
         while b"\r\n\r\n" not in self.buffer:
             self.more()
         head, _, self.buffer = self.buffer.partition(b"\r\n\r\n")
@@ -102,7 +102,7 @@ def open_sessions(name, port, count, timeout_ms):
 
 
 class Prober(threading.Thread):
-    """Asks the same again and again and keeps when each answer came and how long it took."""
+    """Repeats one request, and records when each was sent and how long it took."""
 
     def __init__(self, port, method, path):
         super().__init__()
@@ -127,14 +127,14 @@ PROBES = {"write": ("PUT", "/v1/znodes/probe"), "read": ("GET", "/v1/znodes/prob
 
 
 def await_timeout(port, credentials, timeout_s):
-    """Lets the sessions expire: all are heard of now, and not again."""
+    """Renews all sessions one last time, and returns shortly before they expire."""
     run(port, [("GET", "/livez", b"", credential) for credential in credentials])
     time.sleep(timeout_s - 0.2)
     return lambda: None
 
 
 def hold(port, credentials, ready):
-    """A process that hangs the sessions on its connections until it is killed."""
+    """Runs in a child process: ties each session to a connection, and waits to be killed."""
     pipes = [Pipe(port) for _ in credentials]
     for pipe, credential in zip(pipes, credentials):
         pipe.send("GET", f"/v1/sessions/{credential.split('.')[0]}/stream", b"", credential)
@@ -154,7 +154,7 @@ def await_kill(port, credentials, _):
 
 
 def end_together(port, name, count, timeout_s, prepare):
-    """How long others wait while `count` sessions, each with a znode, end at once."""
+    """Measures how long other requests wait while `count` sessions, each with a znode, end together."""
     credentials = open_sessions(f"open {count}", port, count, timeout_s * 1000)
     run(port, [("POST", f"/v1/znodes/m/{i}?ephemeral", b"", credential)
                for i, credential in enumerate(credentials)])
@@ -189,7 +189,7 @@ def wait_for(condition):
 
 
 def renew(port, credentials):
-    """Renewals, and what they leave in the journal."""
+    """Measures renewals, and how much they write to the journal."""
     before = metric(port, "curlew_journal_written_bytes_total"), metric(port, "curlew_zxid")
     timed("renew by a request", port, [("GET", "/livez", b"", credential) for credential in credentials])
     timed("renew for certain (PUT)", port,

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Holds many streams of changes, or locks, (Server-Sent Events) open and counts what comes. It shares the machine
-// with the server, so it looks at no more than the kind of each event.
+// Keeps many Server-Sent Events streams open, of watches or locks, and counts their events. It
+// shares the machine with the server, so it parses only the type of each event.
 //
-// Usage: streams HOST:PORT STREAMS PATH; "%u" in PATH is the number of the stream. When each has had
-// its first bookmark, or holds its lock, it prints {"ready":N}. Then it takes commands, one per line, and answers each with
-// one line of JSON: "zero" sets the counters to 0; "count" tells them; "until N" tells them once N
-// changes have come. It ends with its input.
+// Usage: streams HOST:PORT STREAMS PATH
+//
+// "%u" in PATH is replaced by the number of the stream. Prints {"ready":N} when every stream has
+// received its first bookmark or holds its lock. Then it reads one command per line until the end
+// of its input, and answers each with one line of JSON:
+//   zero     resets the counters
+//   count    prints the counters
+//   until N  prints the counters once N changes have arrived
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -27,15 +31,15 @@ enum {
     READ_MAX = 65536
 };
 
-// Where in a chunked reply the next byte stands.
+// The part of a chunked reply that the next byte belongs to.
 enum place { HEAD, SIZE, DATA, DATA_END };
 
 struct stream {
     int fd;
     enum place place;
-    size_t left;         // of DATA or DATA_END
-    size_t size;         // read so far of SIZE
-    size_t head_matched; // of the empty line that ends the head
+    size_t left;         // bytes left in DATA or DATA_END
+    size_t size;         // value of the SIZE digits read so far
+    size_t head_matched; // bytes matched of the "\r\n\r\n" that ends the head
     char line[LINE_MAX]; // the beginning of the current line of DATA
     size_t line_length;
     bool ready;
@@ -59,7 +63,7 @@ struct client {
     unsigned opened;
     unsigned ready;
     struct counters counters;
-    uint64_t until; // 0: nobody waits
+    uint64_t until; // N of a pending "until" command, or 0
     char command[256];
     size_t command_length;
 };
@@ -78,7 +82,7 @@ static uint64_t now_ns(void)
     return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
 }
 
-// ---- What comes --------------------------------------------------------------------------------
+// ---- Parsing replies ---------------------------------------------------------------------------
 
 static bool is_event(const struct stream *stream, const char *kind)
 {
@@ -236,7 +240,7 @@ static void read_commands(struct client *client)
     }
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Startup and main loop ---------------------------------------------------------------------
 
 static size_t write_request(const struct client *client, unsigned number, char *request)
 {

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How much code one request enters in the node that it asks: functions, files and calls, without base/ and libraries.
-Timers add to single requests, so each figure is the smallest of many. Run it after `./dev build`."""
+"""Measures how much code one request runs on the node that receives it: functions, files and calls, excluding base/
+and libraries. Timers add calls to some requests, so each figure is the minimum of many runs. Run it after `./dev
+build`."""
 import argparse
 import http.client
 import mmap
@@ -19,7 +20,7 @@ SETTLE_S = 0.005  # for the work that follows a reply
 
 
 def build():
-    """With DWARF 5, addr2line 2.40 names the wrong file for inline functions."""
+    """Builds with DWARF 4, because with DWARF 5 addr2line 2.40 names the wrong file for inline functions."""
     TREE.mkdir(exist_ok=True)
     if not (TREE / "Makefile").exists():
         subprocess.run(["../configure", "-q", "CFLAGS=-O0 -gdwarf-4 -finstrument-functions"], cwd=TREE, check=True)
@@ -28,7 +29,7 @@ def build():
 
 
 def functions():
-    """The file and name of each function that counts, by address."""
+    """Returns the file and name of each counted function, by address."""
     symbols = subprocess.run(["nm", "--defined-only", TREE / "curlewd"], capture_output=True, text=True, check=True).stdout
     addresses = [address for address, kind, _ in map(str.split, symbols.splitlines()) if kind in "tT"]
     lines = subprocess.run(["addr2line", "-f", "-e", TREE / "curlewd"], input="\n".join(addresses),
@@ -39,7 +40,7 @@ def functions():
 
 
 def walk(node, known, method, body):
-    """The calls of each function in the repetition that entered the fewest."""
+    """Returns the number of calls of each function, for the repetition that entered the fewest functions."""
     with open(pathlib.Path(os.environ["WALKS"], str(node.process.pid)), "r+b") as file:
         counts = memoryview(mmap.mmap(file.fileno(), 0)).cast("I")
     connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The table of watches and sessions, of a single node: what many idle streams cost, how fast a change
-reaches all who watch, and what many sessions cost while they live and when they end together."""
+"""Benchmarks of watches and sessions on a single node: the cost of many idle streams, how fast a change reaches all
+watchers, and the cost of many sessions while they are open and when they end together."""
 import contextlib
 import http.client
 import json
@@ -42,7 +42,7 @@ class Streams:
         return self.answer()
 
     def wait(self, changes):
-        """Until so many changes have come since "zero"; None if they do not."""
+        """Waits until `changes` changes have arrived since "zero". Returns the counters, or None on a timeout."""
         until = time.monotonic() + GIVE_UP_S
         while (counted := self.ask("count"))["changes"] < changes:
             if time.monotonic() > until:
@@ -81,7 +81,7 @@ def write_load(port, connections=64, seconds=2 * SECONDS):
 # ---- Idle streams ------------------------------------------------------------------------------
 
 def idle(directory, count, name="idle streams", path="/v1/watch/idle/%u"):
-    """Writes that nobody watches, with and without many who hold other streams, in turn."""
+    """Compares unwatched writes on two nodes, one of which has many idle streams."""
     with server(f"{directory}/crowded") as crowded, server(f"{directory}/quiet") as quiet:
         for one in (crowded, quiet):
             write_load(one.port)
@@ -103,7 +103,7 @@ def idle(directory, count, name="idle streams", path="/v1/watch/idle/%u"):
 # ---- One change, many streams ------------------------------------------------------------------
 
 def last_ms(port, held):
-    """From just before the request to the last of the streams that has the change."""
+    """Returns the time from just before a write until the last stream has received the change."""
     held.ask("zero")
     began = time.monotonic_ns()
     request(port, "PUT", "/v1/znodes/hot", str(began).encode())
@@ -136,7 +136,7 @@ def fanout(directory, count):
 
 
 def beside_changes(port, held):
-    """Other writes while twice a second something changes that all streams watch."""
+    """Runs a write load while a znode that all streams watch changes twice a second."""
     other = subprocess.Popen([sys.executable, __file__, "hot", str(port), "2"])
     held.wait(held.count)
     held.ask("zero")
@@ -186,8 +186,8 @@ def open_session(port, timeout_ms):
 
 
 class Holder:
-    """A process that holds a session for as long as it lives; None as `process` where there is no such
-    stream."""
+    """A process that keeps a session open until it is killed. `process` is None if the daemon has no session
+    streams."""
 
     def __init__(self, port, timeout_ms):
         session = open_session(port, timeout_ms)
@@ -207,8 +207,8 @@ class Holder:
 
 
 def gone_ms(port, held):
-    """From the kill -9 of a holder to the event that its ephemeral is deleted; None where sessions do not
-    end with connections."""
+    """Returns the time from kill -9 of a holder until the deletion event of its ephemeral, or None if the daemon
+    does not tie sessions to connections."""
     holder = Holder(port, 10000)
     if holder.process is None:
         return None
@@ -241,7 +241,7 @@ def holders(directory):
 # ---- Many sessions -----------------------------------------------------------------------------
 
 def open_sessions(port, count, timeout_ms, file):
-    """Opens sessions; `file` is then one of header lines with their credentials."""
+    """Opens sessions, and writes their credentials to `file` as header lines."""
     with setting(LIMIT=count, BODY=json.dumps({"timeout_ms": timeout_ms}), REPLIES=f"{file}.replies"):
         result = load(port, 64, "POST", "/v1/sessions", seconds=GIVE_UP_S)
     replies = pathlib.Path(f"{file}.replies").read_text().splitlines()
@@ -278,7 +278,7 @@ def sessions(directory, count):
 
 
 def expiry(directory, count):
-    """All sessions have their full timeout again after a restart, so they end at one instant."""
+    """Measures mass expiry. A restart gives all sessions their full timeout, so they expire at the same moment."""
     data, file = f"{directory}/expiry", f"{directory}/mortals"
     timeout_ms = 6000
     with server(data) as one:
@@ -299,12 +299,13 @@ def expiry(directory, count):
 
 
 def members(port):
-    """How many ephemerals there are."""
+    """Returns the number of ephemerals."""
     return json.loads(request(port, "GET", "/v1/znodes/m?view=stat&consistency=local")[1])["stat"]["numChildren"]
 
 
 def while_they_end(port, timeout_ms):
-    """A load from now until they have ended; the time in which the number of ephemerals fell."""
+    """Runs a write load until the sessions have expired. `seconds` in the result is the time from the first deletion
+    to the last."""
     seconds = timeout_ms / 1000 + 2
     watch = subprocess.Popen([sys.executable, __file__, "fall", str(port), str(seconds)], stdout=subprocess.PIPE,
                              text=True)
@@ -314,7 +315,7 @@ def while_they_end(port, timeout_ms):
 
 
 def time_the_fall(port, seconds):
-    """Prints how long it took from the first ephemeral that went to the last."""
+    """Prints the time from the deletion of the first ephemeral to that of the last."""
     first = last = None
     full = members(port)
     until = time.monotonic() + seconds

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// A load of ZooKeeper's clients, for ZooKeeper and Curlew alike: N connections, each with a session of its own and one or
-// more requests under way. Prints the same line as load.c.
+// A load generator for ZooKeeper's protocol, against ZooKeeper or Curlew: N connections, each with
+// its own session and one or more requests in flight. Prints the same line as load.c.
 //
 // Usage: zk_load HOST:PORT[,HOST:PORT]... CONNECTIONS SECONDS set|get|watch|open [BYTES]
 //
-// set, get  the data of /w/kNNNNN, a random number below KEYS (environment, default 10000), which exist
-// watch     all connections watch /w, one changes it, and the latency is that of the last one to be told
-// open      nothing but the sessions
+//   set, get  writes or reads /w/kNNNNN, which must exist. NNNNN is a random number below
+//             KEYS (environment, default 10000)
+//   watch     all connections watch /w and one changes it; the latency is to the last event
+//   open      only opens the sessions
 //
-// DEPTH (environment, default 1) is how many requests each connection has under way. With BURSTS=1, a connection
-// waits for all its replies before it sends the next requests.
+// DEPTH (environment, default 1) is the number of requests in flight per connection. With BURSTS=1,
+// a connection waits for all its replies before it sends the next requests.
 #include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,10 +27,9 @@ enum {
     DEPTH_MAX = 1000,
     DATA_MAX = 65536,
     READ_MAX = 65536,
-    UNANSWERED_MAX =
-        32, // greetings; more connections than a server has room for would wait a second
+    UNANSWERED_MAX = 32, // pending handshakes; overflowing a server's backlog would cost a second
     TIMEOUT_MS = 40000,
-    HEADER_BYTES = 20, // of a reply, with its length
+    HEADER_BYTES = 20, // reply header, including the length field
     EVENT_XID = -1,
     DIGITS = 5,
 };
@@ -38,12 +38,12 @@ enum operation { GET = 4, SET = 5, CLOSE = -11 };
 
 struct connection {
     int fd;
-    uint64_t *sent_ns; // a ring: of the requests under way, the first of which is answered first
+    uint64_t *sent_ns; // ring buffer of the send times of requests in flight, oldest first
     size_t first;
     size_t under_way;
-    char header[HEADER_BYTES]; // of the frame that comes in
-    size_t length;             // of it so far
-    size_t skip;               // of its body
+    char header[HEADER_BYTES]; // header of the incoming frame
+    size_t length;             // header bytes received so far
+    size_t skip;               // body bytes still to skip
 };
 
 struct load {
@@ -58,7 +58,7 @@ struct load {
     int epoll;
     char request[DATA_MAX + 64];
     size_t request_length;
-    char *digits; // in the request
+    char *digits; // points to the key's digits in `request`
     size_t events;
     struct figures figures;
 };
@@ -93,7 +93,7 @@ static size_t end_request(char *start, const char *end)
     return (size_t)(end - start);
 }
 
-// `watches` is meant for GET, `bytes` for SET.
+// `watches` applies to GET, `bytes` to SET.
 static size_t write_request(char *start, enum operation operation, const char *path, bool watches,
                             size_t bytes)
 {
@@ -120,7 +120,7 @@ static void send_all(const struct connection *connection, const char *data, size
 
 static void greet(const struct connection *connection)
 {
-    char hello[49] = {0}; // no session, and no password, of 16 bytes
+    char hello[49] = {0}; // no session, and a password of 16 zero bytes
 
     put_int(hello, sizeof hello - 4);
     put_int(hello + 16, TIMEOUT_MS);
@@ -154,7 +154,7 @@ static void open_all(struct load *load)
     load->figures.open_ms = (double)(now_ns() - started_ns) / 1e6;
 }
 
-// Ends the sessions, so that the next load finds none of them.
+// Closes the sessions, so that they do not affect the next load.
 static void close_all(struct load *load)
 {
     char request[64];
@@ -201,7 +201,7 @@ static void take_reply(struct load *load, struct connection *connection)
     connection->under_way--;
 }
 
-// Takes frames apart, wherever the network has cut them.
+// Parses frames, which may be split anywhere between reads.
 static void receive(struct load *load, struct connection *connection)
 {
     static char data[READ_MAX];
@@ -261,7 +261,7 @@ static void await_replies(struct load *load, size_t count)
         turn(load, false);
 }
 
-// The samples are those of the changes alone.
+// Runs the watch load. Only the changes are sampled, not the reads that set the watches.
 static void tell_all(struct load *load, uint64_t until_ns)
 {
     char change[64];
