@@ -11,12 +11,14 @@ SOURCE = pathlib.Path(__file__).resolve().parents[1]
 
 
 def source_of(built):
-    """automake puts the name of the target before that of an object with flags of its own."""
+    """Returns the source file of an object file. automake prefixes the target's name to objects with per-target
+    flags."""
     return re.sub(r'([^/]*-)?([^/-]*)\.o$', r'\2.c', built)
 
 
 def calls_in(build, layer):
-    """For each file of a layer, the files of that layer whose symbols it uses. tidy.sh checks the order of the layers."""
+    """Maps each file of a layer to the files of that layer whose symbols it uses. tidy.sh checks the order of the
+    layers."""
     defined, used = {}, collections.defaultdict(set)
     objects = [str(built.relative_to(build)) for built in (build / layer).rglob('*.o')]
     symbols = subprocess.run(['nm', '-gPA', *objects], cwd=build, capture_output=True, text=True, check=True).stdout

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What all suites have in common: times that fit the machine, and files that go with the tests that passed."""
+"""Setup for all suites: timeouts that fit the machine, slices of the long tests, and removal of the files of passed
+tests."""
 import contextlib
 import pathlib
 import shutil
@@ -13,14 +14,14 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent / 'lib'))
 
 import pace  # noqa: E402
 
-# Who runs the tests behind nohup, or in the background of a script, ignores these, and so would all that they start.
+# Under nohup or in the background of a script these signals are ignored, and child processes would inherit that.
 signal.signal(signal.SIGHUP, signal.SIG_DFL)
 signal.signal(signal.SIGQUIT, signal.SIG_DFL)
 signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
-SLICE_S = 300  # of tests, of which several run at a time
-USUAL_S = 20  # of a test whose mark says nothing else
+SLICE_S = 300  # total duration of the tests in a slice; several of them run in parallel
+USUAL_S = 20  # assumed duration of a test whose `long` mark gives none
 
 
 def pytest_addoption(parser):
@@ -29,7 +30,7 @@ def pytest_addoption(parser):
 
 
 def slices(items):
-    """The tests in parts that take about as long as each other, in an order that only their names decide."""
+    """Splits the tests into slices of similar duration. Their order depends only on their names."""
     parts, left_s = [], 0
     for item in sorted(items, key=lambda item: zlib.crc32(item.nodeid.encode())):
         mark = item.get_closest_marker('long')
@@ -58,8 +59,8 @@ def pytest_report_header():
 
 @contextlib.contextmanager
 def kept_after_failures(session, directory):
-    """Removes the directory at the end, unless a test has failed meanwhile. Then the volatile trees go, which nodes
-    make again from the rest, so that there is room for the tests to come."""
+    """Removes the directory at the end, unless a test has failed in the meantime. In that case it removes only the
+    databases, to leave space for later tests. Nodes can rebuild them from the other files."""
     failed = session.testsfailed
     yield directory
     if session.testsfailed == failed:
@@ -77,6 +78,6 @@ def tmp_path(tmp_path, request):
 
 @pytest.fixture(scope='module')
 def module_path(tmp_path_factory, request):
-    """A directory for what the tests of a file share."""
+    """A directory that the tests of one file share."""
     with kept_after_failures(request.session, tmp_path_factory.mktemp('module')) as directory:
         yield directory

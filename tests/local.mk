@@ -1,4 +1,4 @@
-# tests/: unit/ mirrors the tree (cmocka, one program per module).
+# tests/: unit/ mirrors the source tree, with one cmocka program per module.
 BASE_LIBS = base/libbase.a
 PAXOS_LIBS = paxos/libpaxos.a $(BASE_LIBS)
 PEERS_LIBS = paxos/net/libpeers.a $(PAXOS_LIBS) $(NGHTTP2_LIBS) $(GNUTLS_LIBS) $(UV_LIBS)
@@ -24,8 +24,9 @@ include $(srcdir)/tests/fuzz/local.mk
 include $(srcdir)/tests/sim/marks.mk
 include $(srcdir)/tests/mutants/local.mk
 include $(srcdir)/tests/upgrades/local.mk
-# What ./dev test runs, each in the build where it says most: replays of the fuzz corpora, which do not depend on time, unit tests,
-# and those of them that start threads. Add a new one that does.
+# ./dev test runs each of these sets in the build where it finds most: the replays of the fuzz corpora, which do not
+# depend on time; the unit tests; and the unit tests that start threads. Add every new test that starts threads to
+# THREADED_TESTS.
 REPLAYS = $(filter tests/fuzz/%,$(check_PROGRAMS))
 UNIT_TESTS = $(filter tests/unit/%,$(check_PROGRAMS))
 THREADED_TESTS = \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A headless Chromium for tests: started and ended, and driven by the DevTools protocol over two pipes."""
+"""Starts and stops a headless Chromium for tests, and drives it with the DevTools protocol over two pipes."""
 import base64
 import contextlib
 import fcntl
@@ -26,7 +26,7 @@ KEYS = {'Enter': (13, '\r'), 'Escape': (27, ''), 'ArrowDown': (40, ''), 'ArrowUp
 
 @contextlib.contextmanager
 def process(profile, *arguments, **more):
-    """Runs a browser without the daemon's variables, and ends it with all the processes that it has started."""
+    """Runs a browser without the CURLEW environment variables. On exit, kills it and all its child processes."""
     program = next(filter(None, map(shutil.which, PROGRAMS)), None)
     if program is None:
         pytest.skip('CHROMIUM IS NOT INSTALLED: nothing was proven with a real browser (apt-get install chromium)')
@@ -42,12 +42,12 @@ def process(profile, *arguments, **more):
 
 @contextlib.contextmanager
 def driven(profile, *arguments):
-    """A browser that does what it is told: see Browser."""
+    """Runs a browser and yields a Browser object that controls it."""
     theirs_in, ours_out = os.pipe()
     ours_in, theirs_out = os.pipe()
     theirs = [fcntl.fcntl(end, fcntl.F_DUPFD, 10) for end in (theirs_in, theirs_out)]
 
-    def lay_pipes():  # where --remote-debugging-pipe looks for them
+    def lay_pipes():  # --remote-debugging-pipe uses descriptors 3 and 4
         os.dup2(theirs[0], 3)
         os.dup2(theirs[1], 4)
 
@@ -62,11 +62,11 @@ def driven(profile, *arguments):
 
 
 class Refused(AssertionError):
-    """The browser did not do what it was asked for."""
+    """The browser returned an error for a DevTools call."""
 
 
 class Browser:
-    """Speaks JSON that ends with NUL. Not for several threads."""
+    """A DevTools connection. Its messages are NUL-terminated JSON. Not thread-safe."""
 
     def __init__(self, reading, writing):
         self.reading, self.writing = reading, writing
@@ -98,7 +98,8 @@ class Browser:
         return json.loads(message)
 
     def open(self, url, width=1440, height=900, window=False, context=None):
-        """A tab, which hides those beside it, or a window of its own. A context has a cache and connections of its own."""
+        """Opens a tab, which hides the other tabs of its window, or a new window. Each browser context has its own
+        cache and connections."""
         where = {'browserContextId': context} if context else {}
         target = self.call('Target.createTarget', url='about:blank', newWindow=window, **where)['targetId']
         session = self.call('Target.attachToTarget', targetId=target, flatten=True)['sessionId']
@@ -111,7 +112,7 @@ class Browser:
 
 
 class Tab:
-    """A page. What it complains of, violations of its policy too, is kept in `complaints`."""
+    """A page. `complaints` collects its exceptions and log entries, including content policy violations."""
 
     def __init__(self, browser, target, session):
         self.browser, self.target, self.session = browser, target, session
@@ -128,24 +129,24 @@ class Tab:
         return self.browser.call(method, self.session, **parameters)
 
     def run(self, expression):
-        """The value of an expression, or of what its promise brings."""
+        """Evaluates an expression and returns its value, awaiting it if it is a promise."""
         result = self.call('Runtime.evaluate', expression=expression, awaitPromise=True, returnByValue=True)
         assert 'exceptionDetails' not in result, result['exceptionDetails']
         return result['result'].get('value')
 
     def wait(self, expression, seconds=DEADLINE_S):
-        """Waits until the expression is true; while a page loads it may fail."""
+        """Waits until the expression is true. An exception counts as false, because the page may still be loading."""
         until = time.monotonic() + patience(seconds)
         while not self._is_true(expression):
             assert time.monotonic() < until, f'not within {seconds} s: {expression}\n{self.text()}\n{self.complaints}'
             time.sleep(0.01)
 
     def wait_complaint(self, text):
-        """Waits until the page has complained of this. The browser tells it when it likes."""
+        """Waits until a complaint contains `text`. The browser reports complaints asynchronously."""
         until = time.monotonic() + patience(DEADLINE_S)
         while not any(text in complaint for complaint in self.complaints):
             assert time.monotonic() < until, f'no complaint of {text}: {self.complaints}'
-            self.run('new Promise((done) => setTimeout(done, 10))')  # what came with the answer is noted
+            self.run('new Promise((done) => setTimeout(done, 10))')  # each call collects pending events
 
     def _is_true(self, expression):
         attempt = f'(() => {{ try {{ return Boolean({expression}) }} catch {{ return false }} }})()'
@@ -154,7 +155,7 @@ class Tab:
         except Refused as refused:
             if 'navigated' not in str(refused):
                 raise
-            return False  # the page that was asked has made room for the next one
+            return False  # the page navigated away during the call
 
     def text(self):
         return self.run('document.body.innerText')

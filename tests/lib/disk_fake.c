@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The disk of the tests: see the header for its model. Names are kept in a sorted list with two
-// bindings each, the one that programs see and the one that survives a crash.
+// The in-memory disk; the header describes its model. File names are kept in a sorted array. Each
+// name has two bindings: the inode that programs see, and the inode that survives a crash.
 #include "tests/lib/disk_fake.h"
 
 #include <pthread.h>
@@ -15,11 +15,11 @@
 
 enum change_type { CHANGE_CREATE, CHANGE_RENAME, CHANGE_REMOVE };
 
-// A change of names that no sync_directory has made durable yet.
+// A create, rename or removal that sync_directory has not made durable yet.
 struct change {
     enum change_type type;
     char *name;
-    char *to; // RENAME
+    char *to; // CHANGE_RENAME only
     struct fake_inode *inode;
 };
 
@@ -40,7 +40,7 @@ struct fake_disk {
     size_t directory_count;
     uint64_t generation; // +1 per crash
     uint64_t operations;
-    uint64_t fail_at; // operation that fails, 0 = none
+    uint64_t fail_at; // number of the operation that fails; 0: none
     enum error fail_with;
     bool fail_lasting;
     uint64_t free_bytes;
@@ -49,7 +49,7 @@ struct fake_disk {
 struct fake_file {
     struct disk_file base;
     struct fake_inode *inode;
-    uint64_t generation; // of the disk when it was opened
+    uint64_t generation; // the disk's generation when the file was opened
 };
 
 static struct fake_disk *disk_of(const struct disk *disk)
@@ -202,7 +202,7 @@ static void changes_sync(struct fake_disk *disk, const char *directory)
 
 // ---- Operations --------------------------------------------------------------------------------
 
-// Counts an operation and says whether it fails.
+// Counts an operation, and returns its injected error or ERROR_OK.
 static enum error operation_begin(struct fake_disk *disk)
 {
     disk->operations++;
@@ -433,7 +433,7 @@ static enum error fake_sync_directory(struct disk *base, const char *directory)
     return error;
 }
 
-// The visitor may call the disk, so it gets copies of the names outside the lock.
+// `visit` may call the disk, so it runs outside the lock, on copies of the names.
 static enum error fake_list(struct disk *base, const char *directory,
                             void (*visit)(void *context, const char *name), void *context)
 {
@@ -480,7 +480,7 @@ static const struct disk_operations fake_operations = {
     .free_bytes = fake_free_bytes,
 };
 
-// ---- Life, crashes, faults ---------------------------------------------------------------------
+// ---- Creation, crashes and faults --------------------------------------------------------------
 
 struct disk *disk_fake_new(void)
 {
@@ -514,7 +514,8 @@ void disk_fake_free(struct disk *base)
     free(disk);
 }
 
-// Several names or changes may share an inode; the copy remembers where its twin is.
+// Clones each inode only once, because several names or changes may share it. `copies[i]` is the
+// clone of `twins[i]`.
 static struct fake_inode *clone_inode(struct fake_inode *inode, struct fake_inode **twins,
                                       struct fake_inode **copies, size_t *count)
 {
@@ -616,7 +617,7 @@ void disk_fake_set_free(struct disk *disk, uint64_t bytes)
     pthread_mutex_unlock(&disk_of(disk)->lock);
 }
 
-// ---- Looking and damaging ----------------------------------------------------------------------
+// ---- Inspecting and damaging files -------------------------------------------------------------
 
 static struct fake_inode *inode_required(struct disk *disk, const char *name)
 {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// A disk in memory for tests and the simulator: a page cache above a platter, per 512-byte sector,
-// that loses at a crash whatever subset of the unsynced changes the caller chooses.
+// An in-memory disk for tests and the simulator. It models a page cache above durable storage, in
+// 512-byte sectors. A crash loses the subset of the unsynced changes that the caller chooses.
 //
-// Model: a sector is written whole or not at all; of two unsynced writes to one sector the later
-// one or none survives. A file's sync makes its content and size durable, not its name: creations,
-// renames (atomic) and removals become durable with sync_directory, and without it each of them
-// survives or not on its own. Deterministic; ranges of zeros cost nothing. Thread: any.
+// Model: a sector is written completely or not at all. Of two unsynced writes to one sector, the
+// later one or neither survives. Syncing a file makes its content and size durable, but not its
+// name. Creations, renames (atomic) and removals become durable with sync_directory; until then
+// each one survives or is lost independently. The disk is deterministic, and ranges of zeros use no
+// memory. Thread: any.
 #pragma once
 
 #include <stdbool.h>
@@ -17,46 +18,50 @@
 enum { DISK_FAKE_SECTOR = 512 };
 
 struct disk *disk_fake_new(void);
-// Files that are still open must not be used afterwards. NULL is allowed.
+// Frees the disk, which may be NULL. Files that are still open must not be used afterwards.
 void disk_fake_free(struct disk *disk);
-// A second disk with the same content, cache and unsynced changes, without open files or faults.
+// Returns a copy with the same content, cache and unsynced changes, but without open files or
+// faults.
 struct disk *disk_fake_clone(struct disk *disk);
 
 // ---- Crashes -----------------------------------------------------------------------------------
 
-// Asked once for each unsynced change whether it survives, in a fixed order: names first, in the
-// order of the operations (sector is UINT64_MAX), then the files by name, each file's size (sector
-// UINT64_MAX) before its sectors in ascending order.
+// Decides whether an unsynced change survives. Called once per change, in a fixed order. Name
+// changes come first, in the order of the operations (`sector` is UINT64_MAX). The files follow,
+// sorted by name: first a file's size (`sector` is UINT64_MAX), then its sectors in ascending
+// order.
 typedef bool (*disk_fake_choose)(void *context, const char *name, uint64_t sector);
 
-// Takes the power away: what was synced and what `choose` keeps is all that remains. Open files
-// answer ERROR_IO from now on and need only be closed. Faults are over.
+// Simulates a power loss: only synced data and the changes that `choose` keeps remain. Files that
+// were open return ERROR_IO afterwards and must still be closed. Cancels disk_fake_fail.
 void disk_fake_crash(struct disk *disk, disk_fake_choose choose, void *context);
-// The same with choices drawn from a seed.
+// Like disk_fake_crash, with choices derived from `seed`.
 void disk_fake_crash_random(struct disk *disk, uint64_t seed);
 
 // ---- Faults ------------------------------------------------------------------------------------
 
-// Operations that change or sync something since the disk was made.
+// Returns the number of operations that changed or synced something since the disk was created.
 uint64_t disk_fake_operations(const struct disk *disk);
-// Lets the count-th such operation from now on fail (1 is the next, 0: none any more), and with
-// `lasting` all that follow it. A write that fails may or may not have reached the disk: it stays
-// unsynced.
+// Makes the count-th next such operation fail with `error` (1: the next one; 0: cancel the fault).
+// With `lasting`, all later ones fail too. A failed write may or may not reach the disk: it remains
+// as an unsynced change.
 void disk_fake_fail(struct disk *disk, uint64_t count, enum error error, bool lasting);
-// Bytes that files may still grow by before writes answer ERROR_DISK_FULL; removals give back.
+// Sets how many bytes files may grow by before writes return ERROR_DISK_FULL. Removing a file frees
+// its bytes.
 void disk_fake_set_free(struct disk *disk, uint64_t bytes);
 
-// ---- Looking and damaging ----------------------------------------------------------------------
+// ---- Inspecting and damaging files -------------------------------------------------------------
 
 bool disk_fake_exists(struct disk *disk, const char *name);
-// Appends the file's content to `into`. Requires that it exists.
+// Appends the file's content to `into`. The file must exist.
 void disk_fake_read(struct disk *disk, const char *name, struct buffer *into);
-// Changes durable bytes behind everyone's back. Requires a file that reaches so far.
+// Overwrites durable bytes directly, as corruption would. The range must lie within the file.
 void disk_fake_poke(struct disk *disk, const char *name, uint64_t offset, const void *data,
                     size_t length);
-// Makes the 4 KiB around the offset unreadable until they are written as a whole. Requires that the file exists.
+// Makes the 4 KiB block that contains `offset` unreadable until all of it is rewritten. The file
+// must exist.
 void disk_fake_spoil(struct disk *disk, const char *name, uint64_t offset);
 // Inverts one bit (0..7) of one byte.
 void disk_fake_flip(struct disk *disk, const char *name, uint64_t offset, unsigned bit);
-// Bytes of memory that file contents take.
+// Returns the bytes of memory that file contents use.
 uint64_t disk_fake_memory(struct disk *disk);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Content of a file of the fake disk. A page that was never written other than with zeros is
-// absent.
+// The content of a file on the fake disk. A page is allocated only when nonzero bytes are written
+// to it.
 #include "tests/lib/disk_fake_file.h"
 
 #include <stdlib.h>
@@ -15,7 +15,7 @@ enum {
 };
 
 struct page {
-    unsigned dirty; // bit per sector whose `durable` version differs in age
+    unsigned dirty; // one bit for each sector with an unsynced write
     uint8_t current[PAGE_BYTES];
     uint8_t durable[]; // PAGE_BYTES while dirty, else absent
 };
@@ -24,7 +24,7 @@ struct fake_inode {
     unsigned references;
     uint64_t size;
     uint64_t durable_size;
-    struct page **pages; // NULL = zeros
+    struct page **pages; // a NULL page reads as zeros
     size_t page_count;
     size_t dirty_first; // pages that may be dirty: [dirty_first, dirty_end)
     size_t dirty_end;
@@ -228,7 +228,7 @@ static void page_crash(struct page *page, uint64_t first_sector, const char *nam
                    DISK_FAKE_SECTOR);
 }
 
-// Bytes behind the end read as zeros if the file grows again.
+// Truncates the file. Clears the removed bytes, so that they read as zeros if the file grows again.
 static void cut(struct fake_inode *inode, uint64_t size)
 {
     for (uint64_t at = size; at < inode->size; at += part_length(at, SIZE_MAX)) {

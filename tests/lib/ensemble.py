@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Real ZooKeepers of Debian's packages, to compare Curlew with. They need Java.
+"""Runs real ZooKeeper servers from Debian's packages, for comparison with Curlew. They need Java.
 
-A function with a `version` takes one of VERSIONS, or None for the installed package. If the installed package is not 3.9, that version
-is unpacked from Debian 13 into build/zookeeper-3.9 on first use."""
+A `version` parameter is one of VERSIONS, or None for the installed package. If the installed package is not 3.9,
+that version is unpacked from Debian 13 into build/zookeeper-3.9 on first use."""
 import contextlib
 import fcntl
 import functools
@@ -31,23 +31,23 @@ JARS_39 = {
     'libnetty-java': [f'netty-{part}' for part in ('common', 'buffer', 'resolver', 'transport', 'codec', 'handler')],
     'libzookeeper-java': ['zookeeper-jute', 'zookeeper'],
 }
-DOWNLOAD_DEADLINE_S = 300  # for each of two steps
+DOWNLOAD_DEADLINE_S = 300  # for each of the two apt-get calls
 START_DEADLINE_S = patience(60)
-QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options with which Java starts fast
+QUICK = ('-Xmx512m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1')  # options that make Java start fast
 SETTINGS = {
     'tickTime': 2000, 'initLimit': 10, 'syncLimit': 5, 'maxClientCnxns': 0, 'admin.enableServer': 'false',
     '4lw.commands.whitelist': '*',
-    'extendedTypesEnabled': 'true',  # znodes with a time to live
+    'extendedTypesEnabled': 'true',  # enables TTL znodes
 }
 
 
 def installed():
-    """The version of the installed package, such as '3.8', or None."""
+    """Returns the version of the installed package, such as '3.8', or None."""
     return next((version for version in VERSIONS if any(JAR.parent.glob(f'zookeeper-{version}.*.jar'))), None)
 
 
 def mirror():
-    """The mirror of Debian that this machine uses."""
+    """Returns the URL of the Debian mirror that this machine uses."""
     found = subprocess.run(['apt-get', 'indextargets', '--format', '$(REPO_URI)', 'Label: Debian', 'Identifier: Packages'],
                            capture_output=True, text=True, check=True).stdout.split()
     if not found:
@@ -71,7 +71,7 @@ def download(scratch):
 
 
 def unpack(scratch):
-    """Makes UNPACKED from the downloaded packages: whole, or not at all."""
+    """Creates UNPACKED atomically from the downloaded packages."""
     for package in scratch.glob('*.deb'):
         subprocess.run(['dpkg-deb', '-x', package, scratch / 'files'], capture_output=True, check=True)
     (scratch / 'jars').mkdir()
@@ -82,7 +82,8 @@ def unpack(scratch):
 
 @functools.cache
 def fetch_39():
-    """Makes UNPACKED unless it is there; returns why that failed, or None. Several processes may ask at the same time."""
+    """Creates UNPACKED if it is missing. Returns the reason for a failure, or None. Several processes may call this
+    concurrently."""
     try:
         UNPACKED.parent.mkdir(exist_ok=True)
         with open(f'{UNPACKED}.lock', 'w', encoding='utf-8') as lock:
@@ -98,7 +99,7 @@ def fetch_39():
 
 
 def missing(version=None):
-    """Why this version cannot run here, or None."""
+    """Returns the reason why this version cannot run here, or None if it can."""
     if shutil.which('java') is None:
         return 'there is no Java'
     if version in (None, installed()):
@@ -107,7 +108,7 @@ def missing(version=None):
 
 
 def class_path(version=None):
-    """For `java -cp`: the server and the client of this version."""
+    """Returns the `java -cp` argument for the server and the client of this version."""
     if missing(version):
         raise RuntimeError(missing(version))
     if version in (None, installed()):
@@ -116,7 +117,8 @@ def class_path(version=None):
 
 
 def free_ports(count):
-    """Ports in a row that nobody uses, nor gets from the kernel before the server has started that they are for."""
+    """Returns consecutive free ports. They are below the ephemeral range, so the kernel does not hand them out
+    before the server binds them."""
     while True:
         first = random.SystemRandom().randrange(20000, 32000)
         with contextlib.suppress(OSError), contextlib.ExitStack() as held:
@@ -126,7 +128,7 @@ def free_ports(count):
 
 
 def state(port):
-    """`standalone`, `leader` or `follower`; None for one that does not serve."""
+    """Returns `standalone`, `leader` or `follower`, or None if the server is not serving."""
     try:
         with socket.create_connection(('127.0.0.1', port), timeout=5) as connection:
             connection.sendall(b'srvr')
@@ -159,7 +161,7 @@ class ZooKeeper:
                  str(self.directory / 'zoo.cfg')], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def wait(self):
-        """Until it serves."""
+        """Waits until the server is serving."""
         limit = time.monotonic() + START_DEADLINE_S
         while state(self.port) is None:
             if time.monotonic() > limit or self.process.poll() is not None:
@@ -178,12 +180,12 @@ class ZooKeeper:
 
 
 def quick(directory, version=None, **settings):
-    """One for tests: it starts fast, and keeps nothing for a loss of power."""
+    """Returns a server for tests, not yet started. It starts fast and does not sync its log."""
     return ZooKeeper(directory, options=QUICK, version=version, forceSync='no', preAllocSize=1024, **settings)
 
 
 def ensemble(directory, count, version=None, options=('-Xmx1000m',), numbers=None, **settings):
-    """So many servers, which serve. Their `numbers` begin with 1, unless they are given."""
+    """Starts `count` servers and returns them once they are serving. Their `numbers` default to 1, 2, and so on."""
     ports = free_ports(3 * count)
     numbers = numbers or range(1, count + 1)
     for i, number in enumerate(numbers):

@@ -130,7 +130,7 @@ struct journal_handler history_handler(struct history *history)
     };
 }
 
-// ---- Life --------------------------------------------------------------------------------------
+// ---- Setup and teardown ------------------------------------------------------------------------
 
 void fixture_init(struct fixture *fixture)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A small acceptor for tests of the journal: it makes records that follow the rules, appends them,
-// remembers what it appended, and compares that with what recovery reports.
+// A small acceptor for journal tests. It builds valid records, appends them, and remembers them for
+// comparison with what recovery reports.
 #pragma once
 
 #include "storage/durable/journal_format.h"
@@ -14,7 +14,7 @@ enum {
 
 // A list of flush groups, as written or as recovered.
 struct history_group {
-    struct paxos_record *records; // with a reference to each value
+    struct paxos_record *records; // holds a reference to each value
     size_t count;
     paxos_slot decided;
 };
@@ -27,9 +27,9 @@ struct history {
     unsigned starts; // calls of handler.start
 };
 void history_deinit(struct history *history);
-// Whether `part` is the groups [from, from + part->count) of `whole`, record by record.
+// Returns whether `part` equals the groups [from, from + part->count) of `whole`, record by record.
 bool history_is_part(const struct history *whole, size_t from, const struct history *part);
-// Collects into a zeroed history.
+// Returns a handler that collects recovered groups in `history`, which must be zeroed.
 struct journal_handler history_handler(struct history *history);
 
 struct fixture {
@@ -39,10 +39,10 @@ struct fixture {
     struct journal *journal; // owned
     struct failure failure;
     struct history written;   // every group that journal_append acknowledged
-    struct history recovered; // by the last fixture_open
+    struct history recovered; // the groups that the last fixture_open recovered
     struct paxos_scalars scalars;
-    struct hash128 hashes[FIXTURE_SLOTS_MAX]; // of the log's slots
-    uint64_t salt;                            // +1 per value: no two are equal
+    struct hash128 hashes[FIXTURE_SLOTS_MAX]; // entry hashes, indexed by slot
+    uint64_t salt;                            // +1 per value, so that values differ
     struct paxos_record group[FIXTURE_GROUP_MAX];
     size_t group_count;
     struct paxos_scalars group_before;
@@ -50,25 +50,26 @@ struct fixture {
 
 void fixture_init(struct fixture *fixture);
 void fixture_deinit(struct fixture *fixture);
-// Makes a closed fixture on a clone of the disk, to be damaged or crashed on its own. Its `written`
-// begins empty.
+// Initializes `clone` as a closed fixture on a copy of the disk, which a test can damage or crash
+// separately. Its `written` starts empty.
 void fixture_clone(struct fixture *clone, const struct fixture *original);
-// Opens with the next boot_count; closes first.
+// Closes the journal if it is open, then opens it with the next boot_count.
 enum error fixture_open(struct fixture *fixture);
 void fixture_close(struct fixture *fixture);
-// Takes another disk (ownership) and closes the journal.
+// Closes the journal and replaces the disk. Takes ownership of `disk`.
 void fixture_use_disk(struct fixture *fixture, struct disk *disk);
 
-// Build a group...
+// This function and the next three each add one record to the current group.
 void fixture_promise(struct fixture *fixture, uint64_t round, uint16_t node);
 void fixture_entry(struct fixture *fixture, size_t length);
-// Keeps the log up to `keep`; `count` entries must follow in the same group.
+// Adds a SYNC that keeps the log up to slot `keep`. `count` entries must follow in the same group.
 void fixture_sync(struct fixture *fixture, uint64_t round, paxos_slot keep, uint32_t count);
-// The log starts anew behind `slot`, whose hash is made up.
+// Adds an INSTALL: the log restarts after `slot`, which gets a made-up hash.
 void fixture_install(struct fixture *fixture, uint64_t round, paxos_slot slot);
-// ... and append it. On success it becomes part of `written`.
+// Appends the current group to the journal, and on success adds it to `written`.
 enum error fixture_flush(struct fixture *fixture);
-// Forgets the last group of `written`: it was lost in a crash. `scalars` are those before it.
+// Removes the last group from `written`, after a crash has lost it. Pass the `scalars` from before
+// that group.
 void fixture_drop_last(struct fixture *fixture, const struct paxos_scalars *scalars);
-// A promise and then `groups` groups of one entry of `length` bytes each.
+// Appends a promise, then `groups` groups that each have one entry of `length` bytes.
 void fixture_fill(struct fixture *fixture, unsigned groups, size_t length);

@@ -1,33 +1,34 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How slow this machine is. Tests name times as a quiet machine with two cores keeps them; what waits takes
-them in proportion. Only times depend on it, never what is right."""
+"""Measures how slow this machine is. Tests state their times for an idle machine with two cores, and waits scale
+them by the slowness. It affects only timing, never what counts as correct."""
 import functools
 import os
 import time
 
-QUIET_S = 0.0025  # what a piece of work takes on a quiet machine
+QUIET_S = 0.0025  # duration of one piece of work on an idle machine
 LOOK_S = 1
 MOST = 12
-LONGEST_S = 20  # for which a machine that is fit for tests holds up a client
+LONGEST_S = 20  # the longest that a usable test machine stalls a client
 TRIES = 4
 VARIABLE = 'TESTS_SLOWNESS'
-ease = 1  # more for a test that is repeated
+ease = 1  # factor for leisure(); doubles when a test is repeated
 
 
 def queue():
-    """How many processes there were lately for each processor."""
+    """Returns the one-minute load average per processor."""
     return os.getloadavg()[0] / os.cpu_count()
 
 
 def runnable():
-    """How many processes want a processor at this moment, this one included."""
+    """Returns the number of runnable processes at this moment, including this one."""
     with open('/proc/loadavg', encoding='ascii') as load:
         return int(load.read().split()[3].partition('/')[0])
 
 
 def measure():
-    """How much longer than on a quiet machine a fixed piece of work takes, or how many processes there are for each
-    processor, whichever is more. The load average would count what has ended a minute ago."""
+    """Returns the larger of two figures: how many times longer a fixed piece of work takes than on an idle machine,
+    and the runnable processes per processor. The load average is not used, because it counts processes that ended a
+    minute ago."""
     pieces, processes, began = 0, 0, time.monotonic()
     while time.monotonic() < began + LOOK_S:
         sum(range(100000))
@@ -38,29 +39,30 @@ def measure():
 
 
 def slowness():
-    """1 on a quiet machine. Measured once, for a run and all its processes."""
+    """Returns 1 on an idle machine, up to MOST on a slow one. Measured once per run, and inherited by its processes."""
     if VARIABLE not in os.environ:
         os.environ[VARIABLE] = f'{min(measure(), MOST):.1f}'
     return float(os.environ[VARIABLE])
 
 
 def patience(seconds):
-    """For whoever waits for work to be done. The machine may be busier than when it was measured."""
+    """Scales a timeout for work to finish. Also considers the current load, which may have risen since the
+    measurement."""
     return seconds * max(slowness(), min(queue(), MOST))
 
 
 def leisure(seconds):
-    """For whoever must be punctual, a session's holder say. A busy machine delays each of his steps, but he has
-    little to do."""
+    """Scales a deadline that a client must meet, such as its session timeout. A busy machine delays each of the
+    client's steps, but there are few, so slowness counts at most threefold."""
     return seconds * min(slowness(), 3) * ease
 
 
 class HeldUp(AssertionError):
-    """What had to be punctual for a test was not, and so the test shows nothing."""
+    """A time-critical step of a test was late, so the test proves nothing."""
 
 
 def again_if_held_up(test):
-    """Such a test begins anew, each time with twice the leisure."""
+    """Decorator: repeats a test that raises HeldUp, and doubles leisure() each time. Runs it at most TRIES times."""
     @functools.wraps(test)
     def run(**fixtures):
         global ease
@@ -77,8 +79,8 @@ def again_if_held_up(test):
 
 
 def in_time(seconds, act):
-    """Returns act(seconds), which has so much time for what it does. If it fails later than that, the machine has held
-    it up, and it is done again with twice the time."""
+    """Returns act(seconds), where `seconds` is the time that `act` may take. If `act` fails after that time has
+    passed, the machine has stalled it, so it is repeated with twice the time."""
     while True:
         began = time.monotonic()
         try:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Cores in memory: see the header. Executing an entry checks that no other node has executed another
-// one at that slot.
+// Paxos cores connected in memory: see the header. Executing an entry asserts that no node has
+// executed a different entry at that slot.
 #include "tests/lib/paxos_cluster.h"
 
 #include <stdlib.h>
@@ -105,14 +105,14 @@ static const struct entry *entry_of(const void *context, paxos_slot slot)
     return paxos_entry(context, slot);
 }
 
-// What goes over the connection for heartbeats.
+// Returns whether the message uses the heartbeat connection.
 static bool is_heartbeat(const struct paxos_message *message)
 {
     return message->type == MESSAGE_HEARTBEAT || message->type == MESSAGE_HEARTBEAT_REPLY ||
            message->type == MESSAGE_HEALTH;
 }
 
-// When a message arrives that is sent now.
+// Returns the arrival time of a message that is sent now, and marks the link as busy until then.
 static uint64_t arrival_us(struct cluster *cluster, const struct paxos_message *message,
                            size_t length)
 {
@@ -155,7 +155,7 @@ static void note_members(struct cluster *cluster, const struct entry *entry)
     cluster->members[entry->epoch] = members;
 }
 
-// Who decides the slot behind this one.
+// Returns the voters that decide the slot after `slot`.
 static struct paxos_members members_behind(const struct cluster *cluster, paxos_slot slot)
 {
     struct paxos_members members = cluster->founders;
@@ -275,7 +275,7 @@ static bool finish_local(struct cluster *cluster)
     return any;
 }
 
-// Brings the first message that has arrived to the front of the queue; false if there is none.
+// Moves the first message that is due to the front of the queue. Returns false if there is none.
 static bool find_arrived(struct cluster *cluster)
 {
     for (size_t i = 0; i < cluster->queue_count; i++) {
@@ -494,7 +494,7 @@ void cluster_restart(struct cluster *cluster, uint16_t id)
     node->paxos = cluster_recover(cluster, id, node->disk_count, &node->applied);
     node->apply_issued = node->applied;
     node->persist_issued = node->persist_done = node->flushing = 0;
-    node->flush_took_us = node->flush_ms * (uint64_t)1000; // a start flushes once
+    node->flush_took_us = node->flush_ms * (uint64_t)1000; // a node flushes once at startup
     for (size_t i = 0; i < node->disk_count; i++)
         node->disk_sequence[i] = 0;
     cluster_step(cluster, id, (struct paxos_input){.type = PAXOS_START});

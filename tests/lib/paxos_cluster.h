@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A few cores wired together in memory, for scenario tests of the protocol: messages lie in one queue
-// until the test delivers or drops them, disks finish when the test says so, time is the test's. Each
-// message goes through the codec.
+// A few Paxos cores connected in memory, for scenario tests of the protocol. Messages wait in one
+// queue until the test delivers or drops them. The test also controls the clock and decides when
+// flushes finish. Every message is encoded and decoded.
 #pragma once
 
 #include "paxos/paxos.h"
@@ -13,27 +13,27 @@ struct cluster_node {
     struct paxos_output output;
     uint64_t persist_issued;
     uint64_t persist_done;
-    struct paxos_record *disk; // every record handed out, in order
-    uint64_t *disk_sequence;   // persist sequence of each
-    paxos_slot *disk_decided;  // known decided when it was written
+    struct paxos_record *disk; // every record that the core emitted, in order
+    uint64_t *disk_sequence;   // the persist sequence of each record
+    paxos_slot *disk_decided;  // the decided slot when each record was written
     size_t disk_count;
     size_t disk_capacity;
     paxos_slot apply_issued;
     paxos_slot applied;
     uint64_t boot;
-    struct paxos_position checkpoint; // that a restart goes on from
-    bool slow_disk;                   // PERSISTED comes only by cluster_flush
-    unsigned flush_ms;                // otherwise a flush takes so long
-    uint64_t flushing; // persist sequence that the flush under way ends with, 0: none
+    struct paxos_position checkpoint; // the position from which a restart recovers
+    bool slow_disk;                   // only cluster_flush sends PERSISTED
+    unsigned flush_ms;                // duration of a flush unless `slow_disk` is set
+    uint64_t flushing;                // last persist sequence of the current flush; 0: none
     uint64_t flush_began_us;
-    uint64_t flush_took_us;  // the last one, 0: there was none
-    uint64_t apply_began_us; // since when something is handed out and not executed
-    bool slow_apply;         // APPLIED comes only when this is false again
-    uint16_t lagging;        // the last node at work that the core wanted to be taught, 0: none
+    uint64_t flush_took_us;  // duration of the last flush; 0: none yet
+    uint64_t apply_began_us; // since when issued slots wait for execution
+    bool slow_apply;         // APPLIED is withheld while this is set
+    uint16_t lagging;        // last running node that the core reported as lagging; 0: none
     paxos_slot lagging_from;
     uint64_t reads_answered;
-    paxos_slot read_slot;   // of the last answer
-    enum paxos_fault fault; // it does nothing more until it is killed and restarted
+    paxos_slot read_slot;   // slot of the last answered read
+    enum paxos_fault fault; // a node with a fault is idle until killed and restarted
 };
 
 struct cluster_packet {
@@ -51,58 +51,64 @@ struct cluster {
     size_t queue_first;
     size_t queue_count;
     bool cut[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: messages are dropped
-    uint16_t mute;         // of this node's messages only heartbeats arrive; 0: no such node
-    uint32_t rate;         // bytes per us of a link, for all but heartbeats; 0: no limit
-    uint64_t taught_bytes; // of all LEARN that were sent
-    uint64_t busy_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // until when it sends what it was given
+    uint16_t mute;         // only this node's heartbeats arrive; 0: no such node
+    uint32_t rate;         // link speed in bytes per us, except for heartbeats; 0: no limit
+    uint64_t taught_bytes; // total bytes of the LEARN messages sent
+    uint64_t busy_us[CLUSTER_MAX + 1][CLUSTER_MAX + 1]; // [from][to]: when the link is idle again
     uint64_t now_us;
     uint64_t random;
-    struct hash128 executed[CLUSTER_SLOTS_MAX]; // what any node executed at a slot
-    bool forgets; // the disk of a node was put back: histories may differ, and nodes may see faults
+    struct hash128 executed[CLUSTER_SLOTS_MAX]; // hash of the entry executed at each slot
+    bool forgets;            // a disk was rolled back: histories may differ, and faults are allowed
     uint32_t window, retain; // see paxos_config
     struct paxos_members founders;
-    paxos_slot ends[CLUSTER_EPOCHS_MAX];              // last slot of each epoch, 0: it is not over
-    struct paxos_members members[CLUSTER_EPOCHS_MAX]; // ... and who votes behind it
+    paxos_slot ends[CLUSTER_EPOCHS_MAX];              // last slot of each epoch; 0: not ended
+    struct paxos_members members[CLUSTER_EPOCHS_MAX]; // the voters after each epoch
 };
 
-// Ownership: cluster_free, which asserts that no core has seen a fault, unless a disk was put back.
+// Creates `count` voters. Ownership: cluster_free, which asserts that no core has reported a fault,
+// unless a disk was rolled back.
 struct cluster *cluster_new(size_t count);
-// Of `count` nodes only the first so many vote.
+// Creates `count` nodes, of which only the first `voters` vote.
 struct cluster *cluster_new_of(size_t count, size_t voters);
 void cluster_free(struct cluster *cluster);
-// Starts all nodes and runs until one leads and its first entry is executed everywhere.
+// Starts all nodes and runs until one serves as leader. Returns it, or 0 if none does within 2
+// simulated seconds.
 uint16_t cluster_elect(struct cluster *cluster);
 void cluster_step(struct cluster *cluster, uint16_t node, struct paxos_input input);
-// Delivers everything that is queued and what follows from it; disks that are not slow finish at once.
+// Delivers all messages that are due, and those that they cause. Also completes the flushes and
+// executions that are due.
 void cluster_settle(struct cluster *cluster);
-// Lets time pass in steps of a millisecond, settling after each. The cores are told how their disks and their
-// execution do.
+// Advances the clock in steps of one millisecond, and settles after each. Every step reports the
+// health of flushing and execution to the cores.
 void cluster_run_ms(struct cluster *cluster, unsigned ms);
-// Finishes what a slow disk was given.
+// Completes all pending flushes of a node, even with `slow_disk`.
 void cluster_flush(struct cluster *cluster, uint16_t node);
-// Slot of the proposal, 0 when it was refused.
+// Proposes `value`. Returns its slot, or 0 if the core refused it.
 paxos_slot cluster_propose(struct cluster *cluster, uint16_t node, const char *value);
-// The node gets a checkpoint of another one's state as it is executed there.
+// Installs on `node` a checkpoint of the state that node `from` has executed.
 void cluster_install(struct cluster *cluster, uint16_t node, uint16_t from);
-// The newest entry on the disk of a node for that slot, NULL if there is none.
+// Returns the newest entry for `slot` on the node's disk, or NULL if there is none.
 const struct entry *cluster_written(const struct cluster *cluster, uint16_t node, paxos_slot slot);
-// Does what the driver does for `lagging`: sends it up to `most` executed entries from the disk.
+// Sends up to `most` executed entries from the disk of `node` to its `lagging` peer, as the driver
+// does.
 void cluster_teach(struct cluster *cluster, uint16_t node, size_t most);
-// Stops a node; what was not flushed is lost. Its peers see the connection reset.
+// Stops a node, which loses its unflushed records. Its peers see a connection reset.
 void cluster_kill(struct cluster *cluster, uint16_t node);
-// Starts it again from its disk.
+// Restarts a killed node from its disk.
 void cluster_restart(struct cluster *cluster, uint16_t node);
-// How many records of a node are durable, and the disk of a killed node as it was with so many: an older copy.
+// cluster_durable returns the number of durable records of a node. cluster_put_back rolls a killed
+// node's disk back to its first `records` records, as restoring an older copy would.
 size_t cluster_durable(const struct cluster *cluster, uint16_t node);
 void cluster_put_back(struct cluster *cluster, uint16_t node, size_t records);
-// The core that a start from the first so many records would give. Ownership: paxos_free.
+// Returns a core recovered from the first `records` records of the node's disk. Ownership:
+// paxos_free.
 struct paxos *cluster_recover(struct cluster *cluster, uint16_t node, size_t records,
                               paxos_slot *executed);
-// Ends the epoch: these vote in the next one. False: refused.
+// Asks the leader to end the epoch, with `members` as the next voters. Returns false if it refuses.
 bool cluster_change(struct cluster *cluster, uint16_t leader, struct paxos_members members);
-// Cuts or heals both directions.
+// Cuts or restores the link between two nodes, in both directions.
 void cluster_cut(struct cluster *cluster, uint16_t a, uint16_t b, bool cut);
-// The node that leads with the highest ballot and serves, 0 if none.
+// Returns the serving leader with the highest ballot, or 0 if there is none.
 uint16_t cluster_leader(const struct cluster *cluster);
-// Whether all nodes that are up have executed the same slots up to `slot`.
+// Returns whether all running nodes have executed up to `slot`.
 bool cluster_executed(const struct cluster *cluster, paxos_slot slot);

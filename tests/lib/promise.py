@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What no busy machine excuses. A test that fails is tried once more by `./dev test`; not so one that has seen this."""
+"""Failures that a busy machine cannot explain. `./dev test` retries a failed test once, but not after a
+BrokenPromise."""
 import contextlib
 
 
 class BrokenPromise(AssertionError):
-    """The service did what it must never do."""
+    """The service violated one of its guarantees."""
 
 
 @contextlib.contextmanager
 def promised():
-    """Whatever is found wrong inside breaks a promise. Also a decorator."""
+    """Turns every AssertionError inside into a BrokenPromise. Also works as a decorator."""
     try:
         yield
     except AssertionError as wrong:

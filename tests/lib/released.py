@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The programs of releases, built from the history of this repository; each once, in build/released/COMMIT."""
+"""Builds the programs of a release from this repository's history, once, in build/released/COMMIT."""
 import fcntl
 import os
 import pathlib
@@ -7,18 +7,18 @@ import shutil
 import subprocess
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
-FIRST = 'dfacb33'  # 0.2.0, the first release that counts; format 18
+FIRST = 'dfacb33'  # 0.2.0, the oldest supported release; format 18
 
 
 def require(commit):
-    """Fails with what to do unless the commit is there."""
+    """Raises LookupError, with advice, if this clone lacks the commit."""
     found = subprocess.run(['git', '-C', SOURCE, 'cat-file', '-e', f'{commit}^{{commit}}'], capture_output=True, check=False)
     if found.returncode != 0:
         raise LookupError(f'this clone lacks the released commit {commit}: git fetch --unshallow')
 
 
 def tree(commit=FIRST):
-    """The directory with the sources of a release and, after build(), its programs."""
+    """Returns the directory with the sources of a release and, after build(), its programs."""
     return SOURCE / 'build' / 'released' / commit
 
 
@@ -30,7 +30,7 @@ def run(directory, *command, **environ):
 
 
 def unpack(commit, directory):
-    """Makes the directory with all files of the commit."""
+    """Creates `directory` and extracts all files of the commit into it."""
     require(commit)
     directory.mkdir(parents=True)
     with subprocess.Popen(['git', '-C', SOURCE, 'archive', commit], stdout=subprocess.PIPE) as archive:
@@ -38,7 +38,8 @@ def unpack(commit, directory):
 
 
 def build(commit=FIRST):
-    """Builds curlewd and curlew of a release unless they are there, and returns their directory. Several processes may ask at once."""
+    """Builds curlewd and curlew of a release if they are missing, and returns their directory. Several processes may
+    call this concurrently."""
     directory = tree(commit)
     directory.parent.mkdir(parents=True, exist_ok=True)
     with open(directory.with_suffix('.lock'), 'w', encoding='utf-8') as lock:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Directories for the files of one test: in memory where /dev/shm has room, else in /tmp; $TMPDIR
-// overrides both.
+// Temporary directories for the files of one test: in /dev/shm if it has enough space, otherwise in
+// /tmp. $TMPDIR overrides both.
 #pragma once
 
 #include <stdbool.h>
@@ -13,10 +13,10 @@
 #include "base/assert.h"
 
 enum { SCRATCH_PATH_MAX = 64 };
-#define SCRATCH_ROOM (UINT64_C(1) << 30) // several tests run at a time
+#define SCRATCH_ROOM (UINT64_C(1) << 30) // enough for several concurrent tests
 
-// A write to a mapped file ends the process when a file system in memory is full, and Docker gives a
-// container 64 MB.
+// Returns whether `directory` is writable and has SCRATCH_ROOM bytes free. A write to a mapped file
+// kills the process if the tmpfs is full, and Docker gives a container only 64 MB.
 static inline bool scratch_fits(const char *directory)
 {
     struct statvfs room;
@@ -25,7 +25,7 @@ static inline bool scratch_fits(const char *directory)
            (uint64_t)room.f_bavail * room.f_frsize >= SCRATCH_ROOM;
 }
 
-// Makes an empty directory and writes its path. Whoever calls it removes it.
+// Creates an empty directory and stores its name in `path`. The caller must remove it.
 static inline void scratch_make(char path[static SCRATCH_PATH_MAX])
 {
     const char *top = getenv("TMPDIR");

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Bad places of a disk: a process gets EIO wherever a place was spoiled, from then on, as from a real one."""
+"""Simulates bad disk blocks: once a block is spoiled, a process that reads it gets EIO, as from a real disk."""
 import os
 import pathlib
 import shutil
@@ -9,7 +9,7 @@ import pytest
 
 BLOCK = 4096
 
-# $UNREADABLE names a file with a line for each place: the inode of a file and the offset of a block.
+# $UNREADABLE names a file with one line per bad block: the file's inode and the block's offset.
 SHIM = r"""
 #define _GNU_SOURCE
 #include <errno.h>
@@ -72,7 +72,8 @@ ssize_t pread(int descriptor, void *into, size_t length, off_t offset)
 
 
 def preloading(directory, source):
-    """The environment in which a process takes these C functions instead of those of its libraries."""
+    """Compiles the C `source`, and returns an environment in which its functions replace those of a process's
+    libraries."""
     compiler = shutil.which(os.environ.get('CC', 'cc').split()[0]) or shutil.which('gcc')
     if compiler is None:
         pytest.skip('NO C COMPILER: no function could be replaced')
@@ -82,7 +83,7 @@ def preloading(directory, source):
 
 
 class BadPlaces:
-    """The environment for a process, and the places that it cannot read."""
+    """Provides the environment for a process, and keeps the list of blocks that it cannot read."""
 
     def __init__(self, directory):
         self.preloading = preloading(directory, SHIM)

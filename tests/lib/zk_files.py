@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator
 Acl = tuple[tuple[int, str, str], ...]  # permissions, scheme, id
 OPEN: Acl = ((31, 'world', 'anyone'),)
 READABLE: Acl = ((1, 'world', 'anyone'),)
-CONTAINER = 1 << 63  # as an owner; owners and sessions are unsigned here
+CONTAINER = 1 << 63  # the owner of a container; owners and sessions are unsigned here
 MASK = (1 << 64) - 1
 OPEN_SESSION, CLOSE_SESSION, ERROR = -10, -11, -1
 CREATE, DELETE, SET, SET_ACL, CHECK, MULTI, CREATE2, RECONFIG, CREATE_CONTAINER, DELETE_CONTAINER, CREATE_TTL = 1, 2, 5, 7, 13, 14, 15, 16, 19, 20, 21
@@ -27,7 +27,7 @@ SNAPPY_BLOCK = 32768
 
 
 def ttl(milliseconds: int) -> int:
-    """The owner of a znode with this time to live."""
+    """Returns the owner value that marks a znode with this time to live."""
     return 0xff << 56 | milliseconds
 
 
@@ -56,12 +56,12 @@ def sealed(content: bytes) -> bytes:
 
 
 def framed(body: bytes) -> bytes:
-    """A record as it is in a log."""
+    """Returns `body` framed as a record of the transaction log."""
     return int64(zlib.adler32(body)) + buffer(body) + b'B'
 
 
 def snappy_block(block: bytes) -> bytes:
-    """Raw snappy with literals and all three kinds of copies."""
+    """Compresses a block as raw Snappy, using literals and all three kinds of copies."""
     out, size = bytearray(), len(block)
     while size >= 128:
         out.append(size & 127 | 128)
@@ -111,7 +111,7 @@ class Znode:
     ctime: int = 0
     mtime: int = 0
     version: int = 0
-    cversion: int = 0  # counts creates alone; the protocol shows twice this, less the children
+    cversion: int = 0  # counts only creates; clients see 2 * cversion - number of children
     aversion: int = 0
     children: dict[str, None] = dataclasses.field(default_factory=dict)  # paths, in the order of their creation
 
@@ -142,13 +142,13 @@ class Server:
         for place in (self.directory, self.log_directory):
             (place / 'version-2').mkdir(parents=True, exist_ok=True)
         self.now = int(time.time() * 1000) - 3600_000 if now is None else now  # the time of the last record; each adds 1 ms
-        self.zxid = 0  # of the last record
+        self.zxid = 0  # the zxid of the last record
         self.next_session = myid << 56 | 0x1234_5678_0000
         self.sessions: dict[int, int] = {}  # timeouts in ms
         self.znodes = {'/': Znode()}
         self.log: pathlib.Path | None = None  # the file that gets the next record; None begins a new one
         self.log_end = 0
-        self.padding = 4096  # zeros at the end of a log
+        self.padding = 4096  # a log is padded with zeros to a multiple of this
         self.paths_at_close = True  # closeSessionTxn.enabled
         self._acl_numbers = {OPEN: -1}
         self._parts: list[bytes] | None = None
@@ -166,7 +166,7 @@ class Server:
             self.new_epoch(1)
 
     def new_epoch(self, epoch: int) -> None:
-        """An election: the next record is the first of this epoch."""
+        """Simulates an election: the next record is the first of `epoch`."""
         for name in ('currentEpoch', 'acceptedEpoch'):
             (self.directory / 'version-2' / name).write_text(str(epoch))
         self.zxid = epoch << 32
@@ -190,7 +190,7 @@ class Server:
 
     @contextlib.contextmanager
     def changing(self, path: str) -> Iterator[Znode]:
-        """Keeps the digest right while the caller changes a znode."""
+        """Updates the digest for the changes that the caller makes to a znode."""
         znode = self.znodes[path]
         self.digest -= znode.digest(path)
         yield znode
@@ -198,7 +198,7 @@ class Server:
 
     @contextlib.contextmanager
     def multi(self, session: int = 0) -> Iterator[None]:
-        """The changes inside become one record. Their ephemerals belong to `session`."""
+        """Writes the changes made inside the `with` block as one record. Their ephemerals belong to `session`."""
         parts: list[bytes] = []
         self._parts = parts
         yield
@@ -264,15 +264,15 @@ class Server:
         self.record(SET_ACL, string(path) + acl_bytes(acl) + int32(znode.aversion))
 
     def check(self, path: str) -> None:
-        """A part of a multi that changes nothing."""
+        """Adds a version check to a multi. It changes nothing."""
         self.record(CHECK, string(path) + int32(self.znodes[path].version))
 
     def fail(self, code: int = -101) -> None:
-        """A write that was refused: it takes a zxid."""
+        """Logs a refused write, which uses up a zxid."""
         self.record(ERROR, int32(code))
 
     def failed_multi(self, path: str) -> None:
-        """A multi whose create of `path` is undone by the next part."""
+        """Logs a multi whose create of `path` is undone because the next part fails."""
         with self.multi():
             counter = self.znodes[parent_of(path)].cversion + 1
             self.record(CREATE, string(path) + buffer(b'undone') + acl_bytes(OPEN) + b'\0' + int32(counter))

@@ -1,10 +1,10 @@
-// For the type check of console/: what browsers have and TypeScript's own list lacks.
+// For the type check of console/: browser features that TypeScript's own declarations lack.
 interface Window {
 	trustedTypes?: any;
-	onconnect: (event: MessageEvent) => void; // of a SharedWorker
+	onconnect: (event: MessageEvent) => void; // in a SharedWorker
 }
 
-// The console finds elements by selectors, which do not say what an element can do.
+// The console finds elements by selectors, which give only the generic types. Add the members that it uses to those.
 interface Element {
 	dateTime: string;
 	dataset: DOMStringMap;

@@ -1,5 +1,5 @@
-# The warnings of configure.ac, as clang finds them, and checks for mistakes that a compiler accepts.
-# A check is off for one of three reasons: it is about style, it is slow, or the tree does that on purpose.
+# Enables clang's version of the warnings in configure.ac, and checks for mistakes that a compiler accepts.
+# A check is off if it is about style, if it is slow, or if it reports something that the code does on purpose.
 Checks: >
   -*,
   clang-diagnostic-*,

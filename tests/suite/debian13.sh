@@ -8,29 +8,29 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 root=$PWD/build-debian13/root
 copy=/curlew
 
-# `./dev` installs its packages there as it does anywhere. ZooKeeper is included, because
-# `./dev check` would skip the tests that need it.
+# `./dev` installs the other packages itself. ZooKeeper is included, because `./dev check` would skip the tests that
+# need it.
 make_system() {
     echo "./dev: making a Debian 13 system in $root; with its packages it takes about 4 GB"
     rm -rf "$root.new"
     timeout 1800 mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io \
         --include=git,default-jre-headless,zookeeper,zookeeper-bin trixie "$root.new" </dev/null
-    printf '#!/bin/sh\nexit 101\n' >"$root.new/usr/sbin/policy-rc.d" # packages start no services
+    printf '#!/bin/sh\nexit 101\n' >"$root.new/usr/sbin/policy-rc.d" # keeps packages from starting services
     chmod +x "$root.new/usr/sbin/policy-rc.d"
     git init -q "$root.new$copy"
     mv "$root.new" "$root"
 }
 
-# The history comes along, because the upgrade tests build releases from it. Files that have not
-# changed keep their times, so make does not build them again.
+# Fetches the history too, because the upgrade tests build releases from it. Unchanged files keep their timestamps, so
+# make does not rebuild them.
 update_copy() {
     git -C "$root$copy" fetch -q --update-shallow "$PWD" "$1"
     git -C "$root$copy" checkout -q --force --detach FETCH_HEAD
     cp -L /etc/hosts /etc/resolv.conf "$root/etc"
 }
 
-# Runs in new mount and process namespaces, so mounts and processes end with the program. After
-# chroot instead of pivot_root, the tests could not make user namespaces.
+# Runs in new mount and process namespaces, so that mounts and processes end with the program. Uses pivot_root, because
+# the tests could not create user namespaces after chroot.
 enter() {
     mount --bind "$1" "$1"
     cd "$1"
@@ -41,7 +41,7 @@ enter() {
     umount --lazy /mnt
     cd "$2"
     "${@:3}"
-    exit # this shell stays as process 1, and collects orphans
+    exit # prevents an exec of the program: this shell must stay process 1 to reap orphans
 }
 
 mkdir -p build-debian13

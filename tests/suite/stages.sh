@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # `dev`, which sources this file, has $python and the lists of packages
-# What `./dev check` and `./dev test` run, and how they count and report it.
+# The stages of `./dev check` and `./dev test`, and how their results are counted and reported.
 
 # ---- Stages --------------------------------------------------------------------------------------
 
@@ -9,18 +9,19 @@ failed=0
 skipped=0
 unsteady=0
 failed_stages=()
-lanes=() # process groups of the stages in the background
-results= # directory with the log of each stage and, once it has ended, its seconds and status
+lanes=() # process groups that run stages in the background
+results= # directory with each stage's log and, when it has ended, its duration and exit status
 
 begin_run() {
     results=$(mktemp -d)
     trap 'for lane in "${lanes[@]}"; do kill -- "-$lane" 2>/dev/null || true; done; rm -rf "$results"' EXIT
-    trap 'exit 130' INT # pytest ends without a signal then, as if a test had failed
+    trap 'exit 130' INT # otherwise the run would continue: pytest handles SIGINT and exits as if a test had failed
 }
 
 result_of() { echo "$results/${1//[^A-Za-z0-9]/-}"; }
 
-# run_stage NAME COMMAND...: a function as COMMAND has to return the failures of its steps, since `set -e` means nothing in it.
+# run_stage NAME COMMAND...: runs a stage and saves its result. If COMMAND is a function, it must return the failures of
+# its steps itself, because `set -e` has no effect in it.
 run_stage() {
     local file status=0 TIMEFORMAT='%0R s, processors %0U s and %0S s in the kernel'
     file=$(result_of "$1")
@@ -32,7 +33,7 @@ run_stage() {
 
 count_of() { (grep -oE "$1" "$2" || true) | tr -cd '0-9\n' | awk '{n+=$1} END {print n+0}'; }
 
-# Adds the counts that automake's and pytest's summaries in a log show.
+# Adds the counts from automake's and pytest's summaries in a log to the totals.
 add_counts() {
     passed=$((passed + $(count_of '^# PASS: +[0-9]+' "$1") + $(count_of '[0-9]+ passed' "$1")))
     skipped=$((skipped + $(count_of '^# SKIP: +[0-9]+' "$1") + $(count_of '[0-9]+ skipped' "$1")))
@@ -40,7 +41,7 @@ add_counts() {
     failed=$((failed + $(count_of '^# (FAIL|ERROR|XPASS): +[0-9]+' "$1") + $(count_of '[0-9]+ (failed|error)' "$1")))
 }
 
-# Waits for a stage in the background. If that has gone without a result, the stage has failed.
+# Waits for a stage in the background. If all background jobs end without its result, the stage has failed.
 await_stage() {
     until [ -f "$1.status" ]; do
         if [ -z "$(jobs -rp)" ] && [ ! -f "$1.status" ]; then
@@ -52,7 +53,7 @@ await_stage() {
     done
 }
 
-# Prints and counts a stage. A failure that showed no failed test counts as one.
+# Prints a stage's result and counts its tests. A failed stage without a failed test counts as one failure.
 report_stage() {
     local file before=$failed
     file=$(result_of "$1")
@@ -77,7 +78,7 @@ stage() {
     report_stage "$1"
 }
 
-# What all others need: without it they would test an older build.
+# Builds the programs, and ends the run if that fails, because the other stages would test an older build.
 build_stage() {
     [ -x build/curlewd ] || echo './dev: building, which takes half a minute the first time'
     configure_tree build CFLAGS='-O2 -g' -- --enable-werror
@@ -85,19 +86,19 @@ build_stage() {
     [ "$failed" -eq 0 ] || { summary; exit 1; }
 }
 
-# in_background COMMAND...: runs its stages beside those of others.
+# in_background COMMAND...: starts a lane, which runs the stages of COMMAND in parallel with the others.
 in_background() {
-    set -m # a process group of its own
+    set -m # gives the lane its own process group
     "$@" >/dev/null &
     lanes+=($!)
     set +m
 }
 
-# The stages of this lane compute all the time, so others that want to compute go first from now on. With a lower priority than
-# this they would stand still beside other work on the same machine.
+# Lowers the priority of this lane, because its stages use the CPU all the time. With an even lower priority, other work
+# on the machine would starve them.
 stay_behind_others() { renice -n 3 -p "$BASHPID"; }
 
-# Reports the stages in the background that have not been reported, each when it ends.
+# Reports the remaining background stages, each when it ends.
 report_rest() {
     local name running
     while running=$(jobs -rp); do
@@ -112,7 +113,7 @@ report_rest() {
     lanes=()
 }
 
-# pytest and unit_tests print a line for each of the slowest.
+# Prints the ten slowest tests, from the durations that pytest and unit_tests have logged.
 slowest_tests() {
     echo 'slowest tests:'
     find "$results" -name '*.log' -exec grep -hE '^[0-9.]+s (call|setup|teardown) ' {} + | sort -rnu | head -n 10
@@ -125,7 +126,8 @@ summary() {
     [ "$failed" -eq 0 ] && [ ${#failed_stages[@]} -eq 0 ]
 }
 
-# measure_machine WHAT: how long it takes. Measured once, for all stages, which load the machine themselves.
+# measure_machine DURATION: measures how slow the machine is, and prints the expected duration. It runs once before all
+# stages, because they load the machine themselves.
 measure_machine() {
     TESTS_SLOWNESS=$("$python" tests/lib/pace.py)
     export TESTS_SLOWNESS
@@ -136,7 +138,7 @@ measure_machine() {
 
 check_format() { git ls-files '*.c' '*.h' | xargs clang-format --dry-run -Werror; }
 
-# Each version of clang-format and of the linters finds other faults. Those of Debian 12 count.
+# Each version of clang-format and of the linters finds different faults, so only those of Debian 12 are used.
 style_stages() {
     run_stage 'tidy: layering, sizes, marks' sh tests/tidy.sh
     run_stage 'circles between files' "$python" tests/circles.py build
@@ -150,10 +152,12 @@ style_stages() {
 
 # ---- Unit tests, and builds with sanitizers ------------------------------------------------------
 
-# What nothing excuses: a crash, what a sanitizer reports, and what tests/lib/promise.py calls a broken promise.
+# Matches the failures that are never retried or tolerated: crashes, sanitizer reports, and broken promises (see
+# tests/lib/promise.py).
 broken_promise='Sanitizer|runtime error:|^E +([a-z.]+)?BrokenPromise|assertion failed|ended with -(4|6|7|8|11)\b'
 
-# make_tests BUILD PROGRAMS: those that take a second or more print their time as pytest does.
+# make_tests BUILD PROGRAMS: runs test programs. Prints the duration of those that take a second or more, in pytest's
+# format.
 make_tests() {
     local timed="bash -c 'TIMEFORMAT=\"%Rs call     \$\$0\"; time \"\$\$0\"'" status=0
     build_tree "$1" check-TESTS -j4 LOG_COMPILER="$timed" TESTS="$2" TEST_SUITE_LOG="$results/make$BASHPID.log" || status=$?
@@ -161,8 +165,8 @@ make_tests() {
     return $status
 }
 
-# unit_tests BUILD VARIABLE: the programs of a variable of tests/local.mk, which are built if they are not there. As in
-# second_chance, what fails runs once more, alone.
+# unit_tests BUILD VARIABLE: builds and runs the programs in a variable of tests/local.mk. As in second_chance, up to
+# three failed programs are retried once.
 unit_tests() {
     local log status=0 failures
     log=$(mktemp -p "$results")
@@ -195,7 +199,8 @@ sanitized() {
 
 # ---- Tests with real processes -------------------------------------------------------------------
 
-# keep_files PYTEST...: the files of failed tests stay in a directory of this stage, since pytest keeps only those of its last runs.
+# keep_files PYTEST...: keeps the files of failed tests in a directory for this stage, because pytest keeps only those
+# of its last few runs.
 keep_files() {
     local status=0 files
     files=$(mktemp -d "${TMPDIR:-/tmp}/curlew-failed-XXXX")
@@ -204,14 +209,15 @@ keep_files() {
     return $status
 }
 
-# second_chance PYTEST...: what fails runs once more, alone, since a moment in which the machine stood still breaks no
-# promise. The first failure is shown all the same. Many have no such excuse.
+# second_chance PYTEST...: retries failed tests once, one at a time, because a stalled machine can make a correct test
+# fail. The first failure is still shown. There is no retry after a broken promise or more than three failures.
 second_chance() {
     local kept status=0
     kept=$(mktemp -d -p "$results")
     set -- keep_files "$@" --durations=10 --durations-min=1 -o addopts= -o cache_dir="$kept/cache"
     "$@" >"$kept/first" 2>&1 || status=$?
-    # xdist adds the group to a name. Without its own name a test is not found again, and all tests would run instead.
+    # xdist appends the group to a test's name. Remove it, or pytest would not find the test and would rerun all of
+    # them.
     [ ! -f "$kept/cache/v/cache/lastfailed" ] || sed -i -E 's/@[^]"@]*": true/": true/' "$kept/cache/v/cache/lastfailed"
     if [ "$status" -eq 1 ] && [ "$(grep -cE '^(FAILED|ERROR) ' "$kept/first")" -le 3 ] &&
         ! grep -qE "$broken_promise" "$kept/first" &&
@@ -225,9 +231,9 @@ second_chance() {
     return $status
 }
 
-long=no # or yes: all tests, and for longer
+long=no # yes: run all tests, and for longer
 
-# pytest_with BUILD MARKS ARGUMENT...: several tests at a time, each with daemons of its own.
+# pytest_with BUILD MARKS ARGUMENT...: runs several tests in parallel, each with its own daemons.
 pytest_with() {
     local build=$1 marks=$2
     shift 2
@@ -235,7 +241,8 @@ pytest_with() {
     CURLEWD=$PWD/$build/curlewd second_chance "$python" -m pytest -q -rsfE -m "$marks" -n 4 --dist loadfile "$@"
 }
 
-# The first release's tests that have changed since, with today's programs and the old pytest.ini and conftest.py.
+# Runs those tests of the first release that have changed since, against the current programs, with the old pytest.ini
+# and conftest.py.
 old_tests() {
     local found tests
     found=$("$python" tests/upgrades/old_tests.py) || return
@@ -243,7 +250,7 @@ old_tests() {
     PYTHONPATH=tests/upgrades pytest_with build '' --dist load -p accepted "${tests[@]}"
 }
 
-# Real clusters in network namespaces; a user who is not root gets namespaces of his own for that.
+# Runs real clusters in network namespaces. For a user other than root, it first enters a user namespace.
 cluster_tests() {
     local inside=()
     [ "$(id -u)" -eq 0 ] || ! unshare --user --map-root-user true 2>/dev/null ||
@@ -252,11 +259,11 @@ cluster_tests() {
     CURLEWD=$PWD/build/curlewd "$1" "${inside[@]}" "$python" -m pytest -q -rsfE -n 3 --dist loadgroup "${@:2}"
 }
 
-# A different number for each commit, so that fresh seeds and other long tests come with it.
+# Derives a number from the commit's hash, so that each commit is tested with new seeds.
 commit_seed() { echo $((0x$(git rev-parse HEAD 2>/dev/null | cut -c1-12 || echo 1))); }
 
-# only_promises PYTEST...: runs tests that no change is blamed for, unless they show a broken promise. What else fails is
-# printed with the command that repeats it.
+# only_promises PYTEST...: runs tests whose failures do not fail the run, unless they show a broken promise. Other
+# failures are printed with the command that repeats them.
 only_promises() {
     local log status=0
     log=$(mktemp -p "$results")
@@ -269,15 +276,15 @@ only_promises() {
         s/([0-9]+) (failed|errors?)/\1 reported/g" "$log"
 }
 
-# A part of the long tests, and of those with a seed, which is a fresh one.
+# Runs one slice of the long tests and of the tests with a seed. Slice and seed depend on the commit.
 slice_tests() {
     local files
     mapfile -t files < <(grep -rlE 'mark\.long|def test.*\bseed\b' tests --include='test_*.py')
-    # The containers' stage, which comes next, has the same image.
+    # Keep the image for the container stage, which comes next.
     CURLEW_KEEP_IMAGE=yes CURLEW_SEED=$(($(commit_seed) % 1000000)) cluster_tests only_promises -m '' --slice "$(git rev-list --count HEAD)" "${files[@]}"
 }
 
-# Real containers, where an engine answers; elsewhere the tests say that they were skipped.
+# Runs the container tests. Without a Docker engine, they report that they were skipped.
 container_tests() {
     if docker version >/dev/null 2>&1; then
         require_packages mmdebstrap
@@ -290,8 +297,8 @@ container_tests() {
 
 only_stood_still=12 # SIM_LIVENESS of tests/sim/world.h
 
-# simulate_mode MODE SECONDS: the seeds of this commit. A cluster that stands still breaks no promise, so it is only reported
-# here; the seeds that are the same for all commits may not have one.
+# simulate_mode MODE SECONDS: runs the seeds of this commit. A cluster that makes no progress breaks no promise, so here
+# that is only reported. With the fixed seeds (usual_seeds) it is a failure.
 simulate_mode() {
     local status=0
     build/tests/sim/sim --mode "$1" --seed "$(commit_seed)" --seconds "$2" || status=$?
@@ -299,7 +306,7 @@ simulate_mode() {
     echo "REPORTED: a simulated cluster stood still in mode $1; the line with FAIL has the command that repeats it"
 }
 
-# Two modes at a time.
+# simulate SECONDS: runs all four modes, two at a time.
 simulate() {
     build_tree build tests/sim/sim || return
     export -f simulate_mode commit_seed
@@ -314,7 +321,7 @@ mutants() {
         "$python" tests/mutants/mutants.py run build/tests/mutants/sim "$@"
 }
 
-# What the simulator does not run of the core and the driver, over seeds that are always the same.
+# Lists the lines of the core and the driver that the simulator does not reach with a fixed set of seeds.
 find_marks() {
     build_tree build tests/sim/marks &&
         "$python" tests/sim/marks.py build "$@"
@@ -322,8 +329,8 @@ find_marks() {
 
 # ---- The tarball ---------------------------------------------------------------------------------
 
-# It holds every file of the repository, and what is in it builds, installs and goes again. A few unit tests show that they
-# find what they need.
+# Checks that the tarball contains every tracked file, and that it builds, installs and uninstalls. A few unit tests run
+# to show that they find their files.
 check_tarball() {
     local few
     few=$(echo tests/unit/{base/test_map,paxos/test_core,storage/state/test_tree,edge/test_turns,api/test_query,server/test_options})
@@ -336,7 +343,8 @@ check_tarball() {
 
 # ---- The runs ------------------------------------------------------------------------------------
 
-# check_choice PYTEST...: pytest in several processes does not tell which name it does not know.
+# check_choice PYTEST...: exits if the arguments select no test, because parallel pytest does not report an unknown
+# name.
 check_choice() {
     local found
     found=$("$python" -m pytest --collect-only -q -o addopts= "$@" 2>&1) || {
@@ -349,11 +357,12 @@ check_choice() {
 run_check() {
     begin_run
     require_packages "${build_packages[@]}" "${test_packages[@]}"
-    # The failures of test_operations.py need a minute, and so does the build of the first release.
+    # Leave out the slow files: the failure tests in test_operations.py take a minute, and so does building the first
+    # release.
     [[ " $*" == *tests/* ]] || set -- tests/{rest,cli,zookeeper,upgrades} --ignore=tests/{rest/test_operations,upgrades/test_rolling,upgrades/test_switch,upgrades/test_old_copies}.py "$@"
     measure_machine 'Three minutes'
     build_stage
-    check_choice -m 'not long and not optimised' "$@" # after the build: some tests need the programs to be collected
+    check_choice -m 'not long and not optimised' "$@" # after the build, because collecting some tests needs the programs
     in_background checking_stages
     stage 'REST, command, ZooKeeper' pytest_with build 'not optimised' "$@"
     report_rest
@@ -367,7 +376,8 @@ checking_stages() {
     run_stage 'simulator' simulate 5
 }
 
-# Builds, and the simulator, whose time is virtual. The stages in the foreground wait for the first build.
+# The stages that mostly use the CPU: builds, and the simulator, whose time is virtual. The foreground stages wait for
+# the first build.
 computing_stages() {
     run_stage 'ASan, UBSan: build' build_asan
     stay_behind_others
@@ -382,7 +392,7 @@ computing_stages() {
     run_stage 'distcheck' check_tarball
 }
 
-# Whole clusters, which mostly wait for time to pass.
+# The stages with whole clusters, which spend most of their time waiting.
 cluster_stages() {
     run_stage 'gcc: cluster' cluster_tests second_chance -m "$([ $long = yes ] || echo 'not long')" tests/cluster
     [ $long = yes ] || run_stage 'gcc: a slice of the long tests' slice_tests
@@ -408,7 +418,8 @@ run_test() {
     stage 'ASan, UBSan: REST, command, ZooKeeper' sanitized pytest_with build-asan 'not optimised' tests/rest tests/cli tests/zookeeper
     report_stage 'TSan: build'
     stage 'TSan: unit tests' sanitized unit_tests build-tsan THREADED_TESTS
-    # What waits, streams and comes in crowds is what threads meet over; the rest they have in common.
+    # Threads interact in requests that wait or stream, and with many concurrent clients. Other tests add little for
+    # TSan.
     local threaded=(tests/rest/test_{connections,long_poll,bound_sessions,sessions,watch,export}.py tests/zookeeper/test_zk_order.py)
     [ $long = no ] || threaded=(tests/rest)
     stage 'TSan: REST' sanitized pytest_with build-tsan 'not optimised' "${threaded[@]}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Which failed tests fail a run of `./dev test`, and which are only shown."""
+"""Tests which failures fail a run of `./dev test`, and which are only reported."""
 import pathlib
 import re
 import subprocess
@@ -30,7 +30,7 @@ from promise import promised
 
 @pytest.fixture
 def judge(tmp_path):
-    """Runs a test as a stage does; returns whether the run passes, and what it prints."""
+    """Returns a function that runs a test in a stage, and returns whether the run passes and its output."""
     def run(kind, test, options=''):
         path = tmp_path / 'test_sample.py'
         path.write_text(test, encoding='utf-8')
