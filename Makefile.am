@@ -1,6 +1,6 @@
 # One Makefile for the whole tree: each directory adds its part in local.mk.
-# Layering: base < paxos < storage < edge < api | zookeeper < server | cli < tests. Each directory is one archive, and a unit
-# test links only the archives that lie left of what it tests.
+# Layers: base < paxos < storage < edge < api | zookeeper < server | cli < tests. Each directory builds one archive. A
+# unit test links only the archive that it tests and those of lower layers.
 ACLOCAL_AMFLAGS = -I m4
 
 AM_CPPFLAGS = -I$(srcdir) -I$(builddir) -D_GNU_SOURCE $(MHD_CFLAGS) $(JSON_CFLAGS) $(LMDB_CFLAGS) $(UV_CFLAGS) $(XXHASH_CFLAGS) \
@@ -30,7 +30,7 @@ include $(srcdir)/server/local.mk
 include $(srcdir)/cli/local.mk
 include $(srcdir)/tests/local.mk
 
-# What every test reads from the environment.
+# The environment of every test.
 AM_TESTS_ENVIRONMENT = CURLEW_SOURCE='$(abs_srcdir)'; export CURLEW_SOURCE;
 
 AM_DISTCHECK_CONFIGURE_FLAGS = --with-systemdsystemunitdir='$${prefix}/lib/systemd/system'

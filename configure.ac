@@ -65,7 +65,7 @@ AS_IF([test "x$enable_fuzzers" = xyes], [
   STRICT_CFLAGS="$STRICT_CFLAGS -fsanitize=fuzzer-no-link"
   STRICT_LDFLAGS="$STRICT_LDFLAGS -fsanitize=fuzzer-no-link"
 ])
-# Packed relocations make `curlew` 12 KB smaller. The C library must know them too.
+# Packed relocations make `curlew` 12 KB smaller. Both the linker and the C library must support them.
 PACKED_LDFLAGS=-Wl,-z,pack-relative-relocs
 saved_LDFLAGS=$LDFLAGS
 LDFLAGS="$LDFLAGS $PACKED_LDFLAGS -Wl,--fatal-warnings"

@@ -1,4 +1,4 @@
-# api/: REST. The only place that includes <microhttpd.h>.
+# api/: the HTTP API. Only this layer includes <microhttpd.h>.
 noinst_LIBRARIES += api/libapi.a
 api_libapi_a_SOURCES = \
 	api/access.c api/access.h \
@@ -100,7 +100,7 @@ api_libapi_a_SOURCES = \
 	api/watching/watch_read.c
 nodist_api_libapi_a_SOURCES = api/openapi_text.c api/console_files.c
 
-# The contract as a C array, so that the server can serve its own, which tells the version.
+# Compiles the OpenAPI contract into a C array, with the version filled in, so that the server can serve it.
 EXTRA_DIST += openapi/openapi.yaml
 CLEANFILES += api/openapi_text.c
 api/openapi_text.c: $(srcdir)/openapi/openapi.yaml $(srcdir)/api/local.mk $(top_srcdir)/configure.ac
@@ -113,7 +113,7 @@ api/openapi_text.c: $(srcdir)/openapi/openapi.yaml $(srcdir)/api/local.mk $(top_
 	  echo 'const size_t openapi_length = sizeof openapi_text;'; \
 	} > $@.tmp && mv $@.tmp $@
 
-# The console likewise: each file as an array, plain and packed, and a table of them.
+# Compiles each file of the console into two C arrays, plain and gzipped, and adds a table of all files.
 CONSOLE_FILES = console/index.html console/app.js console/around.js console/base.js console/check.js console/cluster.js \
 	console/compare.js console/draft.js console/edit.js console/events.js console/history.js console/home.js \
 	console/icon.svg console/list.js console/locks.js console/node.js console/search.js \

@@ -1,4 +1,4 @@
-# base/: libc, libxxhash and gnutls only; knows nothing of the project.
+# base/: general utilities. Depends only on libc, libxxhash and gnutls, and on no other layer.
 noinst_LIBRARIES += base/libbase.a
 base_libbase_a_SOURCES = \
 	base/assert.c base/assert.h \

@@ -1,4 +1,4 @@
-# cli/: curlew, the command. Needs base/, the rules for paths, and the HTTP API of a node.
+# cli/: the `curlew` command, a client of the HTTP API. Shares only base/ and the rules for paths with the daemon.
 bin_PROGRAMS += curlew
 curlew_SOURCES = \
 	cli/acl.c cli/acl.h \
@@ -68,12 +68,12 @@ curlew_SOURCES = \
 curlew_LDFLAGS = $(AM_LDFLAGS) $(PACKED_LDFLAGS) -Wl,--gc-sections
 curlew_LDADD = storage/libstorage.a base/libbase.a $(CURL_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS)
 
-# The command mostly waits for the network, so a small program is worth more than a fast one. Only a debugger unwinds
-# its stack, and finds the tables for that in the debug information. GCC knows -Oz since version 12.
+# Optimise for size, because the command mostly waits for the network. Omit the unwind tables: only a debugger needs
+# them, and it finds them in the debug information. GCC supports -Oz since version 12.
 SMALLEST := $(shell $(CC) -Oz -E - </dev/null >/dev/null 2>&1 && echo -Oz || echo -Os)
 $(curlew_OBJECTS): CFLAGS := $(patsubst -O2,$(SMALLEST) -fno-asynchronous-unwind-tables,$(CFLAGS))
 
-# The command uses only some functions of these objects. With a section for each, the linker leaves out the others.
+# The command uses only some functions of these objects. One section per function lets the linker drop the others.
 BORROWED_OBJECTS = $(base_libbase_a_OBJECTS) storage/state/path.$(OBJEXT)
 $(BORROWED_OBJECTS): AM_CFLAGS += -ffunction-sections -fdata-sections
 $(BORROWED_OBJECTS): $(srcdir)/cli/local.mk

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Curlew in a container: docker build -f docker/Dockerfile -t curlew .   (in the root of the tree)
-# One node, or one of a cluster: docker/compose.yaml. No feature of BuildKit is needed.
+# The image runs a single node or a member of a cluster (see docker/compose.yaml). The build does not need BuildKit.
 
 ARG BASE=debian:bookworm-slim
 
@@ -22,7 +22,7 @@ RUN { autoreconf -fi >/dev/null 2>&1 || autoreconf -fi; } && \
     strip curlewd curlew
 
 FROM ${BASE}
-# The directory is made here, so that a new volume belongs to the user; nothing is chowned at a start.
+# Create /data here, so that a new volume belongs to the user curlew and needs no chown at startup.
 RUN apt-get update -qq && \
     DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
         libmicrohttpd12 libjson-c5 liblmdb0 libuv1 libnghttp2-14 libxxhash0 zlib1g libgnutls30 \
@@ -33,15 +33,15 @@ RUN apt-get update -qq && \
 COPY --from=build /src/curlewd /src/curlew /usr/bin/
 USER 2180:2180
 VOLUME /data
-# Inside a container all addresses are the container's own. Who else reaches it only CURLEW_PUBLISHED can say: without
-# it clients need a token (`docker exec CONTAINER curlewd token`). With 127.0.0.1:2181 they need none, and web pages that make
-# a browser believe that they come from there are kept out by the names that are accepted: that of the host, and what a compose
-# file would call the service.
+# A node in a container cannot see which machines can reach it. CURLEW_PUBLISHED gives it the published address. Without
+# that variable, clients need a token (`docker exec CONTAINER curlewd token`). With 127.0.0.1:2181 they need none, and
+# the node prevents DNS rebinding by accepting only known names in the Host header. These include its host name and
+# `curlew`, the usual name of the service in a compose file.
 ENV CURLEW_DATA_DIR=/data CURLEW_LISTEN=0.0.0.0:2181 CURLEW_ALLOWED_HOST=curlew
 EXPOSE 2181 2190
 HEALTHCHECK --interval=2s --timeout=3s --start-period=120s --retries=3 CMD ["/usr/bin/curlewd", "health"]
 ENTRYPOINT ["/usr/bin/curlewd"]
-# Said by whoever publishes the image: --build-arg VERSION=...
+# Set this when you publish the image: --build-arg VERSION=...
 ARG VERSION
 LABEL org.opencontainers.image.title=curlew \
       org.opencontainers.image.description="A coordination service that you talk to with curl" \

@@ -2,11 +2,11 @@
 # Three nodes on one machine: docker compose -f docker/compose.yaml up --build --wait
 # (with the older docker-compose: docker-compose -f docker/compose.yaml up --build -d).
 #
-# All nodes have the same settings: each finds itself in CURLEW_PEERS by its host name. They are published
-# for this machine alone, so clients on it need no token. CURLEW_ADDRESS=0.0.0.0 publishes them for others, too: then
-# everybody needs one, and the first is printed by
+# All nodes have the same settings: each finds itself in CURLEW_PEERS by its host name. The client ports are published
+# only to this machine, so clients need no token. CURLEW_ADDRESS=0.0.0.0 publishes them to other machines too. Then
+# every client needs a token. To print the first one, run:
 #   docker compose -f docker/compose.yaml exec -T n1 curlewd token
-# Port 2190, where the nodes talk to each other, is not published at all.
+# Port 2190, for connections between nodes, is not published.
 x-node: &node
   image: ${CURLEW_IMAGE:-curlew}
   build:
@@ -14,7 +14,7 @@ x-node: &node
     dockerfile: docker/Dockerfile
   environment:
     CURLEW_PEERS: n1,n2,n3
-    CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # says to the node whom `ports` lets in
+    CURLEW_PUBLISHED: ${CURLEW_ADDRESS:-127.0.0.1}:2181 # the address on which `ports` publishes the node
   healthcheck:
     test: ["CMD", "/usr/bin/curlewd", "health"]
     interval: 1s
@@ -22,7 +22,7 @@ x-node: &node
     retries: 3
     start_period: 120s
   restart: unless-stopped
-  stop_grace_period: 30s # it needs less than one
+  stop_grace_period: 30s # a node normally stops within a second
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
@@ -43,7 +43,7 @@ services:
     hostname: n3
     ports: ["${CURLEW_ADDRESS:-127.0.0.1}:2183:2181"]
     volumes: ["n3:/data"]
-  # Two more, once they are invited: docs/deployment.md, Five containers.
+  # Two more nodes, which must be invited to join: see "Five containers" in docs/deployment.md.
   n4:
     <<: *node
     hostname: n4

@@ -1,4 +1,4 @@
-# edge/: the front door and the counter behind it, the same for every protocol.
+# edge/: connections, limits and change notifications, shared by all client protocols.
 noinst_LIBRARIES += edge/libedge.a
 edge_libedge_a_SOURCES = \
 	edge/admission.c edge/admission.h \

@@ -1,4 +1,4 @@
-# paxos/: the pure core of consensus. No clock, no socket, no file, no thread.
+# paxos/: the pure core of consensus. It uses no clock, socket, file or thread.
 noinst_LIBRARIES += paxos/libpaxos.a
 paxos_libpaxos_a_SOURCES = \
 	paxos/acceptor.c \

@@ -1,4 +1,4 @@
-# server/: the daemon. main, options, the core loop, the driver and its threads.
+# server/: the daemon, with its options, the core loop, the driver and their threads.
 noinst_LIBRARIES += server/libserver.a
 server_libserver_a_SOURCES = \
 	server/certificates.c server/certificates.h \
@@ -93,7 +93,8 @@ curlewd_SOURCES = server/main.c
 curlewd_LDADD = server/libserver.a api/libapi.a zookeeper/libzookeeper.a edge/libedge.a storage/libstorage.a paxos/net/libpeers.a \
 	paxos/libpaxos.a base/libbase.a $(UV_LIBS) $(NGHTTP2_LIBS) $(MHD_LIBS) $(JSON_LIBS) $(GNUTLS_LIBS) $(LMDB_LIBS) $(ZLIB_LIBS)
 
-# cron and ordinary users have no sbin in their PATH. Units and scripts may still name the program there.
+# Install curlewd in bin, because cron and ordinary users have no sbin in their PATH. Add a link in sbin for units and
+# scripts that use that path.
 install-exec-hook:
 	$(MKDIR_P) '$(DESTDIR)$(sbindir)'
 	test '$(DESTDIR)$(sbindir)' -ef '$(DESTDIR)$(bindir)' || ln -sfr '$(DESTDIR)$(bindir)/curlewd' '$(DESTDIR)$(sbindir)/curlewd'

@@ -1,4 +1,4 @@
-# storage/: what is replicated and what is durable. The only place that includes <lmdb.h>.
+# storage/: the replicated state and the durable files. Only this layer includes <lmdb.h>.
 noinst_LIBRARIES += storage/libstorage.a
 storage_libstorage_a_SOURCES = \
 	storage/durable/checkpoint.c storage/durable/checkpoint.h \

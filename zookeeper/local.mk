@@ -1,4 +1,4 @@
-# zookeeper/: ZooKeeper's own protocol, over the same znodes as api/.
+# zookeeper/: ZooKeeper's protocol, serving the same znodes as api/.
 noinst_LIBRARIES += zookeeper/libzookeeper.a
 zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/auditing.c zookeeper/auditing.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A backup each night, of which the last seven are kept. One that broke off or is damaged replaces none.
+# Takes a backup every night and keeps the last seven. An incomplete or damaged backup never replaces an older one.
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -22,7 +22,7 @@ spec:
       backoffLimit: 3
       template:
         spec:
-          restartPolicy: Never # what failed begins with a new file
+          restartPolicy: Never # a retry runs in a new pod, which downloads the backup again
           automountServiceAccountToken: false
           securityContext:
             runAsNonRoot: true

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes in Kubernetes, each with a volume of its own; docs/deployment.md, Kubernetes, says what to type.
+# Three nodes in Kubernetes, each with its own volume. For the commands, see "Kubernetes" in docs/deployment.md.
 #
-# All pods have the same settings. CURLEW_PEERS names those that found the cluster and stays as it is, however many replicas
-# there are: the others join. Nothing here removes a member when its pod ends, because a pod that ends comes back.
+# All pods have the same settings. CURLEW_PEERS lists the initial members. Do not change it when you add replicas:
+# further pods join the cluster. A member is not removed when its pod terminates, because the pod comes back.
 ---
-# For clients: any node that is ready.
+# Sends clients to any node that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -14,7 +14,7 @@ spec:
   ports:
     - {name: client, port: 2181, targetPort: client}
 ---
-# Gives each pod a name, also before it is ready: blank nodes must find each other to become so.
+# Gives each pod a DNS name even before it is ready, because new nodes must find each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -26,7 +26,7 @@ spec:
   ports:
     - {name: nodes, port: 2190, targetPort: nodes}
 ---
-# Machines are drained one after the other.
+# Allows draining only one pod at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -36,8 +36,8 @@ spec:
   selector:
     matchLabels: {app: curlew}
 ---
-# Clients need a token; `kubectl exec curlew-0 -- curlewd token` prints the first. Who is not to try at all is kept out here: the
-# pods of this namespace are let in. Name who else should, such as Prometheus.
+# Only pods of this namespace may connect to the client port. Add other clients here, such as Prometheus. Clients also
+# need a token; `kubectl exec curlew-0 -- curlewd token` prints the first one.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -58,7 +58,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: curlew-nodes
-  podManagementPolicy: Parallel # the first pod is not ready before the others are there
+  podManagementPolicy: Parallel # the first pod becomes ready only when the others run
   selector:
     matchLabels: {app: curlew}
   template:
@@ -66,7 +66,7 @@ spec:
       labels: {app: curlew}
     spec:
       automountServiceAccountToken: false
-      enableServiceLinks: false # their variables begin with CURLEW_ too
+      enableServiceLinks: false # the variables for service links would also begin with CURLEW_
       securityContext:
         runAsNonRoot: true
         runAsUser: 2180
@@ -74,7 +74,7 @@ spec:
         fsGroup: 2180
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      topologySpreadConstraints: # on as many machines as there are, without those that are being drained
+      topologySpreadConstraints: # spread the pods over all machines, except those being drained
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
@@ -109,7 +109,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
           lifecycle:
-            preStop: # clients are sent elsewhere before it ends
+            preStop: # let the Service stop sending clients here first
               exec: {command: [sleep, "3"]}
           resources:
             requests: {cpu: 200m, memory: 512Mi}
@@ -123,13 +123,13 @@ spec:
             - {name: root, mountPath: /run/secrets/root}
       volumes:
         - name: secret
-          secret: {secretName: curlew-nodes, defaultMode: 0440} # who knows it is let in, so no other pod should
+          secret: {secretName: curlew-nodes, defaultMode: 0440} # any node with this secret can join: keep it private
         - name: root
-          secret: {secretName: curlew-root, defaultMode: 0440} # of the backup, which may read everything
+          secret: {secretName: curlew-root, defaultMode: 0440} # the root token, which the backup job uses
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 10Gi} # see Sizing; a disk, no network file system
+          requests: {storage: 10Gi} # see "Sizing" in docs/operations.md; no network file system

@@ -128,7 +128,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}{{ with $labels.cluster }}/{{ . }}{{ end }}: {{ $value }} sessions expired in 5 minutes: clients died, or cannot reach the cluster"
       - alert: CurlewBackupOld
-        # `up` ends the alert for a cluster that is not scraped under these labels any more.
+        # `up` ends the alert when the cluster is no longer scraped under these labels.
         expr: >-
           time() - max by (job, cluster) (max_over_time(curlew_backup_last_success_seconds[7d]) > 0) > 90000
           and on (job, cluster) up

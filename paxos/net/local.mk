@@ -1,5 +1,5 @@
-# paxos/net/: connections to the other nodes, the only component that knows nghttp2. Beside the core, not
-# part of it: an archive of its own.
+# paxos/net/: connections to the other nodes; the only user of nghttp2. It has its own archive, because it is not part
+# of the pure core.
 noinst_LIBRARIES += paxos/net/libpeers.a
 paxos_net_libpeers_a_SOURCES = \
 	paxos/net/address.c paxos/net/address.h \
