@@ -26,7 +26,7 @@ USUAL_S = 20  # assumed duration of a test whose `long` mark gives none
 
 def pytest_addoption(parser):
     parser.addoption('--slice', type=int, metavar='N',
-                     help='run a part of the long tests, and of those with a seed; the parts of consecutive N are all of them')
+                     help='run slice N of the long tests and the tests with a seed; consecutive values of N cover all of them')
 
 
 def slices(items):
@@ -54,7 +54,7 @@ def pytest_collection_modifyitems(config, items):
 
 
 def pytest_report_header():
-    return f'waits: {pace.slowness()} times those of a quiet machine'
+    return f'timeouts: {pace.slowness()} times those for an idle machine'
 
 
 @contextlib.contextmanager

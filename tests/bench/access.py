@@ -56,7 +56,7 @@ def tokens(directory):
     for name, arguments in (("local read", ("GET", "/v1/znodes/r?consistency=local")),
                             ("write", ("PUT", "/v1/znodes/w/k%u?parents", 100))):
         our, their = costs(lambda: with_token(*arguments), lambda: asked(opened, *arguments))
-        row(f"{name} with a token, of an open node: processor", our, "s/100,000", their, our / their, "<= 1.02")
+        row(f"{name} with and without a token: processor", our, "s/100,000", their, our / their, "<= 1.02")
     closed.stop()
     opened.stop()
 
@@ -103,7 +103,7 @@ def tls(directory):
         return priced(server, lambda: told(calling(server.port, kind, CLIENTS, requests, SECONDS / 2)))
 
     for name, server, plain in (("local read", node, node), ("bare library", library, bare)):
-        for what, requests in ((f"{name} under TLS, in clear: processor", 10 ** 9), ("  with a connection for each", 1)):
+        for what, requests in ((f"{name} with and without TLS: processor", 10 ** 9), ("  with a connection for each", 1)):
             our, their = costs(lambda: asked(server, "tls", requests), lambda: asked(plain, "plain", requests))
             row(what, our, "s/100,000", their, our / their)
     for one in (node, bare, library):
@@ -128,9 +128,9 @@ def handshakes(directory):
     callers, beside = calling(server.port, "tls", CLIENTS, 1, HANDSHAKES_S, HANDSHAKES), []
     while callers.poll() is None:
         beside.append(p99(SECONDS / 2))
-    row("p99 of plain requests beside who computes", aside, "us", usual, aside / usual)
-    row(f"{HANDSHAKES:,} clients come under TLS, in", told(callers)["seconds"], "s")
-    row("  p99 of plain requests meanwhile", max(beside), "us", aside, max(beside) / aside, "<= 3.00")
+    row("p99 of plain requests next to busy processes", aside, "us", usual, aside / usual)
+    row(f"{HANDSHAKES:,} clients connect with TLS, in", told(callers)["seconds"], "s")
+    row("  p99 of plain requests during that", max(beside), "us", aside, max(beside) / aside, "<= 3.00")
     server.stop()
 
 

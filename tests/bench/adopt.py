@@ -89,7 +89,7 @@ def one_switch(directory, content, znodes, prepare):
         clients.wait_for_work(CLIENTS, WRITES, deadline_s=120)
         last = switch.get(f"/v1/znodes/big/p{znodes // PER_PARENT - 1}?view=stat")["stat"]
         if last["numChildren"] != PER_PARENT:
-            sys.exit("the adopted tree is not whole")
+            sys.exit("the adopted tree is incomplete")
         gaps = {name: longest_gap(list(clients.records[name].done), began) for name in CLIENTS}
     row(f"{znodes:,} znodes{', --prepare' if prepare else ''}: silence", gaps["eager"] * 1000, "ms", aim="<= 2000" if prepare or znodes == SMALL else "")
     for step, seconds in steps.items():

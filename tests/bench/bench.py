@@ -176,7 +176,7 @@ def checkpoints(directory):
     reader.join()
     row("backup of 100,000 znodes beside 64 writers", statistics.median(seconds), "s")
     row("  growth of the tree", 100 * (tree_bytes(server.port) - before) / before, "%")
-    row("  write p99 meanwhile", beside["p99_us"] / 1000, "ms", alone["p99_us"] / 1000,
+    row("  write p99 during the backups", beside["p99_us"] / 1000, "ms", alone["p99_us"] / 1000,
         beside["p99_us"] / alone["p99_us"])
     server.stop()
 
@@ -265,15 +265,15 @@ def parts_of(arguments):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--nodes", type=int, choices=range(1, 8), default=1, metavar="1..7",
-                        help="of the cluster; 1: the table of a single one")
-    parser.add_argument("--znodes", type=int, default=1000000, help="of the large tree")
+                        help="size of the cluster; 1 selects the table of a single node")
+    parser.add_argument("--znodes", type=int, default=1000000, help="number of znodes in the large tree")
     parser.add_argument("--watch", action="store_true", help="the table of watches and sessions")
     parser.add_argument("--access", action="store_true", help="the table of access control and TLS")
     parser.add_argument("--zookeeper", action="store_true",
-                        help="ZooKeeper's clients at three nodes of Curlew, at three ZooKeepers and at the limit")
-    parser.add_argument("--adopt", action="store_true", help="the silence while three nodes replace three ZooKeepers")
+                        help="ZooKeeper clients against three Curlew nodes, three ZooKeepers and limit.c")
+    parser.add_argument("--adopt", action="store_true", help="the outage while three nodes replace three ZooKeepers")
     parser.add_argument("--locks", action="store_true", help="the table of locks")
-    parser.add_argument("--against", metavar="CURLEWD", help="reads, writes and connections, beside another daemon")
+    parser.add_argument("--against", metavar="CURLEWD", help="compare reads, writes and connections with another daemon")
     parser.add_argument("--only", metavar="PART", help="one part of the chosen table")
     arguments = parser.parse_args()
     parts = parts_of(arguments)

@@ -75,7 +75,7 @@ def fill(port):
     for at in range(0, len(requests), 500):
         client.send(*requests[at:at + 500])
         if any(client.reply().error for _ in requests[at:at + 500]):
-            sys.exit("the tree for the loads was not made")
+            sys.exit("could not create the tree for the loads")
     client.send((1, -11, b""))
     client.reply()
     client.close()
@@ -163,14 +163,14 @@ def requests(clusters):
                 [("{}", "rate", ">= 4.00", rate_aim), p99, (*cost, "", cost_aim), load_cost], clients, "set", 100)
     compare(clusters, "reads, 64 clients", [("{}", "rate", ">= 4.00", ">= 0.95"), p99, cost, load_cost], 64, "get")
     compare(clusters, "reads, 1 client", [("{}: p50", "p50_us"), cost], 1, "get")
-    compare(clusters, "reads, 1 client, 100 under way", [("{}", "rate", ">= 3.00", ""), cost], 1, "get", depth=100)
+    compare(clusters, "reads, 1 client, 100 in flight", [("{}", "rate", ">= 3.00", ""), cost], 1, "get", depth=100)
     memory(clusters, "after that")
 
 
 def crowds(clusters):
     compare(clusters, f"{CROWD:,} sessions", [("{}: opened in", "open_ms"), ("  processor for each, with its end", "session_s")],
             CROWD, "open", seconds=0)
-    compare(clusters, f"a change, {CROWD:,} watchers", [("{}: the last is told", "p50_us", "<= 0.40", "")], CROWD, "watch")
+    compare(clusters, f"a change, {CROWD:,} watchers", [("{}: last event after", "p50_us", "<= 0.40", "")], CROWD, "watch")
     memory(clusters, "after that")
 
 

@@ -168,8 +168,8 @@ def measure(cluster, fault, chance):
 def pause(cluster, writers, target, body, done):
     """Requests a change of the cluster, and returns the duration of the longest write that overlapped it."""
     leader = cluster.leader()
-    cluster.wait(lambda: leader.ask('PUT', target, json.dumps(body).encode()).status < 300, f'{target} is taken')
-    cluster.wait(done, f'{target} has come about')
+    cluster.wait(lambda: leader.ask('PUT', target, json.dumps(body).encode()).status < 300, f'{target} is accepted')
+    cluster.wait(done, f'{target} has taken effect')
     seen = time.monotonic()
     still_write(cluster, writers, 'all nodes serve')
     return max(took for writer in writers for ended, took in list(writer.lately)
@@ -220,7 +220,7 @@ def row(name, results):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('--runs', type=int, default=30, help='of each fault')
+    parser.add_argument('--runs', type=int, default=30, help='number of runs per fault')
     parser.add_argument('--seed', type=int, default=1)
     parser.add_argument('--only', choices=[*FAULTS, *WISHES])
     arguments = parser.parse_args()

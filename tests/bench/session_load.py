@@ -177,7 +177,7 @@ def end_together(port, name, count, timeout_s, prepare):
     row(f"{count} {name}: from the first to the last", ended - begun - 0.2, "s")
     for kind, prober in probers.items():
         row(f"  longest {kind} before", prober.longest_ms(quiet, begun), "ms")
-        row(f"  longest {kind} meanwhile", prober.longest_ms(begun, ended), "ms", aim="50 at most")
+        row(f"  longest {kind} while they end", prober.longest_ms(begun, ended), "ms", aim="50 at most")
 
 
 def wait_for(condition):
@@ -201,10 +201,10 @@ def renew(port, credentials):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--sessions", type=int, default=100000, help="open all the time")
-    parser.add_argument("--ending", type=int, default=10000, help="that expire at once")
-    parser.add_argument("--timeout", type=int, default=15, help="of those, in seconds")
-    parser.add_argument("--leaving", type=int, default=5000, help="whose streams end at once, as their process does")
+    parser.add_argument("--sessions", type=int, default=100000, help="number of sessions that stay open throughout")
+    parser.add_argument("--ending", type=int, default=10000, help="number of sessions that expire together")
+    parser.add_argument("--timeout", type=int, default=15, help="timeout of the expiring sessions, in seconds")
+    parser.add_argument("--leaving", type=int, default=5000, help="number of sessions whose process is killed")
     options = parser.parse_args()
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))

@@ -94,7 +94,7 @@ def idle(directory, count, name="idle streams", path="/v1/watch/idle/%u"):
                 (crowded.processor_s() - before_s) / (time.monotonic() - began) * 100, "%")
             results = [[write_load(one.port) for one in (crowded, quiet)] for _ in range(ROUNDS)]
             if held.ask("count")["lost"] or held.ask("count")["changes"]:
-                sys.exit("idle streams were closed, or were told something")
+                sys.exit("idle streams were closed, or received events")
         for what, key, unit, aim in (("rate", "rate", "req/s", ">= 0.90"), ("p99", "p99_us", "us", "")):
             ours, other = (statistics.median(result[key] for result in column) for column in zip(*results))
             row(f"  writes with and without them: {what}", ours, unit, other, ours / other, aim)
@@ -215,7 +215,7 @@ def gone_ms(port, held):
     connection = http.client.HTTPConnection("127.0.0.1", port)
     connection.request("POST", "/v1/znodes/w/e?ephemeral", b"", holder.headers)
     if connection.getresponse().status != 201:
-        sys.exit("the ephemeral was not made")
+        sys.exit("could not create the ephemeral")
     connection.close()
     held.wait(1)
     held.ask("zero")

@@ -14,13 +14,13 @@ def test_a_subcommand_of_another_client_names_the_right_one(curlew, guess, advic
 
 @pytest.mark.parametrize('line', ['--endpoints X get /x', '--endpoints=X get /x', 'get /x --endpoints X', '-server X ls /',
                                   'kv get -http-addr=X x', 'ls --url X'])
-def test_an_option_for_the_address_names_the_variable(curlew, line):
+def test_error_for_an_address_option_names_curlew_url(curlew, line):
     ended = curlew.run(*line.split())
     assert ended.returncode == 64 and ended.stderr.count('CURLEW_URL') == 1
 
 
 @pytest.mark.parametrize('line', ['get --hostile /x', 'get --bad host', 'lock --bad /x -- true --host'])
-def test_other_mistakes_do_not_name_the_variable(curlew, line):
+def test_errors_for_other_options_do_not_name_curlew_url(curlew, line):
     ended = curlew.run(*line.split())
     assert ended.returncode == 64 and 'CURLEW_URL' not in ended.stderr
 

@@ -126,7 +126,7 @@ def test_runs_are_a_second_apart(curlew, top, service):
     assert service.times()[1] - service.times()[0] >= 1 - ROUNDING_S
 
 
-def test_settle_waits_for_quiet_but_not_for_ever(curlew, top, service):
+def test_settle_waits_until_changes_stop_but_has_a_limit(curlew, top, service):
     curlew('put', top, 'first')
     service.agent(top, '--settle', '500ms')
     service.await_running('first')
@@ -177,7 +177,7 @@ def test_least_counts_members_before_the_filter(curlew, top, service):
     assert service.errors().count('fewer than') == service.errors().count('has enough lines now') == 2
 
 
-def test_least_counts_a_last_line_without_an_end(curlew, top, service):
+def test_least_counts_a_last_line_without_a_newline(curlew, top, service):
     curlew('put', top, 'a\nb')
     service.agent(top, '--least', 2)
     service.await_running('a,b')
@@ -186,12 +186,12 @@ def test_least_counts_a_last_line_without_an_end(curlew, top, service):
 @pytest.mark.parametrize('words', [
     '--settle=1s', '--spread=1s', '--group --least=1', '--least=-1 true', '--least=few true', '--settle=2d true',
     '--spread=99999999999d true', '--settle=-1s true', '--into=', '--filter= true'])
-def test_options_that_cannot_be_meant_are_refused(curlew, top, words):
+def test_invalid_agent_options_are_refused(curlew, top, words):
     ended = curlew.run('watch', top, *words.split())
     assert ended.returncode == 64 and ended.stderr.startswith('curlew: --')
 
 
-def test_recursive_with_a_file_is_a_warning(curlew, top, service):
+def test_recursive_with_a_file_prints_a_warning(curlew, top, service):
     curlew('put', top, 'text')
     service.agent('-r', top)
     service.await_running('text')
@@ -200,7 +200,7 @@ def test_recursive_with_a_file_is_a_warning(curlew, top, service):
 
 # ---- Mistakes and missing values
 
-def test_an_empty_parent_is_a_warning_once(curlew, top, service):
+def test_an_empty_parent_causes_one_warning(curlew, top, service):
     join(curlew, top, 'a')
     service.agent(top)
     service.await_running('')
@@ -210,7 +210,7 @@ def test_an_empty_parent_is_a_warning_once(curlew, top, service):
     assert service.errors().count('--group') == service.errors().count('`curlew export`') == 1
 
 
-def test_an_empty_leaf_is_no_warning(curlew, top, service):
+def test_an_empty_leaf_causes_no_warning(curlew, top, service):
     curlew('put', top, '')
     service.agent(top)
     service.await_running('')
@@ -242,7 +242,7 @@ def test_recursive_follows_a_parent_with_a_value_and_a_group(curlew, top, servic
     assert 'has children' not in service.errors()
 
 
-def test_a_missing_znode_is_reported_and_its_return(curlew, top, service):
+def test_absence_and_return_of_a_znode_are_reported(curlew, top, service):
     service.agent(top)
     service.await_error('does not exist')
     curlew('put', top, 'one')
@@ -263,7 +263,7 @@ def test_a_group_that_is_empty_at_the_start_is_reported(curlew, top, service):
     assert service.errors().splitlines() == [f'curlew: {top} has no members yet', f'curlew: {top} has members now']
 
 
-def test_a_filter_whose_output_is_not_used_is_a_warning(curlew, top):
+def test_unused_filter_output_causes_a_warning(curlew, top):
     warning = 'the output of --filter is not used'
     assert warning in curlew.run('watch', '--dry-run', top, '--filter', 'cat').stderr
     assert curlew.run('watch', '--dry-run', top, '--filter', 'cat', '--', 'cat').stderr == ''
@@ -334,7 +334,7 @@ def test_a_restore_does_not_empty_the_list(node, service, during_reload):
 
 
 @pytest.mark.long(18)
-def test_a_group_that_stays_empty_after_trouble_is_believed(curlew, top, service, relay):
+def test_an_empty_group_is_accepted_with_a_delay_after_an_outage(curlew, top, service, relay):
     join(curlew, top, 'a')
     service.agent('--group', top, by=Curlew(relay.url, home=service.home))
     service.await_running('a')
@@ -347,7 +347,7 @@ def test_a_group_that_stays_empty_after_trouble_is_believed(curlew, top, service
     assert service.times()[-1] - before >= 15 - ROUNDING_S
 
 
-def test_an_empty_group_is_believed_while_all_is_well(curlew, top, service):
+def test_an_empty_group_is_accepted_without_delay_if_there_was_no_outage(curlew, top, service):
     join(curlew, top, 'a')
     service.agent('--group', top)
     service.await_running('a')

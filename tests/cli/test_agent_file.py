@@ -66,7 +66,7 @@ def test_a_reload_that_was_killed_is_repeated(curlew, top, service, old, znode_s
     service.await_running('new')
 
 
-def test_a_start_with_the_right_file_runs_nothing(curlew, top, service, old):
+def test_a_start_with_an_up_to_date_file_runs_no_command(curlew, top, service, old):
     curlew('put', top, 'old')
     service.agent(top, '--filter', 'tee filtered')
     wait_until(lambda: lines_of(service.home / 'filtered') == ['old'])
@@ -86,7 +86,7 @@ def test_the_mark_is_on_the_disk_before_the_file_changes(top, service, old):
     wait_until(lambda: re.search(order, (service.home / 'trace').read_text(encoding='utf-8'), re.DOTALL), what='this order')
 
 
-def test_killed_agents_leave_no_pile_of_files(top, service, old):
+def test_temporary_files_of_killed_agents_do_not_pile_up(top, service, old):
     for _ in range(3):
         service.agent(top, prefix=traced(service, '-e', 'inject=/^rename:error=EIO:signal=KILL')).wait()
     assert len(os.listdir(service.directory)) == 3 and service.text() == 'old'
@@ -95,7 +95,7 @@ def test_killed_agents_leave_no_pile_of_files(top, service, old):
     assert os.listdir(service.directory) == ['app.conf']
 
 
-def test_two_agents_of_one_file_take_turns(curlew, top, service, old):
+def test_two_agents_of_one_file_do_not_update_it_at_the_same_time(curlew, top, service, old):
     """The second agent reaches the file through a symbolic link."""
     (service.home / 'link').symlink_to('etc/app.conf')
     service.hold.touch()
@@ -123,7 +123,7 @@ def test_each_agent_of_a_file_runs_its_own_command(curlew, top, service):
 
 # ---- Replacing the file ----
 
-def test_owner_mode_and_attributes_stay(top, service, old):
+def test_owner_mode_and_attributes_are_preserved(top, service, old):
     set_attribute(service.file, 'user.origin', b'here')
     set_attribute(service.file, ACCESS, ACCESS_LIST)
     if os.geteuid() == 0:

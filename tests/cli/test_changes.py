@@ -36,7 +36,7 @@ def lines_of(path):
     return path.read_text(encoding='utf-8').splitlines() if path.exists() else []
 
 
-def test_changes_are_lines(curlew, api, top, watch):
+def test_watch_prints_one_line_per_change(curlew, api, top, watch):
     curlew('put', top)
     process = watch('-r', top)
     # The stream does not report changes from before its start, so repeat the change until a line appears.
@@ -48,7 +48,7 @@ def test_changes_are_lines(curlew, api, top, watch):
     assert any(line.decode().split('\t')[1:3] == ['-', f'{top}/a'] for line in reader)
 
 
-def test_a_person_is_told_that_watch_leaves_out_the_subtree(curlew, top):
+def test_watch_at_a_terminal_says_that_it_leaves_out_the_subtree(curlew, top):
     hint = f'changes below {top} are not shown; add -r to see them'
     shell = Shell(curlew.environ)
     try:
@@ -61,7 +61,7 @@ def test_a_person_is_told_that_watch_leaves_out_the_subtree(curlew, top):
         shell.close()
 
 
-def test_what_has_changed_is_told(curlew, top):
+def test_log_lists_past_changes_newest_first(curlew, top):
     for name in 'ab':
         curlew('put', f'{top}/{name}', name)
     curlew('rm', f'{top}/a')
@@ -71,7 +71,7 @@ def test_what_has_changed_is_told(curlew, top):
     assert curlew('log', '--since', '300d', top) == curlew('log', top)
 
 
-def test_a_short_history_says_so(start, tmp_path):
+def test_log_warns_if_older_changes_are_gone(start, tmp_path):
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
     curlew('put', '/a')
@@ -98,7 +98,7 @@ def test_log_erases_values_or_everything(start, tmp_path):
     assert curlew('log') == ''
 
 
-def test_paths_are_found(curlew, top):
+def test_find_selects_by_name_and_age(curlew, top):
     for name in ('x/job-1', 'job-2', 'other'):
         curlew('put', f'{top}/{name}')
     assert curlew('find', top, '-name', 'job-?').splitlines() == [f'{top}/job-2', f'{top}/x/job-1']
@@ -132,7 +132,7 @@ def test_a_file_follows_a_value(curlew, top, watch, tmp_path):
     assert b'restored the previous contents' in process.communicate()[1]
 
 
-def test_who_is_ended_leaves_what_is_in_force(curlew, top, watch, tmp_path):
+def test_terminated_agent_restores_the_old_text_if_its_command_fails(curlew, top, watch, tmp_path):
     """Otherwise the next agent would find the new text in the file, and would not run the command."""
     file, begun, over = (tmp_path / name for name in ('app.conf', 'begun', 'over'))
     file.write_text('old', encoding='utf-8')
@@ -154,7 +154,7 @@ def test_a_file_that_cannot_be_written_is_tried_again(curlew, top, watch, tmp_pa
     wait_until(lambda: lines_of(tmp_path / 'later/file') == ['text'])
 
 
-def test_links_and_rights_of_a_file_stay(curlew, top, watch, tmp_path):
+def test_symbolic_link_and_mode_of_a_file_are_preserved(curlew, top, watch, tmp_path):
     (tmp_path / 'real').write_text('old', encoding='utf-8')
     (tmp_path / 'real').chmod(0o640)
     (tmp_path / 'link').symlink_to('real')
@@ -177,7 +177,7 @@ def test_a_file_has_the_members_of_a_group(curlew, top, watch, tmp_path):
         wait_until(lambda: lines_of(file) == left)
 
 
-def test_a_group_begins_with_the_members_that_are_there(curlew, top, watch):
+def test_watch_of_a_group_begins_with_its_current_members(curlew, top, watch):
     curlew('api', 'POST', f'/v1/groups{top}?ttl=1m', '10.0.0.7:8080')
     process, as_json = watch('--group', top), watch('--group', '-j', top)
     wait_until(lambda: has_input(process) and has_input(as_json), what='a line')
@@ -207,7 +207,7 @@ def test_a_terminal_shows_the_values_of_members(curlew, top):
         shell.close()
 
 
-def test_a_reader_who_has_gone_ends_it(curlew, top, watch):
+def test_watch_ends_when_its_reader_closes_the_pipe(curlew, top, watch):
     curlew('put', top)
     process = watch(top)
     wait_until(lambda: curlew('put', top, 'x') == '' and has_input(process), what='a line')
@@ -217,7 +217,7 @@ def test_a_reader_who_has_gone_ends_it(curlew, top, watch):
     process.stdout = None
 
 
-def test_it_lives_through_restarts(cluster, tmp_path, watch):
+def test_watch_survives_restarts_of_nodes(cluster, tmp_path, watch):
     seen = tmp_path / 'seen'
     curlew = Curlew(*(f'{node.host}:{node.port}' for node in cluster), home=tmp_path)
     curlew('put', '/followed', '1')
@@ -237,7 +237,7 @@ def test_it_lives_through_restarts(cluster, tmp_path, watch):
             break
 
 
-def test_who_is_refused_for_now_watches_on(curlew, daemon, top, watch, tmp_path):
+def test_watch_continues_after_a_429(curlew, daemon, top, watch, tmp_path):
     """A node may reply 429 when many clients reconnect at the same time."""
     file, relay = tmp_path / 'file', Relay(daemon.port)
     through = Curlew(relay.url, home=tmp_path)

@@ -13,7 +13,7 @@ from terminal import at_terminal
 
 
 @pytest.mark.parametrize('words', [['backup'], ['watch', '/', '--into']])
-def test_what_is_no_file_is_not_replaced(curlew, tmp_path, words):
+def test_a_special_file_is_not_replaced(curlew, tmp_path, words):
     """Otherwise root could replace /dev/null by mistake."""
     os.mkfifo(tmp_path / 'pipe')
     ended = curlew.run(*words, tmp_path / 'pipe')
@@ -47,7 +47,7 @@ def test_two_backups_do_not_share_a_file(curlew, tmp_path):
     assert [path.name for path in tmp_path.glob('backup*')] == ['backup']
 
 
-def test_who_belongs_to_the_cluster(curlew):
+def test_members_lists_and_changes_the_members(curlew):
     row = curlew('members').rstrip('\n').split('\t')
     assert row[0] == 'n1' and row[2] == 'voter' and row[4] == 'voting'
     refused = curlew.run('members', 'remove', 'n1')
@@ -58,7 +58,7 @@ def test_who_belongs_to_the_cluster(curlew):
         assert curlew.run('members', *words).returncode == 64
 
 
-def test_who_is_there_and_what_he_owns(curlew, api, top):
+def test_sessions_lists_sessions_and_their_znodes(curlew, api, top):
     opened = api.request('POST', '/v1/sessions', b'{"timeout_ms":60000,"name":"etl-7"}').json
     api.post(top, 'x', headers={'Curlew-Session': opened['credential']}, ephemeral=True)
     row, = (line.split('\t') for line in curlew('sessions').splitlines() if line.startswith(opened['id'] + '\t'))
@@ -67,7 +67,7 @@ def test_who_is_there_and_what_he_owns(curlew, api, top):
     assert curlew.run('sessions', '0x99999').returncode == 1
 
 
-def test_a_healthy_cluster_is_well(cluster, curlew):
+def test_status_reports_a_healthy_cluster(cluster, curlew):
     curlew.environ['CURLEW_URL'] = ','.join(f'{node.host}:{node.port}' for node in cluster)
     # The other nodes learn that a node is ready only with its next heartbeat.
     wait_until(lambda: curlew.run('status').returncode == 0, what='a cluster that is well')

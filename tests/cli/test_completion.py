@@ -31,7 +31,7 @@ def test_paths_are_completed(curlew, filled):
     assert f'{filled}/' in complete(curlew, 'get', '')
 
 
-def test_words_options_and_clusters_are_completed(curlew, tmp_path):
+def test_subcommands_options_and_clusters_are_completed(curlew, tmp_path):
     assert complete(curlew, 's') == ['status', 'sessions']
     assert '--if-version' in complete(curlew, 'put', '/a', '--')
     (tmp_path / '.config/curlew').mkdir(parents=True)
@@ -40,7 +40,7 @@ def test_words_options_and_clusters_are_completed(curlew, tmp_path):
     assert complete(curlew, '@prod', 'ge') == ['get']
 
 
-def test_it_is_silent_without_a_node(tmp_path):
+def test_completion_is_silent_without_a_node(tmp_path):
     ended = Curlew('http://127.0.0.1:1', home=tmp_path).run('__complete', 'get', '/')
     assert (ended.returncode, ended.stdout, ended.stderr) == (0, b'', '')
 
@@ -70,7 +70,7 @@ def test_bash_inserts_no_commands(curlew, top):
     assert shown[0] == f'{top}/\\$\\(id\\)\\;x'
 
 
-def test_bash_goes_on_behind_what_it_has_quoted(curlew, top):
+def test_bash_completes_after_an_escaped_name(curlew, top):
     curlew('put', f'{top}/a b,c/d')
     typed = f'{top}/a\\ b\\,c/'
     shown = ask(curlew, 'bash', '-c', f". {COMPLETION}/curlew; COMP_LINE='curlew get {typed}' COMP_WORDS=(curlew get '{typed}') COMP_CWORD=2\n"

@@ -65,7 +65,7 @@ def exported(api, top):
     return [{**{name: value for name, value in line.items() if name != 'stat'}, 'path': line['path'][len(top):]} for line in lines]
 
 
-def test_lines_keep_what_files_cannot_have(curlew, api, top):
+def test_json_lines_keep_ttls_containers_acls_and_sequence_counters(curlew, api, top):
     for _ in range(3):
         api.post(f'{top}/queue/job-', 'x', sequential=True, parents=True)
     curlew('rm', f'{top}/queue/job-0000000001')
@@ -80,13 +80,13 @@ def test_lines_keep_what_files_cannot_have(curlew, api, top):
     assert api.post(f'{top}-copy/queue/job-', 'x', sequential=True).json['path'].endswith('job-0000000003')
 
 
-def test_what_has_ended_with_its_session_is_not_made(curlew, top):
+def test_import_skips_ephemeral_znodes(curlew, top):
     """The API and `curlewd export` list them in this form. An imported lock entry would hold its lock for ever."""
     curlew('import', '-', top, stdin=b'{"path":"/a","data":"x"}\n{"path":"/a/lock","data":"","encoding":"utf8","ephemeral":true}\n')
     assert curlew('tree', '-d', top) == f'{top} = x\n'
 
 
-def test_lines_without_values_change_none(curlew, api, top):
+def test_lines_without_data_do_not_change_values(curlew, api, top):
     curlew('put', f'{top}/a', 'precious')
     curlew('import', '-', top, stdin=curlew('tree', '-j', top).encode())
     assert curlew('get', f'{top}/a') == 'precious' and api.stat(f'{top}/a')['version'] == 0
@@ -95,7 +95,7 @@ def test_lines_without_values_change_none(curlew, api, top):
         assert ended.returncode == 74 and 'line 1 has a value that cannot be read' in ended.stderr
 
 
-def test_lines_may_be_more_than_a_value_may(curlew, top):
+def test_import_reads_more_input_than_the_limit_for_one_value(curlew, top):
     lines = b'{"path":"/a"}\n' + b''.join(b'{"path":"/a/%d","data":"%s"}\n' % (i, b'x' * 1000000) for i in range(70))
     assert len(curlew('import', '--dry-run', '-', top, stdin=lines).splitlines()) == 71
 
@@ -118,7 +118,7 @@ def test_files_keep_access_lists(curlew, api, top, tmp_path):
     assert curlew('diff', os.path.relpath(tmp_path / 'out'), top) == ''
 
 
-def test_lists_stay_with_the_files_that_they_are_for(curlew, api, top, tmp_path):
+def test_access_lists_stay_with_their_exported_files(curlew, api, top, tmp_path):
     """This holds even if a parent directory is imported, and if a later export into the same directory lacks the
     znode."""
     api.multi({'op': 'create', 'path': f'{top}/part/secret', 'parents': True, 'data': 'precious', 'acl': ['ip:127.0.0.1:cdrwa']},
@@ -132,7 +132,7 @@ def test_lists_stay_with_the_files_that_they_are_for(curlew, api, top, tmp_path)
     assert exported(api, f'{top}-copy/part') == wanted
 
 
-def test_a_later_copy_has_no_earlier_value(curlew, top, tmp_path):
+def test_a_second_export_removes_a_value_that_became_empty(curlew, top, tmp_path):
     fill(curlew, top, {'': b'old', '/a': b'x'})
     curlew('export', top, tmp_path / 'out')
     curlew('put', top, '')
@@ -141,7 +141,7 @@ def test_a_later_copy_has_no_earlier_value(curlew, top, tmp_path):
     assert content(curlew, f'{top}-copy') == {'': b'', '/a': b'x'}
 
 
-def test_a_later_copy_may_have_children_elsewhere(curlew, top, tmp_path):
+def test_a_second_export_converts_between_files_and_directories(curlew, top, tmp_path):
     fill(curlew, top, {'/a': b'one', '/b': b'', '/b/c': b'two'})
     curlew('export', top, tmp_path / 'out')
     curlew('rm', f'{top}/b/c')
@@ -151,7 +151,7 @@ def test_a_later_copy_may_have_children_elsewhere(curlew, top, tmp_path):
     assert content(curlew, f'{top}-copy') == {'': b'', '/a': b'one', '/a/c': b'three', '/b': b'four', '/b/c': b'two'}
 
 
-def test_what_is_to_be_closed_is_closed_before_its_value_comes(daemon, curlew, api, top, tmp_path):
+def test_import_sets_the_access_list_before_the_value(daemon, curlew, api, top, tmp_path):
     fill(curlew, top, {'': b'', '/password': b'none yet'})
 
     def lines(acl):
@@ -176,7 +176,7 @@ def test_a_broken_line_changes_nothing(curlew, top, line):
     assert curlew.run('get', top).returncode == 1
 
 
-def test_only_what_differs_is_sent(curlew, api, top, tmp_path):
+def test_import_sends_only_the_differences(curlew, api, top, tmp_path):
     (tmp_path / 'in/sub').mkdir(parents=True)
     for name, text in {'same': '1', 'new': '2', 'sub/changed': '3'}.items():
         (tmp_path / 'in' / name).write_text(text, encoding='utf-8')
@@ -211,7 +211,7 @@ def test_a_dry_run_writes_no_files(curlew, top, tmp_path):
     assert (tmp_path / 'out/a').read_text(encoding='utf-8') == 'edited' and not (tmp_path / 'backup').exists()
 
 
-def test_a_pipe_is_not_waited_for(curlew, top, tmp_path):
+def test_import_refuses_a_fifo_instead_of_blocking(curlew, top, tmp_path):
     (tmp_path / 'in').mkdir()
     os.mkfifo(tmp_path / 'in/pipe')
     ended = curlew.run('import', tmp_path / 'in', top)
@@ -229,11 +229,11 @@ def test_many_znodes_go_in_several_transactions(curlew, top, tmp_path):
 
 @pytest.mark.parametrize('words, status', [
     (['export', '/nowhere', 'out'], 1), (['import', '/no/such', '/a'], 74), (['diff', '/a', 'no-such'], 74), (['diff', '/a', '@x'], 64)])
-def test_what_is_not_there(curlew, words, status):
+def test_a_missing_source_is_an_error(curlew, words, status):
     assert curlew.run(*words).returncode == status
 
 
-def test_who_would_open_znodes_is_asked(curlew, api, other, top):
+def test_import_asks_before_it_removes_access_lists(curlew, api, other, top):
     """The source has no access lists, and the target has one."""
     curlew('put', f'{top}/closed', 'x')
     api.request('PUT', f'/v1/acl{top}/closed', b'{"acl":["ip:127.0.0.1:cdrwa"]}')
@@ -245,7 +245,7 @@ def test_who_would_open_znodes_is_asked(curlew, api, other, top):
     assert at_terminal(curlew.environ, 'import', '--drop-acl', source, top)[0] == 0
 
 
-def test_a_cluster_may_want_to_be_asked_about(curlew, other, tmp_path):
+def test_a_cluster_with_confirm_asks_before_a_write(curlew, other, tmp_path):
 
     config = tmp_path / '.config/curlew/config'
     token = tmp_path / 'token'

@@ -113,7 +113,7 @@ def interfere(api, top, tree, chance):
 
 
 @each_seed
-def test_work_between_comparing_and_sending_stays(daemon, curlew, api, top, chance, tmp_path):
+def test_changes_between_comparing_and_sending_are_not_overwritten(daemon, curlew, api, top, chance, tmp_path):
     wanted, statuses = random_tree(chance), set()
     plant(api, f'{top}/from', wanted)
     curlew('export', f'{top}/from', tmp_path / 'copy')

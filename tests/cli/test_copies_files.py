@@ -33,7 +33,7 @@ def test_files_come_back_as_they_were_saved(curlew, top, tmp_path):
     assert curlew('diff', top, f'file://{tmp_path}/in') == ''
 
 
-def test_every_name_of_a_znode_comes_back(curlew, api, top, tmp_path):
+def test_every_znode_name_survives_export_and_import(curlew, api, top, tmp_path):
     names = [*LEFT_OUT, '.value', '.acl', '.curlew', '.git~', '%2Egit', 'a%20b', 'a b', 'x%2Fy', '%', '%2', '%00', '...', ' ', '-x', 'ü' * 200, '%41' * 80]
     tree = {'': b'', **{f'/{name}': name.encode() for name in names}, **{f'/{name}/{name}': b'below' for name in names[::2]}}
     tree |= {'/d' + f'/{"deep" * 50}' * depth: b'' for depth in range(25)} | {'/only': b'long children', '/only/' + 'x' * 300: b'\xff'}
@@ -46,7 +46,7 @@ def test_every_name_of_a_znode_comes_back(curlew, api, top, tmp_path):
     assert curlew.run('diff', top, f'{top}-copy').returncode == 1
 
 
-def test_names_are_decoded_and_listed_outside_an_export(curlew, api, top, tmp_path):
+def test_import_decodes_and_reports_escaped_names_outside_an_export(curlew, api, top, tmp_path):
     directory = write_files(tmp_path / 'in', {'100%25.txt': b'1', 'a%20b/plain': b'2'})
     ended = curlew.run('import', directory, top)
     assert ended.stderr.splitlines() == [f'curlew: {directory}/100%25.txt is read as the znode "100%.txt"',
@@ -71,14 +71,14 @@ def test_names_that_no_znode_can_have_stop_the_import_before_it_begins(curlew, a
 
 
 @pytest.mark.parametrize('ours, theirs', [('NFC', 'NFD'), ('NFD', 'NFC')])
-def test_both_spellings_of_a_name_are_named(curlew, api, top, tmp_path, ours, theirs):
+def test_import_reports_names_that_differ_only_in_unicode_normalization(curlew, api, top, tmp_path, ours, theirs):
     ours, theirs = (unicodedata.normalize(form, 'grün') for form in (ours, theirs))
     plant(api, top, {f'/{theirs}': b'1'})
     ended = curlew.run('import', write_files(tmp_path / 'in', {ours: b'2'}), top)
     assert ours in ended.stderr and theirs in ended.stderr and read(api, top) == {'': b'', f'/{theirs}': b'1', f'/{ours}': b'2'}
 
 
-def test_files_of_git_and_editors_are_left_out_and_their_znodes_spared(curlew, api, top, tmp_path):
+def test_files_of_git_and_editors_are_skipped_and_their_znodes_kept(curlew, api, top, tmp_path):
     directory = write_files(tmp_path / 'in', {'app.yml': b'1', '.git/HEAD': b'', **dict.fromkeys(LEFT_OUT[1:], b'')})
     plant(api, top, {'/.git/config': b'old', '/surplus': b''})
     ended = curlew.run('import', '--delete', directory, top)
@@ -104,7 +104,7 @@ def test_links_are_followed_unless_they_lead_nowhere_or_upwards(curlew, api, top
     assert curlew.run('import', tmp_path / 'in', top).returncode == 74
 
 
-def test_a_mounted_config_map_is_its_keys(curlew, api, top, tmp_path):
+def test_a_mounted_config_map_is_imported_as_its_keys(curlew, api, top, tmp_path):
     directory = write_files(tmp_path / 'in', {'..2026_12_25.1/app.yml': b'1', '..2026_12_25.1/sub/db.yml': b'2'})
     for name, target in {'..data': '..2026_12_25.1', 'app.yml': '..data/app.yml', 'sub': '..data/sub'}.items():
         (directory / name).symlink_to(target)
@@ -131,7 +131,7 @@ def test_an_export_that_was_not_finished_is_not_imported(curlew, api, top, tmp_p
     curlew('import', tmp_path / 'out', top)
 
 
-def test_the_files_of_an_export_may_get_other_line_ends(curlew, api, top, tmp_path):
+def test_metadata_files_of_an_export_may_have_crlf_and_a_bom(curlew, api, top, tmp_path):
     api.multi({'op': 'create', 'path': f'{top}/a', 'parents': True, 'ttl_ms': 3600000, 'acl': ['world:anyone:rd']})
     curlew('export', top, tmp_path / 'out')
     for file in (tmp_path / 'out/.curlew', tmp_path / 'out/.acl'):
@@ -156,7 +156,7 @@ def test_a_later_export_deletes_files_only_on_demand(curlew, api, top, tmp_path)
     assert files_of(tmp_path / 'beside') == {'mine': b'precious'}
 
 
-def test_an_export_fails_if_two_values_meet_in_one_file(curlew, api, top, tmp_path):
+def test_an_export_fails_if_two_znodes_map_to_one_file(curlew, api, top, tmp_path):
     out = write_files(tmp_path / 'out', {'b': b'same'})
     (out / 'a').symlink_to('b')
     curlew('import', out, top)
@@ -168,7 +168,7 @@ def test_an_export_fails_if_two_values_meet_in_one_file(curlew, api, top, tmp_pa
 
 
 @pytest.mark.parametrize('files', [{'thesis.tex': b'precious'}, {'a': b'mine', 'thesis.tex': b'precious', 'src/main.c': b''}])
-def test_nothing_is_deleted_in_a_strange_directory(curlew, api, top, tmp_path, files):
+def test_export_deletes_nothing_in_an_unrelated_directory(curlew, api, top, tmp_path, files):
     plant(api, top, {'/a': b'1'})
     ended = curlew.run('export', '--delete', top, write_files(tmp_path / 'home', files))
     assert ended.returncode == 1 and 'is it the right directory?' in ended.stderr and files_of(tmp_path / 'home') == files
@@ -182,7 +182,7 @@ def test_a_file_of_another_user_above_the_directory_changes_nothing(curlew, api,
     assert api.data(f'{top}/a') == b'mine'
 
 
-def test_a_new_file_system_is_an_empty_copy(curlew, api, top, tmp_path):
+def test_a_directory_with_only_lost_and_found_counts_as_empty(curlew, api, top, tmp_path):
     (tmp_path / 'disk/lost+found').mkdir(parents=True)
     plant(api, top, {'/a': b'1'})
     assert curlew.run('import', '--delete', tmp_path / 'disk', top).returncode == 1 and api.children(top) == ['a']
@@ -198,7 +198,7 @@ def test_the_file_of_a_lock_never_becomes_a_znode(curlew, api, top, tmp_path):
     assert api.children(f'{top}-all/50%25/job') == api.children(f'{top}-part/job') == []
 
 
-def test_diff_says_what_is_not_there(curlew, api, top, tmp_path):
+def test_diff_reports_missing_znodes(curlew, api, top, tmp_path):
     ended = curlew.run('diff', f'{top}/none', f'{top}/neither')
     assert ended.returncode == 1 and ended.stderr.count('there is no znode') == 2
     api.put(top)
@@ -207,7 +207,7 @@ def test_diff_says_what_is_not_there(curlew, api, top, tmp_path):
 
 
 @pytest.mark.parametrize('number', [signal.SIGINT, signal.SIGKILL])
-def test_diff_leaves_no_files_when_it_is_ended(curlew, api, top, tmp_path, number):
+def test_diff_leaves_no_temporary_files_when_it_is_killed(curlew, api, top, tmp_path, number):
     plant(api, top, {'/a': b'secret'})
     (write_files(tmp_path, {'bin/diff': f'#!/bin/sh\npwd >{tmp_path}/where\nexec sleep 60\n'.encode()}) / 'bin/diff').chmod(0o755)
     curlew.environ['PATH'] = f'{tmp_path}/bin:{os.environ["PATH"]}'

@@ -16,7 +16,7 @@ from trees import api_lines, plant, read, write_files
 NINE = {'': b'', **{f'/k{i}': b'%d' % i for i in range(1, 10)}}
 
 
-def test_a_cut_copy_says_what_it_lacks_and_is_imported_without_delete(curlew, api, top):
+def test_a_truncated_copy_is_reported_and_imported_only_without_delete(curlew, api, top):
     plant(api, top, NINE)
     head = b''.join(curlew('export', top, '-').encode().splitlines(keepends=True)[:4])
     for options in (['--delete'], ['--delete', '--dry-run']):
@@ -26,7 +26,7 @@ def test_a_cut_copy_says_what_it_lacks_and_is_imported_without_delete(curlew, ap
     assert ended.returncode == 0 and 'is incomplete' in ended.stderr and sorted(read(api, f'{top}-part')) == ['', '/k1', '/k2', '/k3']
 
 
-def test_the_root_counts_zookeeper(start, tmp_path):
+def test_completeness_check_of_the_root_allows_for_the_zookeeper_znode(start, tmp_path):
     api = Client(start().port)
     curlew = Curlew(f'127.0.0.1:{api.port}', home=tmp_path)
     plant(api, '', {'/a': b'1', '/z': b'2'})
@@ -38,12 +38,12 @@ def test_the_root_counts_zookeeper(start, tmp_path):
         assert api.children('/') == ['a', 'z', 'zookeeper']
 
 
-def test_lines_that_begin_below_their_target_are_warned_of(curlew, top):
+def test_import_warns_if_the_first_line_is_below_the_target(curlew, top):
     ended = curlew.run('import', '--dry-run', '-', top, stdin=f'{{"path":"{top}/db","data":"x"}}'.encode())
     assert f'{top}/db becomes {top}' in ended.stderr
 
 
-def test_yes_believes_lines_without_counts_to_the_end(curlew, api, top):
+def test_yes_treats_lines_without_counts_as_complete(curlew, api, top):
     plant(api, top, NINE)
     lines = b'{"path":"/x"}\n{"path":"/x/k3"}\n'
     ended = curlew.run('import', '--delete', '-', top, stdin=lines)
@@ -68,7 +68,7 @@ def closed(start, tmp_path):
 
 
 @pytest.mark.parametrize('form', ['lines', 'files'])
-def test_what_an_export_may_not_read_is_spared(closed, tmp_path, form):
+def test_import_keeps_znodes_that_the_export_could_not_read(closed, tmp_path, form):
     api, root, web = closed
     where, before = '-' if form == 'lines' else tmp_path / 'out', read(api, '/conf')
     exported = web.run('export', '/conf', where)
@@ -82,7 +82,7 @@ def test_what_an_export_may_not_read_is_spared(closed, tmp_path, form):
     assert form == 'lines' or where.stat().st_mode & 0o777 == 0o700
 
 
-def test_a_part_of_an_export_spares_what_the_export_may_not_read(closed, tmp_path):
+def test_import_of_a_subdirectory_keeps_znodes_that_the_export_could_not_read(closed, tmp_path):
     api, root, web = closed
     api.put('/conf/' + 'x' * 300, 'too long for a file')
     before = read(api, '/conf')
@@ -92,7 +92,7 @@ def test_a_part_of_an_export_spares_what_the_export_may_not_read(closed, tmp_pat
     assert read(api, '/conf') == before
 
 
-def test_what_an_import_may_not_read_is_neither_deleted_nor_set(closed, tmp_path):
+def test_import_neither_deletes_nor_sets_znodes_that_it_may_not_read(closed, tmp_path):
     api, _, web = closed
     before = read(api, '/conf')
     web('import', '--delete', write_files(tmp_path / 'in', {'a': b'1'}), '/conf')
@@ -114,7 +114,7 @@ def test_ephemeral_znodes_are_shown_but_never_imported_or_set(curlew, api, top, 
 
 
 @pytest.mark.parametrize('form', ['lines', 'files'])
-def test_a_znode_ends_as_it_did_in_the_export(curlew, api, top, tmp_path, form):
+def test_import_restores_the_ttl_of_existing_znodes(curlew, api, top, tmp_path, form):
     def exported():
         return [{name: line.get(name) for name in ('path', 'data', 'ttl_ms', 'container')} for line in map(json.loads, api_lines(api, top).splitlines())]
     where = '-' if form == 'lines' else tmp_path / 'out'
@@ -129,14 +129,14 @@ def test_a_znode_ends_as_it_did_in_the_export(curlew, api, top, tmp_path, form):
     assert exported() == before and api.request('GET', f'/v1/acl{top}/stays').json['acl'] == ['world:anyone:drw']
 
 
-def test_a_release_replaces_the_last_one_below_a_quota(curlew, api, top, tmp_path):
+def test_import_deletes_first_to_stay_within_a_quota(curlew, api, top, tmp_path):
     plant(api, top, dict.fromkeys(['', '/old1', '/old2', '/old3'], b''))
     expect(api.request('PUT', f'/v1/quotas{top}', b'{"max_nodes":5}'), 201)
     curlew('import', '--delete', write_files(tmp_path / 'in', dict.fromkeys(['new1', 'new2', 'new3'], b'x')), top)
     assert api.children(top) == ['new1', 'new2', 'new3']
 
 
-def test_an_import_that_meets_newer_work_counts_what_it_has_done(daemon, curlew, api, top, tmp_path):
+def test_import_that_meets_a_conflict_reports_how_many_changes_it_made(daemon, curlew, api, top, tmp_path):
     lines = b'{"path":"/x"}\n' + b''.join(b'{"path":"/x/%04d","data":"x"}\n' % i for i in range(1500))
     with contextlib.closing(Relay(daemon.port)) as relay:
         api.put(top)
@@ -148,7 +148,7 @@ def test_an_import_that_meets_newer_work_counts_what_it_has_done(daemon, curlew,
     assert len(api.children(top)) == 1500
 
 
-def test_no_list_is_set_on_a_znode_that_was_made_again(daemon, api, top, tmp_path):
+def test_no_access_list_is_set_on_a_recreated_znode(daemon, api, top, tmp_path):
     api.put(top)
     with contextlib.closing(Relay(daemon.port)) as relay:
         relay.before = {b'POST /v1/multi': lambda: (api.delete(top), api.put(top))}
@@ -156,7 +156,7 @@ def test_no_list_is_set_on_a_znode_that_was_made_again(daemon, api, top, tmp_pat
     assert api.stat(top)['aversion'] == 0
 
 
-def test_an_export_is_of_one_moment(curlew, api, top):
+def test_an_export_is_a_consistent_snapshot(curlew, api, top):
     plant(api, top, {f'/{i:04}': b'0' for i in range(5000)})
     stop = threading.Event()
 
@@ -177,7 +177,7 @@ def test_an_export_is_of_one_moment(curlew, api, top):
         writer.join()
 
 
-def test_an_export_that_breaks_off_begins_again(daemon, curlew, api, top, tmp_path):
+def test_an_interrupted_export_starts_again(daemon, curlew, api, top, tmp_path):
     plant(api, top, {f'/{i}': b'x' * 400 for i in range(1000)})
     with contextlib.closing(Relay(daemon.port)) as relay:
         relay.cuts_after = 200000
@@ -210,7 +210,7 @@ def test_lines_are_read_in_any_layout_and_get_their_parents(curlew, api, top, te
     (b'[{"key":"a","value":"MQ=="},{"key":"a/","value":"Mg=="}]', 74, 'maps to the same znode'),
     (b'[{"key":"a//b","value":"MQ=="}]', 64, 'cannot be a znode'),
     (b'[{"key":"a","value":"%"}]', 74, 'not base64'), (b'[1]', 74, 'without a key'), (b'[]', 1, 'has no znodes'), (b'', 1, 'has no znodes')])
-def test_what_is_no_copy_changes_nothing(curlew, api, top, text, status, says):
+def test_invalid_input_changes_nothing(curlew, api, top, text, status, says):
     ended = curlew.run('import', '-', top, stdin=text)
     assert ended.returncode == status and says in ended.stderr and api.stat(top) is None
 
@@ -241,7 +241,7 @@ def test_an_export_of_etcd_is_read(curlew, api, top):
     assert read(api, top) == wanted
 
 
-def test_an_import_below_a_full_quota_tries_its_lists_with_format_19(start, tmp_path):
+def test_import_below_a_full_quota_checks_its_access_lists_first_in_format_19(start, tmp_path):
     server = start().switch_format()
     curlew, api = Curlew(f'http://127.0.0.1:{server.port}', home=tmp_path), Client(server.port)
     plant(api, '/q', {'': b'', '/old': b''})

@@ -92,7 +92,7 @@ def test_the_examples_of_the_man_page_work(start, tmp_path):
         shell.close()
 
 
-def test_the_guide_tells_the_truth(start, tmp_path):
+def test_the_examples_of_the_guide_work(start, tmp_path):
     found = examples(GUIDE.read_text(encoding='utf-8'))
     assert len(found) > 3
     shell = shell_with_the_command(tmp_path)

@@ -36,7 +36,7 @@ def test_a_value_is_edited(curlew, editor, top, tmp_path):
     assert not left_files(tmp_path)
 
 
-def test_what_is_not_there_is_made(curlew, editor, top):
+def test_a_missing_znode_is_created(curlew, editor, top):
     editor('echo new >"$1"')
     curlew('edit', f'{top}/name')
     assert curlew('get', f'{top}/name') == 'new\n'
@@ -53,7 +53,7 @@ def test_nothing_is_stored_by_mistake(curlew, editor, api, top, line, status, sa
     assert api.stat(top)['version'] == 0
 
 
-def test_somebody_else_was_first(curlew, editor, api, top):
+def test_a_conflict_keeps_the_other_value_and_saves_the_edit_in_a_file(curlew, editor, api, top):
     curlew('put', top, 'one\ntwo\nthree\n')
     editor(f"curl -sS -X PUT -d theirs 'http://127.0.0.1:{api.port}/v1/znodes{top}' >/dev/null", 'echo mine >"$1"')
     ended = curlew.run('edit', top)
@@ -64,7 +64,7 @@ def test_somebody_else_was_first(curlew, editor, api, top):
 
 
 @pytest.mark.parametrize('answer, value', [('m', 'ONE\ntwo\n3\n'), ('o', 'ONE\ntwo\nthree\n'), ('l', 'one\ntwo\n3\n')])
-def test_a_person_says_what_becomes_of_both(curlew, editor, api, top, tmp_path, answer, value):
+def test_a_conflict_at_a_terminal_offers_merge_overwrite_and_leave(curlew, editor, api, top, tmp_path, answer, value):
     curlew('put', top, 'one\ntwo\nthree\n')
     (tmp_path / 'theirs').write_text('one\ntwo\n3\n', encoding='utf-8')
     editor(f'[ -e {tmp_path}/once ] && exit', f'touch {tmp_path}/once', 'sed -i s/one/ONE/ "$1"',
@@ -75,7 +75,7 @@ def test_a_person_says_what_becomes_of_both(curlew, editor, api, top, tmp_path, 
     assert (status == 0) == (answer != 'l') and len(left_files(tmp_path)) == (answer == 'l')
 
 
-def test_what_cannot_be_merged_overwrites_nobody(curlew, editor, api, top, tmp_path):
+def test_a_failed_merge_overwrites_nothing(curlew, editor, api, top, tmp_path):
     """The merge fails if git is missing. The editor must not then open with only the user's text, which would be
     stored over the other change."""
     (tmp_path / 'bin').mkdir()
@@ -90,7 +90,7 @@ def test_what_cannot_be_merged_overwrites_nobody(curlew, editor, api, top, tmp_p
     assert [path.read_text(encoding='utf-8') for path in left_files(tmp_path)] == ['ONE\ntwo\n']
 
 
-def test_what_is_compared_is_nobody_elses_to_read(curlew, editor, api, top, tmp_path):
+def test_the_file_passed_to_diff_is_readable_only_by_its_owner(curlew, editor, api, top, tmp_path):
     (tmp_path / 'bin').mkdir()
     (tmp_path / 'bin/diff').write_text('#!/bin/sh\nstat -c %a "$6"\nexit 1\n', encoding='utf-8')
     (tmp_path / 'bin/diff').chmod(0o755)
@@ -100,7 +100,7 @@ def test_what_is_compared_is_nobody_elses_to_read(curlew, editor, api, top, tmp_
     assert curlew.run('edit', top).stdout == b'600\n'
 
 
-def test_no_marks_of_a_merge_are_stored_by_mistake(curlew, editor, api, top, tmp_path):
+def test_conflict_markers_are_not_stored_by_mistake(curlew, editor, api, top, tmp_path):
     curlew('put', top, 'one\n')
     editor(f'[ -e {tmp_path}/once ] && exit', f'touch {tmp_path}/once', 'echo mine >"$1"',
            f"curl -sS -X PUT -d theirs 'http://127.0.0.1:{api.port}/v1/znodes{top}' >/dev/null")
@@ -109,7 +109,7 @@ def test_no_marks_of_a_merge_are_stored_by_mistake(curlew, editor, api, top, tmp
     assert '<<<<<<< you\nmine\n' in left_files(tmp_path)[0].read_text(encoding='utf-8')
 
 
-def test_an_interrupt_is_for_the_editor(curlew, editor, api, top):
+def test_ctrl_c_goes_to_the_editor_and_does_not_end_curlew(curlew, editor, api, top):
     editor('trap \'echo new >"$1"; exit 0\' INT', 'echo ready', 'while :; do sleep 0.1; done')
     status, shown = at_terminal(curlew.environ, 'edit', top, answers=[('ready', '\x03')])
     assert status == 0 and api.data(top) == b'new\n', shown

@@ -118,7 +118,7 @@ def test_each_page_is_printed_before_the_next_arrives(tmp_path):
         assert process.communicate() == (b'/a2\t-\t-\n', b'') and process.returncode == 0
 
 
-def test_a_node_of_the_first_release_is_named(tmp_path):
+def test_a_node_of_release_0_2_0_is_reported_as_unable_to_search(tmp_path):
     problem = {'type': '/v1/problems/bad-query', 'detail': 'there is no query parameter "contains" here; there are: view, match'}
     with node_that_replies(lambda _: (400, problem)) as url:
         ended = Curlew(url, home=tmp_path).run('find', '--text', 'a', '/')

@@ -25,7 +25,7 @@ def members(curlew, group):
     return {member['token']: member['value'] for member in json.loads(curlew('api', f'/v1/groups{group}'))['members']}
 
 
-def test_a_member_while_the_command_runs(curlew, top):
+def test_membership_lasts_while_the_command_runs(curlew, top):
     process = curlew.start('join', *PATIENT, top, '10.0.0.7:80', '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
     assert list(members(curlew, top).values()) == ['10.0.0.7:80']
@@ -33,13 +33,13 @@ def test_a_member_while_the_command_runs(curlew, top):
     wait_until(lambda: not members(curlew, top))
 
 
-def test_a_program_that_is_not_there(curlew, top):
+def test_a_missing_program_gives_status_127(curlew, top):
     ended = curlew.run('join', top, 'a', '--', '/no/such/program')
     assert ended.returncode == 127 and 'No such file' in ended.stderr
 
 
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT, signal.SIGKILL])
-def test_without_a_command_it_stays_until_it_is_ended(curlew, top, number):
+def test_without_a_command_membership_lasts_until_a_signal(curlew, top, number):
     process = curlew.start('join', '-t', '1h', top, 'a')
     wait_until(lambda: members(curlew, top))
     process.send_signal(number)
@@ -76,7 +76,7 @@ def test_the_command_has_the_terminal_and_gets_ctrl_c(curlew, top):
 
 
 @pytest.mark.parametrize('command', [[], ['--', 'sh', '-c', '(true &); exec sleep 600']], ids=['alone', 'command'])
-def test_as_process_1(curlew, top, command):
+def test_as_process_1_join_reaps_orphans_and_ends_on_sigterm(curlew, top, command):
     unshare = ['unshare', '--pid', '--fork', '--kill-child']
     if subprocess.run([*unshare, 'true'], capture_output=True, check=False).returncode != 0:
         pytest.skip('no PID namespace can be made')
@@ -161,7 +161,7 @@ def test_a_hanging_node_delays_neither_the_start_nor_sigterm(start, tmp_path):
     process.communicate()
 
 
-def test_without_a_command_wait_limits_the_start(node, tmp_path):
+def test_without_a_command_wait_limits_the_time_to_join(node, tmp_path):
     assert Curlew(node.listen, home=tmp_path).run('join', '--wait', '100ms', '/web', 'a').returncode == 69
 
 
@@ -186,7 +186,7 @@ def test_bad_arguments_run_no_command(curlew, words):
     assert (ended.returncode, ended.stdout) == (64, b'') and ended.stderr != ''
 
 
-def test_a_command_without_dashes_is_explained(curlew):
+def test_a_command_without_dashes_gets_a_hint(curlew):
     ended = curlew.run('join', '/web', 'a', 'sleep', 1)
     assert ended.returncode == 64 and '`--` is missing' in ended.stderr
 

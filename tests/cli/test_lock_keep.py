@@ -51,11 +51,11 @@ def test_a_job_that_fails_keeps_the_lock(curlew, top, command, status):
     assert not is_free(curlew, top)
 
 
-def test_slots_allow_that_many_runs(curlew, top):
+def test_a_semaphore_allows_one_run_per_slot(curlew, top):
     assert [curlew.run('lock', '--keep', '50m', '-N', 2, top, 'true').returncode for _ in range(3)] == [0, 0, 1]
 
 
-def test_a_job_within_the_time_does_not_move_its_end(relay, top, tmp_path):
+def test_a_short_job_does_not_renew_or_release_the_lock(relay, top, tmp_path):
     process = Curlew(relay.url, home=tmp_path).start('lock', '--keep', '50m', '-t', ms(leisure(2)), top, '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
     wait_until(lambda: count(relay, 'GET') >= 5, what='several proofs')
@@ -119,14 +119,14 @@ def test_a_signal_ends_the_job_and_keeps_the_lock(curlew, top, number):
     'lock --keep 0', 'lock --keep 999ms', 'lock --keep 366d', 'lock --keep 50m -w 1s', 'lock --keep 50m -s',
     'lock --keep 50m -t 26m', 'lock --keep 50m -t 0', 'lock --keep 50m --wait 26m', 'elect --keep 50m',
     'lock --keep 365d -t 25h', 'lock --keep 50m --'])
-def test_what_cannot_be_meant_is_refused(curlew, top, words):
+def test_invalid_keep_options_are_refused(curlew, top, words):
     ended = curlew.run(*words.split(), top, '--', 'echo', 'ran')
     assert (ended.returncode, ended.stdout) == (64, b'') and ended.stderr != ''
     assert holder(curlew, top) == []
 
 
 @pytest.mark.parametrize('keep', ['14d', '365d', '1000000001ms'])
-def test_a_long_time(curlew, top, keep):
+def test_keep_accepts_up_to_a_year(curlew, top, keep):
     assert curlew('lock', '--keep', keep, top, '--', 'echo', 'ran') == 'ran\n'
     assert not is_free(curlew, top)
 
@@ -151,7 +151,7 @@ def test_a_slow_machine_does_not_run_the_job_again(relay, top, tmp_path, late, t
     assert (WARNING in ended.stderr) == (count(relay, 'POST') > 0) <= taken
 
 
-def test_a_signal_during_the_request_warns_of_the_lock(relay, top, tmp_path):
+def test_a_signal_during_the_request_warns_that_the_lock_may_be_taken(relay, top, tmp_path):
     asked, ended = threading.Event(), threading.Event()
     relay.before[b'POST /v1/locks'] = lambda: (asked.set(), ended.wait(patience(20)))
     process = Curlew(relay.url, home=tmp_path).start('lock', '--keep', '50m', top, 'echo', 'ran')
@@ -162,7 +162,7 @@ def test_a_signal_during_the_request_warns_of_the_lock(relay, top, tmp_path):
     assert out == b'' and WARNING in err.decode()
 
 
-def test_a_request_in_doubt_is_not_repeated_as_another_user(site, top):
+def test_a_request_with_an_unknown_outcome_is_not_repeated_as_another_user(site, top):
     def lose_answer():
         site.relay.cuts_after = 0
         site.relay.before_answer = site.replace_user
@@ -172,7 +172,7 @@ def test_a_request_in_doubt_is_not_repeated_as_another_user(site, top):
     assert (ended.returncode, ended.stdout) == (125, b'') and WARNING in ended.stderr
 
 
-def test_a_refusal_does_not_warn_of_the_lock(site, top):
+def test_a_refusal_does_not_warn_that_the_lock_may_be_taken(site, top):
     site.root('user', 'web', '/=read')
     ended = site.curlew.run('lock', '--keep', '50m', top, 'true')
     assert ended.returncode == 125 and WARNING not in ended.stderr

@@ -50,7 +50,7 @@ def test_ctrl_z_sends_the_job_to_the_background(shell, curlew, top):
     shell.expect('got this')
 
 
-def test_who_was_stopped_takes_no_terminal_from_the_shell(shell, curlew, top, tmp_path):
+def test_resumed_curlew_does_not_take_the_terminal_from_the_shell(shell, curlew, top, tmp_path):
     """curlew gave the terminal to its command, but the shell took it back when curlew was stopped."""
     os.mkfifo(tmp_path / 'end')
     shell.type(f"curlew lock {top} -- sh -c 'echo i\"\"n; read line <{tmp_path}/end'\n")
@@ -65,7 +65,7 @@ def test_who_was_stopped_takes_no_terminal_from_the_shell(shell, curlew, top, tm
     shell.expect('still 42')
 
 
-def test_ctrl_c_ends_the_script_around_it_too(shell, curlew, top, tmp_path):
+def test_ctrl_c_also_ends_the_calling_script(shell, curlew, top, tmp_path):
     (tmp_path / 'said').write_text('in\n')
     shell.type(f"sh -c 'while :; do curlew lock {top} cat {tmp_path}/said -; echo ne''xt; done'\n")
     shell.expect('in\n')
@@ -76,7 +76,7 @@ def test_ctrl_c_ends_the_script_around_it_too(shell, curlew, top, tmp_path):
     assert is_free(curlew, top)
 
 
-def test_a_pager_behind_it_keeps_the_terminal(shell, top):
+def test_a_pager_later_in_the_pipeline_keeps_the_terminal(shell, top):
     """In a pipeline, a process other than the command may read the keyboard."""
     shell.type(f"curlew lock {top} -- sh -c 'echo one; sleep 1; echo two' | sh -c 'cat; exec </dev/tty; {ASKS}'\n")
     shell.expect('two', 'asking')
@@ -84,7 +84,7 @@ def test_a_pager_behind_it_keeps_the_terminal(shell, top):
     shell.expect('got this')
 
 
-def test_ctrl_c_ends_what_the_command_has_left(shell, curlew, top):
+def test_ctrl_c_ends_processes_that_the_command_left_running(shell, curlew, top):
     shell.type(f"curlew lock {top} -- sh -c 'sleep 600 & echo in'\n")
     shell.expect('in\n', 'still run under the lock')
     shell.type('\x03')
@@ -101,7 +101,7 @@ def test_a_closed_window_ends_the_command(curlew, top):
     assert curlew('lock', '-w', '60s', top, 'echo', 'mine') == 'mine\n'
 
 
-def test_who_waits_can_be_interrupted(shell, curlew, top):
+def test_ctrl_c_removes_a_waiting_client_from_the_queue(shell, curlew, top):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     shell.type(f'curlew lock {top} true\n')
@@ -112,7 +112,7 @@ def test_who_waits_can_be_interrupted(shell, curlew, top):
     first.communicate(b'\n')
 
 
-def test_who_waits_does_not_stand_still(shell, curlew, top):
+def test_waiting_client_keeps_running_after_ctrl_z(shell, curlew, top):
     """Otherwise it would get the lock while stopped, and block all other clients until somebody types `fg`."""
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'

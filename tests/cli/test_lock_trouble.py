@@ -20,7 +20,7 @@ from trouble import closed_fixture, node_fixture, site_fixture  # noqa: F401
 WAITS = ['sh', '-c', 'echo in; read line']
 
 
-def test_a_wait_of_more_than_an_hour(curlew, top):
+def test_a_lock_accepts_a_wait_of_more_than_an_hour(curlew, top):
     first = curlew.start('lock', top, '--', *WAITS)
     assert first.stdout.readline() == b'in\n'
     second = curlew.start('lock', '-w', '2h', top, 'echo', 'mine')
@@ -31,7 +31,7 @@ def test_a_wait_of_more_than_an_hour(curlew, top):
 
 @pytest.mark.parametrize('word', ['lock', 'elect'])
 @pytest.mark.parametrize('status', [200, 401, 403, 404])
-def test_a_refused_connection_costs_no_lock(daemon, top, tmp_path, word, status):
+def test_a_refused_reconnect_does_not_lose_the_lock(daemon, top, tmp_path, word, status):
     relay = Relay(daemon.port)
     process = Curlew(relay.url, home=tmp_path).start(word, top, '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
@@ -153,7 +153,7 @@ def test_entries_survive_a_replaced_token(tokens, source):
     assert waiting.communicate() == (b'mine\n', b'')
 
 
-def test_a_revoked_token_ends_a_lock_in_time_but_no_agent(tokens):
+def test_a_revoked_token_ends_lock_in_time_but_elect_and_join_recover(tokens):
     timeout = ['-t', f'{leisure(2000):.0f}ms']
     script = ['sh', '-c', f'echo in; while :; do test -e {tokens.home}/next-holder && echo overlap; sleep 0.05; done']
     holding = tokens.user.start('lock', *timeout, '/web/a', '--', *script)
@@ -178,7 +178,7 @@ def test_a_revoked_token_ends_a_lock_in_time_but_no_agent(tokens):
         process.communicate()
 
 
-def test_a_timeout_of_weeks_is_told_the_limit(curlew, top):
+def test_a_timeout_of_weeks_is_refused_with_the_limit(curlew, top):
     assert 'at most 86400s' in curlew.run('lock', '-t', '14d', top, 'true').stderr
 
 
@@ -207,7 +207,7 @@ def test_an_election_that_ends_just_before_its_command_does_not_start_it(site, t
 
 
 @pytest.mark.parametrize('status', [404, 410, 412])
-def test_the_refusal_of_a_proof_by_a_proxy_costs_no_lock(site, top, status):
+def test_a_proxy_that_refuses_one_proof_does_not_cost_the_lock(site, top, status):
     process = site.curlew.start('lock', '-t', f'{leisure(2000):.0f}ms', top, '--', *WAITS)
     assert process.stdout.readline() == b'in\n'
     site.relay.refusal, site.relay.refuses = status, b'PUT /v1/locks'

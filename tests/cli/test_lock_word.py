@@ -48,12 +48,12 @@ def test_the_status_is_that_of_the_command(curlew, top, command, status):
     assert holder(curlew, top) == []
 
 
-def test_a_program_that_is_not_there(curlew, top):
+def test_a_missing_program_gives_status_127(curlew, top):
     ended = curlew.run('lock', top, '/no/such/program', '--with', '-v')
     assert ended.returncode == 127 and 'No such file' in ended.stderr
 
 
-def test_who_comes_second_waits_or_does_not(curlew, top, tmp_path):
+def test_second_client_waits_or_fails_as_its_options_say(curlew, top, tmp_path):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line; echo out')
     assert first.stdout.readline() == b'in\n'
     assert curlew.run('lock', '-n', top, 'true').returncode == 1
@@ -67,7 +67,7 @@ def test_who_comes_second_waits_or_does_not(curlew, top, tmp_path):
     assert second.communicate()[0] == b'mine\n'
 
 
-def test_a_semaphore_and_readers(curlew, top):
+def test_semaphores_and_read_locks_admit_a_second_holder(curlew, top):
     for options in (['-N', 2], ['-s']):
         first = curlew.start('lock', *options, f'{top}{options[0]}', '--', 'sh', '-c', 'echo in; read line')
         assert first.stdout.readline() == b'in\n'
@@ -75,7 +75,7 @@ def test_a_semaphore_and_readers(curlew, top):
         first.communicate(b'\n')
 
 
-def test_nobody_overlaps_through_restarts(many, cluster, tmp_path):
+def test_commands_do_not_overlap_while_a_node_restarts(many, cluster, tmp_path):
     loop = f'for i in 1 2 3 4 5 6; do {many.start("--version").args[0]} lock /alone -- sh -c "{ALONE.format(tmp_path)}" || exit 9; done'
     workers = [many.start('lock', f'/own-{i}', '--', 'sh', '-c', loop) for i in range(4)]
     wait_until((tmp_path / 'runs').exists)
@@ -109,7 +109,7 @@ def test_a_lock_that_cannot_be_proven_ends_the_command_in_time(start, tmp_path):
         node.process.send_signal(signal.SIGCONT)
 
 
-def test_a_late_request_of_its_own_takes_no_lock(daemon, relay, top, tmp_path):
+def test_a_delayed_duplicate_request_does_not_take_over_the_lock(daemon, relay, top, tmp_path):
     """A node that hung may read the request long after another node has answered the retry."""
     process = Curlew(relay.url, home=tmp_path).start('lock', top, '--', 'sh', '-c', 'echo in; read line; echo out')
     assert process.stdout.readline() == b'in\n'
@@ -124,7 +124,7 @@ def test_a_late_request_of_its_own_takes_no_lock(daemon, relay, top, tmp_path):
 
 
 @pytest.mark.parametrize('status', [408, 429])
-def test_who_is_refused_for_now_keeps_the_lock(relay, top, tmp_path, status):
+def test_holder_keeps_the_lock_after_a_temporary_refusal(relay, top, tmp_path, status):
     process = Curlew(relay.url, home=tmp_path).start('lock', top, '--', 'sh', '-c', 'echo in; read line; echo out')
     assert process.stdout.readline() == b'in\n'
     relay.refuses, relay.refusal = b'POST /v1/locks', status
@@ -134,7 +134,7 @@ def test_who_is_refused_for_now_keeps_the_lock(relay, top, tmp_path, status):
     assert process.communicate(b'\n') == (b'out\n', b'') and process.returncode == 0
 
 
-def test_a_proxy_that_is_away_for_some_seconds_costs_no_lock(curlew, relay, top, tmp_path):
+def test_a_proxy_outage_of_some_seconds_does_not_cost_the_lock(curlew, relay, top, tmp_path):
     through = Curlew(relay.url, home=tmp_path)
     process = through.start('lock', '-t', f'{leisure(10):.0f}s', top, '--', 'sh', '-c', 'echo in; read line; echo out')
     assert process.stdout.readline() == b'in\n'
@@ -157,7 +157,7 @@ def runs(pid):
         return False
 
 
-def test_a_killed_wrapper_frees_nothing_too_early(curlew, top):
+def test_lock_of_a_killed_curlew_is_not_freed_before_the_command_ends(curlew, top):
     process = curlew.start('lock', '-t', '4s', top, '--', 'sh', '-c', 'trap "" TERM; echo $$; while :; do sleep 0.1; done')
     command = int(process.stdout.readline())
     process.kill()
@@ -168,7 +168,7 @@ def test_a_killed_wrapper_frees_nothing_too_early(curlew, top):
     assert tries > 0 and not runs(command)
 
 
-def test_a_killed_wrapper_leaves_nobody_behind(curlew, top):
+def test_killed_curlew_leaves_no_process_running(curlew, top):
     """This includes a process that has left the process group, and whose parent shell dies with curlew."""
     process = curlew.start('lock', top, '--', 'sh', '-c', f"timeout -k 1 600 sh -c '{STUBBORN}'; :")
     command = int(process.stdout.readline())
@@ -178,7 +178,7 @@ def test_a_killed_wrapper_leaves_nobody_behind(curlew, top):
 
 
 @pytest.mark.parametrize('runner', ['', 'timeout -k 1 60 '], ids=['of-the-group', 'in-another-group'])
-def test_a_stopped_wrapper_keeps_nobody_alive_too_long(curlew, top, runner):
+def test_command_of_a_suspended_curlew_is_killed_in_time(curlew, top, runner):
     """This holds even if the whole process group of curlew is stopped, as by Ctrl-Z."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', f"{runner}sh -c '{STUBBORN}'; :", start_new_session=True)
     command = int(process.stdout.readline())
@@ -189,7 +189,7 @@ def test_a_stopped_wrapper_keeps_nobody_alive_too_long(curlew, top, runner):
     assert b' confirm' in process.communicate()[1] and process.returncode == 123
 
 
-def test_a_stopped_wrapper_holds_no_lock_for_ever(curlew, top):
+def test_suspended_curlew_loses_its_lock(curlew, top):
     """The kernel keeps its TCP connection alive, so the service cannot see that curlew is stopped."""
     process = curlew.start('lock', '-t', '1s', top, '--', 'sh', '-c', 'echo in; exec sleep 600')
     assert process.stdout.readline() == b'in\n'
@@ -203,7 +203,7 @@ def test_the_command_dies_of_a_closed_pipe(curlew, top):
     assert (ended.returncode, ended.stdout, ended.stderr) == (0, b'y\n', '')
 
 
-def test_who_shall_survive_a_hangup_waits_on(curlew, top):
+def test_waiting_client_that_ignores_sighup_keeps_waiting(curlew, top):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     second = curlew.start('lock', top, 'echo', 'mine', preexec_fn=lambda: signal.signal(signal.SIGHUP, signal.SIG_IGN))
@@ -214,7 +214,7 @@ def test_who_shall_survive_a_hangup_waits_on(curlew, top):
 
 
 @pytest.mark.parametrize('runner', ['timeout -k 1 60', '{curlew} lock -t 2s {top}/inner'], ids=['timeout', 'another-lock'])
-def test_who_has_left_the_group_ends_with_the_lock(curlew, top, runner):
+def test_process_in_another_process_group_ends_when_the_lock_is_lost(curlew, top, runner):
     runner = runner.format(curlew=program(), top=top)
     process = curlew.start('lock', top, '--', 'sh', '-c', f"{runner} sh -c '{STUBBORN}'; :")
     command = int(process.stdout.readline())
@@ -224,7 +224,7 @@ def test_who_has_left_the_group_ends_with_the_lock(curlew, top, runner):
     assert b'the lock is lost' in process.communicate()[1]
 
 
-def test_the_lock_is_held_until_all_have_ended(curlew, top):
+def test_the_lock_is_held_until_all_descendants_have_ended(curlew, top):
     process = curlew.start('lock', top, '--', 'sh', '-c', '(trap "" TERM; echo in; read line; echo out) 2>/dev/null; :')
     assert process.stdout.readline() == b'in\n'
     process.terminate()
@@ -235,7 +235,7 @@ def test_the_lock_is_held_until_all_have_ended(curlew, top):
 
 
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGHUP])
-def test_who_is_ended_leaves_nobody_behind(curlew, top, number):
+def test_terminated_curlew_leaves_no_process_running(curlew, top, number):
     """This includes a process in another process group, which would otherwise continue without the lock."""
     process = curlew.start('lock', top, '--', 'sh', '-c', 'timeout 600 sh -c "echo \\$\\$; exec sleep 600"; :')
     job = int(process.stdout.readline())
@@ -246,7 +246,7 @@ def test_who_is_ended_leaves_nobody_behind(curlew, top, number):
 
 
 @pytest.mark.skipif(os.getuid() != 0, reason='only root can start what others may not signal')
-def test_who_cannot_be_ended_is_waited_for(curlew, daemon, top, monkeypatch):
+def test_curlew_waits_for_a_process_that_it_may_not_signal(curlew, daemon, top, monkeypatch):
     """sudo(8) causes this: the shell around it dies immediately, but the privileged process keeps running."""
     with tempfile.TemporaryDirectory() as home:
         os.chmod(home, 0o755)
@@ -267,7 +267,7 @@ def test_who_cannot_be_ended_is_waited_for(curlew, daemon, top, monkeypatch):
 
 
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
-def test_who_is_ended_while_he_waits_leaves_the_line(curlew, top, number):
+def test_waiting_client_leaves_the_queue_on_a_signal(curlew, top, number):
     """The next client then gets the lock as soon as it is free, without waiting for this one's session to expire."""
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
@@ -279,7 +279,7 @@ def test_who_is_ended_while_he_waits_leaves_the_line(curlew, top, number):
     first.communicate(b'\n')
 
 
-def test_who_is_ended_by_two_signals_leaves_the_line(curlew, top):
+def test_waiting_client_leaves_the_queue_on_two_signals(curlew, top):
     """Closing a terminal window sends two signals, and so does timeout(1)."""
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
@@ -292,7 +292,7 @@ def test_who_is_ended_by_two_signals_leaves_the_line(curlew, top):
     first.communicate(b'\n')
 
 
-def test_who_is_ended_needs_no_answer(start, tmp_path):
+def test_waiting_client_ends_on_a_signal_even_if_the_node_hangs(start, tmp_path):
     """No node answers the request that removes the entry from the queue."""
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
@@ -310,7 +310,7 @@ def test_who_is_ended_needs_no_answer(start, tmp_path):
     first.communicate(b'\n')
 
 
-def test_who_waits_only_so_long_needs_no_answer(start, tmp_path):
+def test_limited_wait_ends_even_if_the_node_hangs(start, tmp_path):
     node = start()
     curlew = Curlew(f'127.0.0.1:{node.port}', home=tmp_path)
     first = curlew.start('lock', '/a', '--', 'sh', '-c', 'echo in; read line')
@@ -326,13 +326,13 @@ def test_who_waits_only_so_long_needs_no_answer(start, tmp_path):
     first.communicate(b'\n')
 
 
-def test_nobody_waits_for_what_shall_live_on(curlew, top):
+def test_with_o_curlew_does_not_wait_for_background_processes(curlew, top):
     service = int(curlew('lock', '-o', top, '--', 'sh', '-c', 'sleep 60 >/dev/null 2>&1 & echo $!'))
     assert runs(service) and is_free(curlew, top)
     os.kill(service, signal.SIGKILL)
 
 
-def test_what_lives_on_keeps_no_lock(curlew, relay, top, tmp_path):
+def test_a_detached_process_does_not_keep_the_lock(curlew, relay, top, tmp_path):
     """The process inherits the connection of a lock entry that curlew could not delete."""
     relay.refuses, relay.refusal = b'DELETE /v1/locks', 403
     process = Curlew(relay.url, home=tmp_path).start(
@@ -344,7 +344,7 @@ def test_what_lives_on_keeps_no_lock(curlew, relay, top, tmp_path):
     os.kill(service, signal.SIGKILL)
 
 
-def test_who_ignores_his_children_learns_how_they_end(curlew, top):
+def test_status_of_the_command_is_returned_if_the_caller_ignores_sigchld(curlew, top):
     process = curlew.start('lock', top, '--', 'sh', '-c', 'exit 7', preexec_fn=lambda: signal.signal(signal.SIGCHLD, signal.SIG_IGN))
     assert process.wait(patience(20)) == 7
     process.communicate()
@@ -358,14 +358,14 @@ def test_signals_are_passed_on(curlew, top):
     assert is_free(curlew, top)
 
 
-def test_locks_of_two_clusters_go_together(curlew, start, top, tmp_path):
+def test_locks_of_two_clusters_can_be_nested(curlew, start, top, tmp_path):
     other = Curlew(f'127.0.0.1:{start().port}', home=tmp_path)
     inner = f'CURLEW_URL={other.environ["CURLEW_URL"]} {program()} lock /inner -- {program()} put /a 1'
     curlew('lock', top, '--', 'sh', '-c', inner)
     assert other('get', '/a') == '1'
 
 
-def test_writes_end_with_the_lock(curlew, top, tmp_path):
+def test_writes_are_fenced_after_the_lock_has_ended(curlew, top, tmp_path):
     """The test makes the late write itself, because a command is killed two seconds after its lock is lost."""
     script = f'{program()} put {top}/a 1; echo $CURLEW_LOCK $CURLEW_FENCE'
     late = Curlew(curlew.environ['CURLEW_URL'], home=tmp_path)
@@ -376,7 +376,7 @@ def test_writes_end_with_the_lock(curlew, top, tmp_path):
     assert curlew('lock', '-o', f'{top}/lock', '--', 'sh', '-c', 'echo "$CURLEW_LOCK$CURLEW_FENCE"') == '\n'
 
 
-def test_a_leader_stands_again(curlew, top):
+def test_elect_queues_again_after_losing_the_lock(curlew, top):
     process = curlew.start('elect', '-t', '10s', top, '--', 'sh', '-c', 'echo "$CURLEW_FENCE"; exec sleep 60')
     first = int(process.stdout.readline())
     curlew('api', 'DELETE', f'/v1/locks{top}?token={first}')
@@ -386,7 +386,7 @@ def test_a_leader_stands_again(curlew, top):
     assert process.returncode == 128 + signal.SIGTERM
 
 
-def test_a_leader_stands_again_however_long_he_has_led(curlew, top):
+def test_elect_queues_again_even_after_leading_longer_than_its_wait(curlew, top):
     """The time limit for waiting starts again."""
     answer_s = leisure(5)
     process = curlew.start('elect', '--wait', f'{answer_s:.0f}s', '-w', '100ms', top, '--', 'sh', '-c', 'echo "$CURLEW_FENCE"; exec sleep 60')
@@ -398,7 +398,7 @@ def test_a_leader_stands_again_however_long_he_has_led(curlew, top):
     process.communicate()
 
 
-def test_a_leader_who_is_ended_stands_no_more(curlew, top):
+def test_terminated_elect_does_not_queue_again(curlew, top):
     """This holds even if it loses the lock while its command is ending."""
     process = curlew.start('elect', top, '--', 'sh', '-c', 'trap "echo ending; sleep 600; exit" TERM; echo "$CURLEW_FENCE"; while :; do sleep 0.1; done')
     token = int(process.stdout.readline())
@@ -412,7 +412,7 @@ def test_a_leader_who_is_ended_stands_no_more(curlew, top):
     process.communicate()
 
 
-def test_a_person_is_told_that_others_have_it(curlew, top):
+def test_waiting_at_a_terminal_prints_a_notice(curlew, top):
     first = curlew.start('lock', top, '--', 'sh', '-c', 'echo in; read line')
     assert first.stdout.readline() == b'in\n'
     status, shown = at_terminal(curlew.environ, 'lock', '-w', '1s', top, 'true')

@@ -19,7 +19,7 @@ def test_an_import_under_format_18_changes_nothing(curlew, api, top):
     assert api.get(top).status == 404
 
 
-def test_a_name_that_no_format_allows_is_not_sent_to_format_19(curlew):
+def test_a_name_too_long_for_any_format_gets_no_advice_to_use_format_19(curlew):
     ended = curlew.run('import', '-', '/x', stdin=json.dumps({'path': '/x'}).encode() + b'\n' + json.dumps({'path': '/x/' + '€' * 3000}).encode())
     assert ended.returncode == 64 and ended.stderr.startswith('curlew: bad path (a component is longer than 8,192 bytes'), ended
     assert '€...€' in ended.stderr and '\\x' not in ended.stderr

@@ -32,12 +32,12 @@ def nobody():
         yield f'http://127.0.0.1:{taken.getsockname()[1]}'
 
 
-def test_who_refuses_is_passed_over(daemon, nobody, tmp_path):
+def test_a_node_that_refuses_connections_is_skipped(daemon, nobody, tmp_path):
     curlew = Curlew(nobody, f'127.0.0.1:{daemon.port}', home=tmp_path)
     assert 'zookeeper' in curlew('ls')
 
 
-def test_who_has_no_room_is_passed_over(daemon, top, tmp_path):
+def test_a_node_without_space_is_skipped(daemon, top, tmp_path):
     relay = Relay(daemon.port)
     relay.refuses, relay.refusal = b'PUT /v1/znodes', 507
     try:
@@ -47,7 +47,7 @@ def test_who_has_no_room_is_passed_over(daemon, top, tmp_path):
         relay.close()
 
 
-def test_where_nobody_has_room_one_is_told_at_once(daemon, top, tmp_path):
+def test_a_write_fails_without_retries_if_no_node_has_space(daemon, top, tmp_path):
     relays = [Relay(daemon.port), Relay(daemon.port)]
     for relay in relays:
         relay.refuses, relay.refusal = b'PUT /v1/znodes', 507  # refuses only once, so a retry would succeed
@@ -58,14 +58,14 @@ def test_where_nobody_has_room_one_is_told_at_once(daemon, top, tmp_path):
             relay.close()
 
 
-def test_a_lost_answer_is_asked_for_again_and_nothing_is_done_twice(daemon, api, swallower, top, tmp_path):
+def test_a_write_whose_answer_is_lost_is_retried_and_applied_once(daemon, api, swallower, top, tmp_path):
     curlew = Curlew(swallower.url, f'http://127.0.0.1:{daemon.port}', home=tmp_path)
     curlew('api', 'POST', f'/v1/znodes{top}/n-?sequential&parents', 'x')
     assert len(swallower.requests) == 1
     assert api.children(top) == ['n-0000000000']
 
 
-def test_what_may_have_happened_is_said(api, swallower, top, tmp_path):
+def test_an_unknown_outcome_is_reported_with_its_idempotency_key(api, swallower, top, tmp_path):
     ended = Curlew(swallower.url, home=tmp_path).run('put', '--wait', '3s', '--new', top, 'x')
     assert ended.returncode == 75 and len(swallower.requests) > 1
     key = re.search('`Idempotency-Key: ([0-9a-f]{32})`', ended.stderr).group(1)
@@ -74,7 +74,7 @@ def test_what_may_have_happened_is_said(api, swallower, top, tmp_path):
     assert (reply.status, reply.headers['Idempotency-Replayed']) == (201, 'true')
 
 
-def test_a_change_whose_answer_breaks_off_may_have_happened(tmp_path):
+def test_a_truncated_answer_to_a_write_is_an_unknown_outcome(tmp_path):
     with socket.create_server(('127.0.0.1', 0)) as server:
         process = Curlew(f'127.0.0.1:{server.getsockname()[1]}', home=tmp_path).start('api', 'POST', '/v1/znodes/a', 'xyz')
         client, _ = server.accept()
@@ -86,18 +86,18 @@ def test_a_change_whose_answer_breaks_off_may_have_happened(tmp_path):
         assert b'Idempotency-Key' in process.communicate()[1] and process.returncode == 75
 
 
-def test_reads_that_nobody_answers_have_done_nothing(swallower, nobody, tmp_path):
+def test_unanswered_reads_and_unsent_writes_give_status_69(swallower, nobody, tmp_path):
     assert Curlew(swallower.url, home=tmp_path).run('get', '--wait', '1s', '/a').returncode == 69
     ended = Curlew(nobody, home=tmp_path).run('put', '--wait', '1s', '/a', 'x')
     assert ended.returncode == 69 and f'{nobody} does not answer: Connection refused' in ended.stderr
 
 
-def test_a_person_is_told_at_once_that_nobody_is_there(nobody, tmp_path):
+def test_an_unreachable_node_fails_immediately_at_a_terminal(nobody, tmp_path):
     status, shown = at_terminal(Curlew(nobody, home=tmp_path).environ, 'get', '/a')
     assert (status, shown) == (69, f'curlew: {nobody} does not answer: Connection refused\n')
 
 
-def test_who_does_not_accept_a_certificate_is_told_how_to(start, tmp_path):
+def test_error_for_an_untrusted_certificate_names_curlew_authority(start, tmp_path):
     files = tmp_path / 'certificates'
     make_authority(files)
     make_certificate(files, '127.0.0.1')
@@ -144,7 +144,7 @@ def tell_clusters():
 
 
 @pytest.mark.parametrize('first', [0, 2])
-def test_a_node_that_has_just_started_does_not_speak_for_the_cluster(tell_clusters, tmp_path, first):
+def test_status_ignores_the_view_of_a_node_that_has_just_started(tell_clusters, tmp_path, first):
     def answer(node, ready, leader):
         members = [{'id': number, 'ready': ready, 'reason': 'nothing heard of it yet', 'role': 'follower'} for number in (1, 2, 3)]
         return {'node': node, 'leader': leader, 'voters': 3, 'tolerates': int(ready), 'members': members}
@@ -153,7 +153,7 @@ def test_a_node_that_has_just_started_does_not_speak_for_the_cluster(tell_cluste
     assert told.startswith('All is well: node 2 leads, and 1 of 3 may fail.')
 
 
-def test_a_terminal_shows_a_node_that_is_not_well_in_red(tell_clusters, tmp_path):
+def test_a_terminal_shows_an_unhealthy_node_in_red(tell_clusters, tmp_path):
     members = [{'id': 1, 'ready': True, 'role': 'leader'}, {'id': 2, 'ready': True, 'role': 'follower', 'disk_full': True}]
     curlew = Curlew(*tell_clusters({'node': 1, 'leader': 1, 'voters': 2, 'members': members}), home=tmp_path)
     status, shown = at_terminal(curlew.environ, 'status', colours=True)
@@ -183,7 +183,7 @@ def test_a_terminal_shows_the_name_of_the_cluster_in_its_colour(start, tmp_path)
     assert 'staging' not in curlew('status')
 
 
-def test_a_script_lives_through_a_restart(cluster, tmp_path):
+def test_a_script_survives_the_restart_of_a_node(cluster, tmp_path):
     node = cluster[0]
     alone = Curlew(f'{node.host}:{node.port}', home=tmp_path)
     alone('put', '/before', 'x')
@@ -200,7 +200,7 @@ def test_a_script_lives_through_a_restart(cluster, tmp_path):
     assert others('get', '/meanwhile') == 'y'
 
 
-def test_who_hangs_is_passed_over(cluster, tmp_path):
+def test_a_write_skips_a_hanging_node(cluster, tmp_path):
     curlew = Curlew(*(f'{each.host}:{each.port}' for each in cluster), home=tmp_path)
     cluster[0].process.send_signal(signal.SIGSTOP)
     try:
@@ -217,11 +217,11 @@ def hanging():
         yield f'http://127.0.0.1:{server.getsockname()[1]}'
 
 
-def test_any_request_passes_over_who_hangs(daemon, hanging, tmp_path):
+def test_the_api_subcommand_skips_a_hanging_node(daemon, hanging, tmp_path):
     assert '"voters":1' in Curlew(hanging, f'127.0.0.1:{daemon.port}', home=tmp_path)('api', '/v1/cluster')
 
 
-def test_streams_and_locks_pass_over_who_hangs(daemon, hanging, top, tmp_path):
+def test_streams_and_locks_skip_a_hanging_node(daemon, hanging, top, tmp_path):
     curlew = Curlew(hanging, f'127.0.0.1:{daemon.port}', home=tmp_path)
     assert curlew('lock', '-t', '3s', top, 'echo', 'mine') == 'mine\n'
     curlew('put', f'{top}/a', 'text')
@@ -232,7 +232,7 @@ def test_streams_and_locks_pass_over_who_hangs(daemon, hanging, top, tmp_path):
     agent.communicate()
 
 
-def test_a_proxy_is_named_and_is_not_asked_for_this_machine(curlew, top):
+def test_a_proxy_is_bypassed_for_loopback_and_named_in_errors(curlew, top):
     curlew.environ.update(http_proxy='http://127.0.0.1:1', no_proxy='', NO_PROXY='')
     curlew('put', top, 'x')
     curlew.environ['CURLEW_URL'] = 'node.invalid'

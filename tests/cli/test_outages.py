@@ -63,7 +63,7 @@ def test_watch_waits_for_its_token(site, watch, source):
     assert agent.err.read_text().count('\n') == 2
 
 
-def test_missing_token_ends_what_cannot_wait(site, top):
+def test_missing_token_ends_commands_that_cannot_wait(site, top):
     site.file.unlink()
     assert site.curlew.run('get', top).returncode == 64
     assert site.curlew.run('lock', top, 'true').returncode == 64
@@ -84,7 +84,7 @@ def test_401_at_the_start_is_waited_out(site, watch):
     agent.follows()
 
 
-def test_refusals_at_the_start_that_end_a_watch(site, top):
+def test_refusals_at_the_start_end_a_watch_that_cannot_wait_them_out(site, top):
     site.root('user', 'web', '/other=read')
     assert site.curlew.run('watch', top).returncode == 77
     site.replace_token(write=False)
@@ -94,7 +94,7 @@ def test_refusals_at_the_start_that_end_a_watch(site, top):
     assert site.curlew.run('watch', top, stdin=b'wrong\n').returncode == 77
 
 
-def test_wait_limits_the_start(site, top):
+def test_wait_limits_the_time_until_a_watch_starts(site, top):
     site.relay.down = True
     ended = site.curlew.run('watch', '--wait', '1s', top)
     assert ended.returncode == 69 and AGAIN not in ended.stderr
@@ -128,7 +128,7 @@ def test_watch_misses_nothing_while_its_token_is_replaced(site, watch, top):
     assert agent.err.read_text().splitlines()[1:] == [f'curlew: {OVER}']
 
 
-def test_watch_lives_through_a_403(site, watch, top):
+def test_watch_survives_a_403(site, watch, top):
     agent = watch()
     agent.follows()
     site.root('user', 'web', '/other=read')

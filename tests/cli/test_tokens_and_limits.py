@@ -61,20 +61,20 @@ def test_standard_input_is_read_only_once(site, top):
         assert (ended.returncode, rest.read()) == (77, b'data\n')
 
 
-def test_command_that_always_prints_another_wrong_token_runs_twice(site, top):
+def test_token_command_that_keeps_printing_new_wrong_tokens_runs_only_twice(site, top):
     site.use_command(f'echo >>{site.home}/runs; echo wrong$$')
     assert site.curlew.run('@site', 'get', top).returncode == 77
     assert (site.home / 'runs').read_text() == '\n\n'
 
 
-def test_output_of_a_command_that_fails_is_not_used(site, top):
+def test_output_of_a_failed_token_command_is_not_used(site, top):
     site.use_command(f'if mkdir {site.home}/ran; then echo wrong; else cat {site.file}; cat {site.file} >&2; exit 3; fi')
     ended = site.curlew.run('@site', 'get', top)
     assert ended.returncode == 77 and 'the token-command has failed' in ended.stderr
     assert site.file.read_text().strip() not in ended.stderr
 
 
-def test_command_that_hangs_is_ended_even_after_curlew(site, top):
+def test_a_hanging_token_command_is_killed_even_after_curlew_exits(site, top):
     site.use_command(f'if mkdir {site.home}/ran; then echo wrong; else echo $$ >{site.home}/pid; exec sleep 600; fi')
     assert site.curlew.run('@site', 'get', '--wait', f'{leisure(1):.0f}s', top).returncode == 77
     wait_until(lambda: (site.home / 'pid').exists() and (site.home / 'pid').read_text(), what='the second run')
@@ -95,7 +95,7 @@ def test_lock_is_confirmed_with_the_new_token(site, top, cluster):
 
 
 @pytest.mark.parametrize('line', ['put --new {}', 'api PUT /v1/znodes{}'], ids=['put', 'api'])
-def test_change_in_doubt_is_not_repeated_as_another_user(site, top, line):
+def test_change_with_an_unknown_outcome_is_not_repeated_as_another_user(site, top, line):
     def change_user():
         site.relay.loses_answers = False
         site.replace_user()
@@ -138,7 +138,7 @@ def test_retry_after_is_followed(site, top):
     assert len(site.sent(b'PUT ')) <= 3 + (time.monotonic() - began)
 
 
-def test_429_is_the_answer_when_there_is_no_time(site, top):
+def test_429_is_not_retried_if_wait_is_too_short(site, top):
     site.relay.refuses = b'PUT '
     assert site.curlew.run('put', '--wait', '100ms', top, 'value').returncode in (69, 75)
     assert site.root.run('get', top).returncode == 1

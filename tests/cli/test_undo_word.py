@@ -16,7 +16,7 @@ def log(curlew, path):
     return [line.split('\t') for line in curlew('log', path).splitlines()]
 
 
-def test_undo_takes_back_the_last_change_and_then_itself(curlew, top):
+def test_undo_reverts_the_last_change_and_a_second_undo_reverts_the_undo(curlew, top):
     for value in ('first', 'good', 'bad'):
         curlew('put', f'{top}/a', value)
     assert curlew('undo', '--dry-run', top) == f'~ {top}/a\n'
@@ -45,7 +45,7 @@ def test_undo_brings_a_deleted_subtree_back(curlew, top):
     assert curlew('get', f'{top}/a/b') == 'precious'
 
 
-def test_to_takes_the_zxid_that_log_shows(curlew, api, top):
+def test_undo_to_accepts_the_zxid_that_log_shows(curlew, api, top):
     zxids = [api.put(top, value).zxid for value in ('good', 'bad', 'worse')]
     assert [int(line[6]) for line in log(curlew, top)] == zxids[::-1]
     assert f'zxid {zxids[0]}\n' in at_terminal(curlew.environ, 'log', top)[1]
@@ -55,7 +55,7 @@ def test_to_takes_the_zxid_that_log_shows(curlew, api, top):
     assert (again.returncode, again.stdout) == (0, b'') and 'nothing to undo' in again.stderr
 
 
-def test_to_takes_the_time_that_log_shows(curlew, api, top):
+def test_undo_to_accepts_the_time_that_log_shows(curlew, api, top):
     hours = 12 - time.gmtime().tm_hour  # a time zone near noon, so that the date does not change during the test
     curlew.environ['TZ'] = f'AAA{-hours}'
     second = api.put(top, 'good').json['stat']['mtime'] // 1000
@@ -70,7 +70,7 @@ def test_to_takes_the_time_that_log_shows(curlew, api, top):
 
 
 @pytest.mark.parametrize('to', ['', 'yesterday', '-5', '25:00', '2026-02-30 10:00', '2999-01-01T00:00:00Z', '99999999', '9' * 30, '999999d'])
-def test_a_moment_that_cannot_be_meant_changes_nothing(curlew, top, to):
+def test_an_invalid_time_or_zxid_changes_nothing(curlew, top, to):
     curlew('put', top, 'stays')
     assert curlew.run('undo', top, f'--to={to}').returncode == 64
     assert curlew('get', top) == 'stays'
@@ -82,7 +82,7 @@ def test_a_missing_or_unknown_path_changes_nothing(curlew, top):
     assert curlew('get', top) == 'stays'
 
 
-def test_a_person_is_asked_and_a_newer_change_stays(curlew, top):
+def test_undo_asks_at_a_terminal_and_keeps_a_change_made_during_the_question(curlew, top):
     for value in ('good', 'bad'):
         curlew('put', top, value)
     status, shown = at_terminal(curlew.environ, 'undo', top, answers=[('[y/N]', 'n\n')])
@@ -99,7 +99,7 @@ def test_a_person_is_asked_and_a_newer_change_stays(curlew, top):
     assert curlew('get', top) == 'newer'
 
 
-def test_a_deletion_in_several_transactions_names_its_undo(start, tmp_path):
+def test_a_deletion_in_several_transactions_prints_its_undo_command(start, tmp_path):
     curlew = Curlew(f'127.0.0.1:{start("--max-transaction-nodes", 1000).port}', home=tmp_path)
     lines = ''.join(json.dumps({'path': path, 'data': path}) + '\n' for path in ['/big', *(f'/big/{i}' for i in range(2500))])
     curlew('import', '-', '/big', stdin=lines.encode())
@@ -110,7 +110,7 @@ def test_a_deletion_in_several_transactions_names_its_undo(start, tmp_path):
     assert curlew('export', '/big', '-').splitlines()[1:] == was
 
 
-def test_an_import_in_several_transactions_names_its_undo(curlew, top, tmp_path):
+def test_an_import_in_several_transactions_prints_its_undo_command(curlew, top, tmp_path):
     (tmp_path / 'in').mkdir()
     for i in range(1500):
         (tmp_path / f'in/{i}').write_text('x')
@@ -121,7 +121,7 @@ def test_an_import_in_several_transactions_names_its_undo(curlew, top, tmp_path)
     assert (curlew('ls', top), curlew('get', top)) == ('', 'before')
 
 
-def test_a_write_between_two_parts_stays(daemon, curlew, api, top, tmp_path):
+def test_a_write_between_two_transactions_of_an_undo_is_kept(daemon, curlew, api, top, tmp_path):
     lines = [json.dumps({'path': path, 'data': 'bad'}) + '\n' for path in ['/a', *(f'/a/{i:04}' for i in range(1500))]]
     curlew('import', '-', top, stdin=''.join(lines).replace('bad', 'good').encode())
     good = log(curlew, top)[0][6]
@@ -134,7 +134,7 @@ def test_a_write_between_two_parts_stays(daemon, curlew, api, top, tmp_path):
     assert [api.data(f'{top}/{name}') for name in ('0000', '1499')] == [b'good', b'newer']
 
 
-def test_log_continues_before_a_kept_history(curlew, top):
+def test_log_includes_changes_from_before_the_history_was_kept(curlew, top):
     curlew('put', top, 'early')
     curlew('api', 'PUT', f'/v1/history{top}')
     curlew('put', top, 'late')

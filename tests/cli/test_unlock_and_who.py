@@ -95,7 +95,7 @@ def test_unlock_reports_success_after_a_lost_answer(curlew, relay, top, tmp_path
     assert not relay.before and tokens(curlew, top) == []
 
 
-def test_unlock_with_several_holders_and_a_queue(curlew, top):
+def test_unlock_removes_one_entry_by_token_or_all_holders(curlew, top):
     readers = [enter(curlew, 'locks', top, name, '&shared') for name in 'abc']
     waiting = curlew.start('lock', top, 'echo', 'ran')
     wait_until(lambda: len(tokens(curlew, top)) == 4, what='a waiting client')
@@ -134,7 +134,7 @@ def test_who_lists_the_members_of_a_group(curlew, top):
     assert [member['value'] for member in json.loads(curlew('who', '-j', top))['members']] == values
 
 
-def test_who_does_not_take_a_new_holder_for_a_member(curlew, relay, top, tmp_path):
+def test_who_does_not_mistake_a_new_lock_holder_for_a_group_member(curlew, relay, top, tmp_path):
     relay.before[b'GET /v1/groups'] = lambda: enter(curlew, 'locks', top, 'late')
     ended = Curlew(relay.url, home=tmp_path).run('who', top)
     assert (ended.returncode, ended.stdout, relay.before) == (1, b'', {})
@@ -146,5 +146,5 @@ def test_paths_are_completed(curlew, top, word):
     assert curlew('__complete', word, f'{top}/r') == f'{top}/report\n'
 
 
-def test_nobody_holds_the_root(curlew):
+def test_the_root_has_no_holder(curlew):
     assert at_terminal(curlew.environ, 'who', '/') == (1, 'curlew: no client holds /\n')

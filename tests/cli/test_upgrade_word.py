@@ -19,25 +19,25 @@ def test_wrong_arguments_change_nothing(curlew, words):
     assert format_of(curlew) == 18
 
 
-def test_the_node_refuses_what_it_does_not_know(curlew):
+def test_the_node_refuses_unknown_formats_and_members(curlew):
     assert 'a format that this node knows: 18 to 19' in curlew.run('upgrade', '20').stderr
     assert 'node 4, which is not a member' in curlew.run('upgrade', '19', '--without', 'n1,4').stderr
     assert format_of(curlew) == 18
 
 
-def test_a_dry_run_only_tells(curlew):
+def test_a_dry_run_does_not_switch(curlew):
     ended = curlew.run('upgrade', '--dry-run', '19')
     assert (ended.returncode, ended.stdout) == (0, b'would switch to format 19, with no way back\n') and 'is a preview' in ended.stderr
     assert curlew.run('upgrade', '--dry-run', '19', '--without', 'n9').returncode != 0
     assert format_of(curlew) == 18
 
 
-def test_status_keeps_its_lines_in_a_pipe(curlew):
+def test_status_shows_the_upgrade_line_only_at_a_terminal(curlew):
     assert 'Upgrade' not in curlew('status')
     assert 'Upgrade: the cluster uses format 18' in at_terminal(curlew.environ, 'status')[1]
 
 
-def test_a_terminal_is_asked_before_the_switch(start, tmp_path):
+def test_upgrade_asks_at_a_terminal_before_the_switch(start, tmp_path):
     curlew = Curlew(f'http://127.0.0.1:{start().port}', home=tmp_path)
     at_terminal(curlew.environ, 'upgrade', '19', answers=[('[y/N]', 'n\n')])
     assert format_of(curlew) == 18

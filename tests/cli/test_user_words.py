@@ -26,7 +26,7 @@ def known(start, tmp_path):
     return by, root_token(node)
 
 
-def test_users_and_their_tokens(known):
+def test_users_and_tokens_are_created_listed_and_revoked(known):
     by, token = known
     stranger, root = by(None), by(token)
     refused = stranger.run('get', '/a')
@@ -50,7 +50,7 @@ def test_users_and_their_tokens(known):
     assert web.run('get', '/web/a').returncode == 77 and root('user') == ''
 
 
-def test_one_user_is_deleted_or_none(known):
+def test_user_delete_takes_exactly_one_name(known):
     by, token = known
     root = by(token)
     for name in 'ab':
@@ -60,7 +60,7 @@ def test_one_user_is_deleted_or_none(known):
     assert [line.split('\t')[0] for line in root('user').splitlines()] == ['a', 'b']
 
 
-def test_a_token_for_no_time_is_none_for_good(known):
+def test_a_ttl_of_zero_is_refused(known):
     """A script that rounds 30 seconds down to 0m must not get a token that never expires."""
     by, token = known
     root = by(token)
@@ -69,7 +69,7 @@ def test_a_token_for_no_time_is_none_for_good(known):
     assert (ended.returncode, ended.stdout) == (64, b'')
 
 
-def test_a_node_that_asks_who_comes_has_answered(known):
+def test_status_reports_a_401_as_a_refusal_and_not_as_an_outage(known):
     by, _ = known
     stranger = by(None)
     stranger.environ['CURLEW_URL'] += f',{stranger.environ["CURLEW_URL"]}'
@@ -77,7 +77,7 @@ def test_a_node_that_asks_who_comes_has_answered(known):
     assert (told.returncode, told.stdout.count(b' refuses the request: unauthenticated.')) == (77, 2)
 
 
-def test_new_grants_take_nothing_else(known):
+def test_new_grants_keep_the_other_settings_of_a_user(known):
     by, token = known
     root = by(token)
     root('api', 'PUT', '/v1/users/web', '{"grants":{"/web":"write"},"certificate":"CN=web","requests_per_s":50}')
@@ -111,13 +111,13 @@ def test_revoking_the_token_of_another_user_needs_the_name(known):
     assert '`curlew token -l web`' in ops.run('token', '--revoke', number, 'web').stderr
 
 
-def test_everybody_else_needs_no_token(known):
+def test_grants_of_anonymous_apply_without_a_token(known):
     by, token = known
     assert by(token)('user', 'anonymous', '/shared=write') == ''
     by(None)('put', '/shared/a', '1')
 
 
-def test_no_token_is_shown(known):
+def test_the_printed_curl_command_shows_no_token(known):
     by, token = known
     ended = by(token).run('token', '--curl', 'nobody-yet')
     assert ended.returncode != 0, 'there is no such user'
@@ -125,7 +125,7 @@ def test_no_token_is_shown(known):
 
 
 @pytest.mark.parametrize('grant', ['web=write', '/web', '/web=fly'])
-def test_what_is_no_grant(known, grant):
+def test_a_malformed_grant_is_refused(known, grant):
     by, token = known
     assert by(token).run('user', 'web', grant).returncode == 64
 
@@ -140,7 +140,7 @@ def through_relay(by, token):
 
 @pytest.mark.parametrize('exists, other', [(True, ['api', 'PUT', '/v1/users/web', '{"grants":{"/web":"write"}}']), (True, ['user', '--delete', 'web']),
                                            (False, ['user', 'web', '/other=read'])])
-def test_a_change_of_another_operator_stays(known, exists, other):
+def test_a_concurrent_change_of_a_user_is_not_overwritten(known, exists, other):
     by, token = known
     root, seen = by(token), []
     if exists:
@@ -159,7 +159,7 @@ def test_a_new_user_gets_a_token_even_if_the_reply_is_lost(known):
     assert by(made)('whoami').startswith('web\n') and len(by(token)('token', '--list', 'web').splitlines()) == 1
 
 
-def test_the_line_that_makes_a_user_can_be_run_again(known, tmp_path):
+def test_the_command_that_creates_a_user_is_idempotent(known, tmp_path):
     by, token = known
     root, file = by(token), tmp_path / 'web.token'
     line = ('user', 'web', '/web=write', '--token-file', file)
@@ -171,7 +171,7 @@ def test_the_line_that_makes_a_user_can_be_run_again(known, tmp_path):
     assert 'no new token' in root.run(*line[:3]).stderr
 
 
-def test_no_user_is_made_whose_token_cannot_be_kept(known, tmp_path):
+def test_no_user_is_created_if_its_token_cannot_be_saved(known, tmp_path):
     by, token = known
     assert by(token).run('user', 'web', '/web=write', '--token-file', tmp_path / 'no/such').returncode == 74
     assert by(token).run('user', 'web', '/web=fly', '--token-file', tmp_path / 'web.token').returncode == 64
@@ -182,7 +182,7 @@ def test_no_user_is_made_whose_token_cannot_be_kept(known, tmp_path):
 
 
 @pytest.mark.parametrize('token_file', ['~/.config/curlew/root.token', 'root.token'])
-def test_settings_and_tokens_are_read_as_editors_leave_them(known, tmp_path, token_file):
+def test_config_and_token_files_may_have_comments_crlf_and_a_bom(known, tmp_path, token_file):
     by, token = known
     curlew, folder = by(None), tmp_path / '.config/curlew'
     folder.mkdir(parents=True)

@@ -44,7 +44,7 @@ def test_a_missing_value_makes_or_touches_an_empty_znode(curlew, api, top):
 
 
 @pytest.mark.parametrize('exists', [False, True])
-def test_a_value_that_comes_after_the_look_is_not_emptied(daemon, api, top, tmp_path, exists):
+def test_put_without_a_value_does_not_empty_a_value_written_concurrently(daemon, api, top, tmp_path, exists):
     if exists:
         api.put(top)
     with contextlib.closing(Relay(daemon.port)) as relay:
@@ -54,7 +54,7 @@ def test_a_value_that_comes_after_the_look_is_not_emptied(daemon, api, top, tmp_
 
 
 @pytest.mark.parametrize('line', ['$0 put $1 <file', 'cat file | $0 put $1'])
-def test_data_on_standard_input_is_not_passed_over(curlew, api, top, tmp_path, line):
+def test_put_without_a_value_refuses_if_standard_input_has_data(curlew, api, top, tmp_path, line):
     (tmp_path / 'file').write_text('text')
     os.mkfifo(tmp_path / 'written')  # makes sure that the pipe has its data before curlew starts
     line = line.replace('cat file | ', '{ cat file; : >written; } | { : <written; ') + ('; }' if '|' in line else '')
@@ -68,14 +68,14 @@ def test_a_pipe_that_stays_silent_is_not_waited_for(curlew, api, top):
 
 
 @pytest.mark.parametrize('value', ['-v', '-y', '-5', '-Xmx512m', '--verbose', '--wait'])
-def test_the_last_word_is_the_value_even_if_it_looks_like_an_option(curlew, api, top, value):
+def test_the_last_argument_is_the_value_even_if_it_looks_like_an_option(curlew, api, top, value):
     curlew('put', top, value)
     assert api.data(top) == value.encode()
     curlew('api', '--wait', '5s', 'PUT', f'/v1/znodes{top}/api', value)
     assert api.data(f'{top}/api') == value.encode()
 
 
-def test_options_stand_anywhere_beside_a_value(curlew, api, top):
+def test_options_may_come_before_or_after_the_value(curlew, api, top):
     for words in ([top, '-j', 'x'], [top, 'x', '-j'], ['-j', '--', top, 'x'], ['-j', top, '--', 'x']):
         assert json.loads(curlew('put', *words))['path'] == top and api.data(top) == b'x'
     assert curlew('--wait', '5s', 'get', top) == 'x'
@@ -88,7 +88,7 @@ def test_a_dash_is_never_a_file(curlew, top):
     assert curlew.run('watch', top, '--into', '-').returncode == 64
 
 
-def test_names_are_taken_as_they_are(curlew, api, top):
+def test_special_characters_in_names_are_taken_literally(curlew, api, top):
     name = f'{top}/a b?c#d%25&+ü'
     curlew('put', name, 'x')
     assert api.data(name) == b'x'
@@ -110,18 +110,18 @@ def test_names_are_taken_as_they_are(curlew, api, top):
     (['@nowhere', 'get', '/a'], 64, 'cannot look up @nowhere in'),
     (['api', 'GET', 'v1'], 64, 'must begin with a slash'),
 ])
-def test_what_is_wrong_is_said_and_has_its_status(curlew, words, status, says):
+def test_each_error_has_a_message_and_its_exit_status(curlew, words, status, says):
     ended = curlew.run(*words)
     assert (ended.returncode, ended.stdout) == (status, b'')
     assert ended.stderr.startswith('curlew: ') and says in ended.stderr
 
 
-def test_a_node_speaks_http(tmp_path):
+def test_a_url_must_be_http_or_https(tmp_path):
     ended = Curlew('ftp://n1', home=tmp_path).run('get', '/a')
     assert ended.returncode == 64 and 'must begin with http:// or https://' in ended.stderr
 
 
-def test_conditions_are_kept(curlew, top):
+def test_new_and_if_version_are_enforced(curlew, top):
     curlew('put', '--new', top, 'one')
     assert curlew.run('put', '--new', top, 'two').returncode == 2
     assert curlew.run('put', '--if-version', 1, top, 'two').returncode == 2
@@ -153,7 +153,7 @@ def test_a_large_subtree_is_deleted_in_pieces(start, tmp_path):
     assert curlew('ls') == 'zookeeper\n'
 
 
-def test_each_piece_of_a_delete_names_the_version(start, tmp_path):
+def test_each_piece_of_a_delete_checks_the_version(start, tmp_path):
     node = start('--max-transaction-nodes', 1000)
     api = Client(node.port)
     for part in range(3):
@@ -205,7 +205,7 @@ def test_any_request_can_be_sent(curlew, top):
     assert curlew('get', top) == 'x'
 
 
-def test_the_line_for_curl_does_the_same(curlew, api, top):
+def test_the_printed_curl_command_sends_the_same_request(curlew, api, top):
     ended = curlew.run('put', '--curl', '--if-version', '-1', top, "it's $HOME `id`")
     line, = ended.stderr.splitlines()
     assert api.stat(top)['version'] == 0
@@ -214,7 +214,7 @@ def test_the_line_for_curl_does_the_same(curlew, api, top):
     assert curlew('get', top) == "it's $HOME `id`"
 
 
-def test_what_cannot_be_written_is_an_error(curlew, top):
+def test_a_failed_write_of_the_output_is_an_error(curlew, top):
     curlew('put', top, 'x' * 100000)
     with open('/dev/full', 'wb') as full:
         ended = subprocess.run([*curlew.start('--version').args[:1], 'get', top], env=curlew.environ, stdout=full,
@@ -226,7 +226,7 @@ def test_what_cannot_be_written_is_an_error(curlew, top):
 @pytest.mark.parametrize('words', [
     ['put', '', 'x'], ['get', ''], ['import', '--delete', '.', ''], ['lock', '', 'true'], ['lock', '/', 'true'], ['lock', '-N', 0, '/a', 'true'],
     ['lock', '-N', -1, '/a', 'true'], ['lock', '-E', 300, '/a', 'true']])
-def test_what_cannot_be_meant_is_refused(curlew, words):
+def test_empty_paths_and_invalid_lock_arguments_are_refused(curlew, words):
     """An empty path usually comes from an unset variable, and would otherwise mean the root."""
     assert curlew.run(*words).returncode == 64
 
@@ -246,7 +246,7 @@ def test_the_program_is_small(tmp_path):
 
 # ---- At a terminal
 
-def test_a_terminal_gets_columns_and_a_last_line_end(curlew, top):
+def test_a_terminal_gets_columns_and_a_final_newline(curlew, top):
     curlew('put', f'{top}/name', 'dark')
     assert at_terminal(curlew.environ, 'get', f'{top}/name') == (0, 'dark\n')
     status, shown = at_terminal(curlew.environ, 'ls', '-l', top)
@@ -256,13 +256,13 @@ def test_a_terminal_gets_columns_and_a_last_line_end(curlew, top):
     assert '\033[1;34m' in at_terminal(curlew.environ, 'ls', colours=True)[1]
 
 
-def test_values_cannot_speak_to_a_terminal(curlew, top):
+def test_values_cannot_send_escape_sequences_to_a_terminal(curlew, top):
     curlew('put', top, 'a\033[2Jb\u009bc\nd')
     assert at_terminal(curlew.environ, 'tree', '-d', top) == (0, f'{top} = a?[2Jb?c...\n')
 
 
 @pytest.mark.parametrize('answer, status', [('n\n', 1), ('y\n', 0)])
-def test_a_person_is_asked_before_a_subtree_goes(curlew, api, top, answer, status):
+def test_rm_asks_at_a_terminal_before_it_deletes_a_subtree(curlew, api, top, answer, status):
     curlew('put', f'{top}/a/b')
     ended, shown = at_terminal(curlew.environ, 'rm', '-r', top, answers=[('[y/N]', answer)])
     assert f'delete {top} and 2 below it? [y/N]' in shown
@@ -285,6 +285,6 @@ def test_a_person_is_asked_even_if_standard_input_is_a_pipe(curlew, api, top, tm
     assert api.data(f'{top}/a') != b'old'
 
 
-def test_a_person_sees_a_typing_error(curlew, top):
+def test_put_at_a_terminal_says_whether_it_created_or_changed(curlew, top):
     assert at_terminal(curlew.environ, 'put', top, '1') == (0, f'created {top}\n')
     assert at_terminal(curlew.environ, 'put', top, '2') == (0, f'changed {top}, now at version 1\n')

@@ -51,7 +51,7 @@ def make_cluster(namespaces, tmp_path):
 
     def make(size, *options, **more):
         if size > 1 and not knows_peers():
-            pytest.skip('THIS curlewd KNOWS NO --peers, THE CLUSTER WAS NOT TESTED')
+            pytest.skip('THIS curlewd DOES NOT SUPPORT --peers, THE CLUSTER WAS NOT TESTED')
         made.append(Cluster(size, tmp_path / f'cluster{len(made)}', options, **more))
         print(f'logs: {made[-1].directory}/node*.log')
         return made[-1]

@@ -39,7 +39,7 @@ def begin(make_cluster, disks):
 
 
 @pytest.mark.parametrize('kind', ['unreadable', 'wrong'])
-def test_a_node_that_returns_does_not_end_the_leader(make_cluster, disks, kind):
+def test_leader_with_a_damaged_journal_survives_a_catch_up(make_cluster, disks, kind):
     """The entries that the returning node missed are in the damaged part of the journal."""
     cluster, leader, away = begin(make_cluster, disks)
     away.terminate()
@@ -57,7 +57,7 @@ def test_a_node_that_returns_does_not_end_the_leader(make_cluster, disks, kind):
 
 
 @pytest.mark.parametrize('kind', ['unreadable', 'wrong'])
-def test_a_blank_node_gets_another_checkpoint(make_cluster, disks, kind):
+def test_empty_node_gets_another_checkpoint_if_the_newest_is_damaged(make_cluster, disks, kind):
     """The leader's newest checkpoint is damaged, and no client writes."""
     cluster, leader, lost = begin(make_cluster, disks)
     write(leader, 3)

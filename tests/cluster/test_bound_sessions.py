@@ -70,7 +70,7 @@ class Bound:
             time.sleep(0.05)
 
 
-def test_a_client_that_leaves_any_node_is_missed_by_all(make_cluster):
+def test_disconnect_from_any_node_ends_the_session_on_all_nodes(make_cluster):
     cluster = make_cluster(3).start()
     for node in cluster:
         session = Bound(cluster.leader(), LONG_MS, f'/e{node.number}')
@@ -96,7 +96,7 @@ def test_a_stream_survives_the_death_of_the_leader(make_cluster):
     cluster.check_logs()
 
 
-def test_who_leaves_while_there_is_no_leader_is_missed_once_there_is_one(make_cluster):
+def test_disconnect_without_a_leader_ends_the_session_after_the_election(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     follower, other = cluster.others(leader)
@@ -112,7 +112,7 @@ def test_who_leaves_while_there_is_no_leader_is_missed_once_there_is_one(make_cl
 
 
 @again_if_held_up
-def test_the_death_of_the_node_leaves_the_session_to_another_stream(make_cluster):
+def test_another_stream_takes_over_the_session_of_a_killed_node(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     follower, other = cluster.others(leader)
@@ -129,7 +129,7 @@ def test_the_death_of_the_node_leaves_the_session_to_another_stream(make_cluster
 
 
 @again_if_held_up
-def test_the_death_of_the_node_alone_ends_the_session_after_its_timeout(make_cluster):
+def test_session_of_a_killed_node_ends_after_its_timeout(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     follower = cluster.others(leader)[0]
@@ -143,7 +143,7 @@ def test_the_death_of_the_node_alone_ends_the_session_after_its_timeout(make_clu
 
 
 @again_if_held_up
-def test_a_grace_is_kept_by_a_stream_to_another_node(make_cluster):
+def test_stream_to_another_node_within_the_grace_keeps_the_session(make_cluster):
     cluster = make_cluster(3).start()
     first, second, third = cluster
     session = Bound(third, LONG_MS, '/e')
@@ -186,7 +186,7 @@ def read_to_end(stream):
 
 
 @again_if_held_up
-def test_draining_a_node_leaves_its_sessions(make_cluster):
+def test_sessions_survive_the_draining_of_their_node(make_cluster):
     cluster = make_cluster(3).start()
     for node in (cluster.others(cluster.leader())[0], cluster.leader()):
         session = Bound(node, 4000, f'/e{node.number}')

@@ -100,11 +100,11 @@ def changes(told):
 def sees(server, zxid):
     """Returns whether the page has seen all changes up to `zxid`."""
     told = server.told
-    assert told['state'] != 2, 'the EventSource has given up for good'
+    assert told['state'] != 2, 'the EventSource has stopped reconnecting'
     return told['seen'] and told['seen'][-1]['zxid'] >= zxid
 
 
-def test_an_event_source_of_another_origin_lives_through_a_rolling_restart(make_cluster, seed, tmp_path):
+def test_cross_origin_event_source_survives_a_rolling_restart(make_cluster, seed, tmp_path):
     with page_server() as server, contextlib.ExitStack() as stack:
         origin = f'http://localhost:{server.server_address[1]}'
         cluster = make_cluster(3, '--cors-origin', origin).start()
@@ -132,6 +132,6 @@ def test_an_event_source_of_another_origin_lives_through_a_rolling_restart(make_
     found = difference(expected, [comparable(event) for event in seen])
     assert found is None, found
     breaks = server.told['opened'] - 1
-    assert breaks > 0 and len(set(relay.taken)) > 1, 'it was never interrupted'
+    assert breaks > 0 and len(set(relay.taken)) > 1, 'the stream was never interrupted'
     assert cuts <= breaks, f'{cuts} transactions came again, and {breaks} connections broke'
     print(f'{len(expected)} changes, {breaks} breaks, {cuts} of them inside a transaction')

@@ -50,10 +50,10 @@ def refused(kind, start, end, status, zxid, state=None, value='refused', **more)
 FIRST = put(1, 2, 'a', 'a 0 1')
 
 GOOD = {
-    'in turn': [FIRST, get(3, 4, 'a 0 1', 1), put(5, 6, 'b', 'b 1 2'), get(7, 8, 'b 1 2', 2)],
-    'a read beside a write sees the old': [FIRST, put(3, 9, 'b', 'b 1 2'), get(4, 5, 'a 0 1', 1)],
-    'a read beside a write sees the new': [FIRST, put(3, 9, 'b', 'b 1 2'), get(4, 5, 'b 1 2', 2)],
-    'writes beside each other, in either order': [
+    'sequential operations': [FIRST, get(3, 4, 'a 0 1', 1), put(5, 6, 'b', 'b 1 2'), get(7, 8, 'b 1 2', 2)],
+    'a read during a write sees the old value': [FIRST, put(3, 9, 'b', 'b 1 2'), get(4, 5, 'a 0 1', 1)],
+    'a read during a write sees the new value': [FIRST, put(3, 9, 'b', 'b 1 2'), get(4, 5, 'b 1 2', 2)],
+    'concurrent writes, in either order': [
         FIRST, put(3, 9, 'b', 'b 2 3'), put(4, 8, 'c', 'c 1 2'), get(10, 11, 'b 2 3', 3)],
     'an unknown write never happens': [FIRST, unknown('put', 3, 'b'), get(9, 10, 'a 0 1', 1)],
     'an unknown write happens late': [
@@ -61,7 +61,7 @@ GOOD = {
         get(13, 14, 'b 2 3', 3), put(15, 16, 'd', 'd 3 4')],
     'an unknown write is overwritten unseen': [FIRST, unknown('put', 3, 'b'), put(5, 6, 'c', 'c 2 3')],
     'an unknown delete': [FIRST, unknown('delete', 3), get(5, 6, None, 2), get(9, 10, None, 2)],
-    'a delete, and made again': [FIRST, delete(3, 4, 2), get(5, 6, None, 2), put(7, 8, 'b', 'b 0 3')],
+    'a znode is deleted and created again': [FIRST, delete(3, 4, 2), get(5, 6, None, 2), put(7, 8, 'b', 'b 0 3')],
     'a condition holds': [FIRST, put(3, 4, 'b', 'b 1 2', version=0, status=200)],
     'refusals': [
         refused('put', 0, 1, 404, 0, version=4), put(2, 3, 'a', 'a 0 1'),
@@ -88,7 +88,7 @@ BAD = {
     'a stale read': ([FIRST, put(3, 4, 'b', 'b 1 2'), get(5, 6, 'a 0 1', 1)], True, True),
     'a stale read that lies about its position': (
         [FIRST, put(3, 4, 'b', 'b 1 2'), get(5, 6, 'a 0 1', 2)], True, True),
-    'a new state and then an old one, beside the write': (
+    'a new state and then an old one, during the write': (
         [FIRST, put(3, 20, 'b', 'b 1 2'), get(4, 5, 'b 1 2', 2), get(6, 7, 'a 0 1', 1)], True, True),
     'a lost write': ([FIRST, put(3, 4, 'b', 'b 1 2'), put(5, 6, 'c', 'c 1 2')], True, True),
     'a lost creation': ([FIRST, get(3, 4, None, 1)], True, True),
@@ -113,13 +113,13 @@ BAD = {
     'a refused write that is seen': (
         [FIRST, refused('put', 3, 4, 412, 1, '? 0 1', value='b', version=5), get(5, 6, 'b 1 2', 2)],
         True, True),
-    'a value that nobody wrote': ([FIRST, get(3, 4, 'z 1 2', 2)], True, True),
+    'a value that no client wrote': ([FIRST, get(3, 4, 'z 1 2', 2)], True, True),
     'a condition that did not hold': (
         [FIRST, put(3, 4, 'b', 'b 1 2'), put(5, 6, 'c', 'c 2 3', version=0, status=200)], True, False),
     'a refused condition that held': (
         [FIRST, refused('put', 3, 4, 412, 1, '? 0 1', version=0)], True, False),
-    'exists, of what does not': ([refused('create', 3, 4, 409, 0)], True, True),
-    'does not exist, of what does': ([FIRST, refused('delete', 3, 4, 404, 1)], True, True),
+    '409 for a missing znode': ([refused('create', 3, 4, 409, 0)], True, True),
+    '404 for an existing znode': ([FIRST, refused('delete', 3, 4, 404, 1)], True, True),
     'created twice': ([FIRST, op('create', 3, 4, 'b', 'b 0 2', status=201)], True, True),
     'zxids against real time, on two znodes': (
         [put(1, 2, 'a', 'a 0 5'), put(3, 4, 'b', 'b 0 4', key='/l')], False, True),
@@ -142,7 +142,7 @@ BAD = {
     'a node that went back in time': (
         [FIRST, put(3, 4, 'b', 'b 1 2'), get(5, 6, 'b 1 2', 2, local=True),
          get(7, 8, 'a 0 1', 1, local=True)], False, True),
-    'a local read of what never was': (
+    'a local read of a state that never existed': (
         [FIRST, put(3, 4, 'b', 'b 1 2'), get(5, 6, 'a 0 1', 2, local=True)], False, True),
     'a linearizable read older than a local one': (
         [FIRST, put(3, 20, 'b', 'b 1 2'), get(4, 5, 'b 1 2', 2, local=True), get(6, 7, 'a 0 1', 1)],
@@ -163,11 +163,11 @@ def test_a_bad_history_is_refused(name):
     assert bool(witness.check(ops)) == by_zxid
 
 
-def test_changes_are_counted():
+def test_number_of_changes_must_match_the_zxids():
     ops = [FIRST, put(3, 4, 'b', 'b 1 2'), unknown('put', 5, 'c'), delete(7, 8, 4)]
     assert witness.check(ops, 0, 4) == []
-    assert witness.check(ops, 0, 5), 'something happened by itself'
-    assert witness.check(ops[:2], 0, 1), 'something acknowledged is not there'
+    assert witness.check(ops, 0, 5), 'a change that no client made was not detected'
+    assert witness.check(ops[:2], 0, 1), 'a lost write was not detected'
 
 
 def test_a_search_that_takes_too_long_is_a_failure():
@@ -176,12 +176,12 @@ def test_a_search_that_takes_too_long_is_a_failure():
     assert linearizable.check([FIRST, get(3, 4, 'a 0 1', 1)], limit_s=-1)
 
 
-def test_an_explanation_shows_where_it_cannot_go_on():
+def test_explanation_shows_where_the_search_is_stuck():
     _, explanation = check_key([FIRST, put(3, 4, 'b', 'b 1 2'), get(5, 6, 'a 0 1', 1)])
     assert "explains 2 of 3" in explanation and "('b', 1)" in explanation
 
 
-def test_a_saved_history_is_the_same(tmp_path):
+def test_saved_history_loads_unchanged(tmp_path):
     ops = sorted(GOOD['refusals'] + BAD['half of a transaction'][0], key=lambda each: each.invoked)
     save(tmp_path / 'history.jsonl', ops, [(4, 'a fault begins')])
     assert load(tmp_path / 'history.jsonl') == ops
@@ -275,7 +275,7 @@ def lie(chance, ops):
 
 
 @pytest.mark.parametrize('first', range(20))
-def test_what_a_true_register_answers_is_accepted(first):
+def test_histories_of_a_correct_register_are_accepted(first):
     for number in range(30):
         register = Register(random.Random(first * 1000 + number), 40)
         assert linearizable.check(register.ops) == []
@@ -296,7 +296,7 @@ def test_the_search_agrees_with_brute_force(first):
     assert verdicts == {LINEARIZABLE, VIOLATION}
 
 
-def test_a_long_history_takes_seconds():
+def test_long_history_is_checked_within_seconds():
     """The history is as long as that of one znode in a run of several minutes, and has many more unknown outcomes."""
     ops = Register(random.Random(7), 5000, clients=8).ops
     assert linearizable.check(ops, limit_s=20) == []

@@ -68,13 +68,13 @@ def test_a_quiet_cluster_has_one_leader_all_the_time(calm):
     assert cluster.leader().status()['ballot'] == before
     workload.finish()
     strange = workload.failures(0)
-    assert not strange, f'{len(strange)} requests failed and nothing was wrong: {strange[:5]}'
+    assert not strange, f'{len(strange)} requests failed without a fault: {strange[:5]}'
 
 
 # ---- Processes ----
 
 @pytest.mark.parametrize('fault', [killed, paused])
-def test_others_go_on_without_the_leader(three, fault):
+def test_other_nodes_continue_without_the_leader(three, fault):
     cluster, workload = three
     for _ in range(2):
         leader = cluster.leader()
@@ -99,7 +99,7 @@ def test_a_lost_follower_changes_nothing(three, fault):
     workload.finish()
 
 
-def test_a_leader_that_is_asked_to_end_hands_over(calm):
+def test_terminated_leader_hands_over(calm):
     """No request to another node fails."""
     cluster, workload = calm
     for _ in range(3):
@@ -109,14 +109,14 @@ def test_a_leader_that_is_asked_to_end_hands_over(calm):
         with terminated(leader):
             serves_without(cluster, workload, leader)
         failed = workload.failures(begin)
-        assert not failed, f'{len(failed)} requests failed through nodes that lived: {failed[:5]}'
+        assert not failed, f'{len(failed)} requests failed on running nodes: {failed[:5]}'
         workload.through = list(cluster)
         goes_on_with_all(cluster, workload)
     workload.finish()
 
 
 @pytest.mark.long
-def test_a_leader_in_a_restart_loop(three, seed):
+def test_cluster_serves_while_its_leader_is_in_a_restart_loop(three, seed):
     cluster, workload = three
     leader = cluster.leader()
     with restarting(leader, random.Random(seed)):
@@ -127,7 +127,7 @@ def test_a_leader_in_a_restart_loop(three, seed):
 
 
 @pytest.mark.long
-def test_all_nodes_in_restart_loops(three, seed):
+def test_cluster_recovers_from_restart_loops_of_all_nodes(three, seed):
     cluster, workload = three
     with contextlib.ExitStack() as stack:
         for node in cluster:
@@ -137,7 +137,7 @@ def test_all_nodes_in_restart_loops(three, seed):
     workload.finish()
 
 
-def test_a_rolling_restart_is_not_noticed(calm):
+def test_rolling_restart_fails_no_request(calm):
     """Every node restarts, including the leader, while clients use the other nodes."""
     cluster, workload = calm
     for node in list(cluster):
@@ -154,7 +154,7 @@ def test_a_rolling_restart_is_not_noticed(calm):
 
 @pytest.mark.long
 @pytest.mark.parametrize('fault', [killed, paused])
-def test_without_a_quorum_nothing_is_promised(three, fault):
+def test_node_without_a_quorum_serves_only_local_reads(three, fault):
     cluster, workload = three
     leader = cluster.leader()
     alone, other = cluster.others(leader)
@@ -163,7 +163,7 @@ def test_without_a_quorum_nothing_is_promised(three, fault):
         cluster.wait(lambda: not alone.is_ready(), 'a node without a quorum is not ready')
         assert alone.ask('GET', '/livez').status == 200
         assert alone.ask('GET', '/v1/znodes/p/0a?consistency=local').status == 200
-        cluster.wait(lambda: alone.status()['leader'] is None, 'it knows of no leader')
+        cluster.wait(lambda: alone.status()['leader'] is None, 'the node has no leader')
         assert probe.get('/p/0a').status == 503
         write = probe.put('/r/0', keyed=False)
         assert (write.outcome, write.status) in (('not_applied', 503), ('unknown', 504)), write
@@ -176,7 +176,7 @@ def test_without_a_quorum_nothing_is_promised(three, fault):
 # ---- The network ----
 
 @pytest.mark.parametrize('fault', [isolated, deaf, mute])
-def test_others_go_on_without_a_leader_that_is_cut_off(three, fault):
+def test_other_nodes_continue_when_the_leader_is_cut_off(three, fault):
     cluster, workload = three
     for _ in range(2):
         leader = cluster.leader()
@@ -188,7 +188,7 @@ def test_others_go_on_without_a_leader_that_is_cut_off(three, fault):
 
 @pytest.mark.long
 @pytest.mark.parametrize('fault', [deaf, mute])
-def test_a_follower_with_one_way_links_stops_nobody(three, fault):
+def test_follower_with_one_way_links_does_not_stop_the_others(three, fault):
     cluster, workload = three
     leader = cluster.leader()
     follower = cluster.others(leader)[0]
@@ -199,7 +199,7 @@ def test_a_follower_with_one_way_links_stops_nobody(three, fault):
     workload.finish()
 
 
-def test_a_cut_off_leader_does_not_answer_from_the_past(three):
+def test_cut_off_leader_serves_no_stale_linearizable_read(three):
     """Clients still reach the old leader, but its data is out of date."""
     cluster, workload = three
     leader = cluster.leader()
@@ -217,7 +217,7 @@ def test_a_cut_off_leader_does_not_answer_from_the_past(three):
 
 
 @pytest.mark.long
-def test_one_broken_link_deposes_nobody(three):
+def test_one_broken_link_does_not_change_the_leader(three):
     """The leader and a follower cannot reach each other, but both reach the third node."""
     cluster, workload = three
     leader = cluster.leader()
@@ -233,7 +233,7 @@ def test_one_broken_link_deposes_nobody(three):
 
 @pytest.mark.long(30)
 @pytest.mark.parametrize('middle_leads', [True, False])
-def test_a_bridge_between_two_sides(five, middle_leads):
+def test_cluster_serves_when_one_node_bridges_a_partition(five, middle_leads):
     """Five nodes form two majorities, which have one node in common."""
     cluster, workload = five
     leader = cluster.leader()
@@ -260,7 +260,7 @@ def test_the_only_node_that_reaches_a_quorum_leads(five):
 
 
 @pytest.mark.long
-def test_two_against_three(five):
+def test_majority_side_of_a_partition_serves(five):
     cluster, workload = five
     leader = cluster.leader()
     others = cluster.others(leader)
@@ -273,7 +273,7 @@ def test_two_against_three(five):
 
 @pytest.mark.long
 @pytest.mark.parametrize('share, writes', [(0.05, 100), (0.25, 30)])
-def test_lost_packets_slow_it_down_and_no_more(three, share, writes):
+def test_packet_loss_only_slows_the_cluster_down(three, share, writes):
     cluster, workload = three
     with lost(cluster, share, cluster.network.links()):
         workload.wait_progress(writes=writes, deadline_s=60)
@@ -282,7 +282,7 @@ def test_lost_packets_slow_it_down_and_no_more(three, share, writes):
 
 
 @pytest.mark.long(30)
-def test_what_killed_processes_have_said_comes_late(make_cluster, seed):
+def test_late_messages_of_killed_processes_are_harmless(make_cluster, seed):
     """They arrive after messages of the restarted process. No node may mistake that for an older copy of a data
     directory."""
     cluster = make_cluster(5).start()
@@ -295,7 +295,7 @@ def test_what_killed_processes_have_said_comes_late(make_cluster, seed):
 
 
 @pytest.mark.long
-def test_reset_connections(three):
+def test_cluster_serves_while_peer_connections_are_reset(three):
     cluster, workload = three
     leader = cluster.leader()
     for follower in cluster.others(leader):
@@ -306,7 +306,7 @@ def test_reset_connections(three):
 
 
 @pytest.mark.long
-def test_a_leader_that_comes_and_goes(three, seed):
+def test_cluster_serves_while_the_links_of_the_leader_flap(three, seed):
     cluster, workload = three
     with flapping(cluster, cluster.leader(), random.Random(seed)):
         workload.wait_progress(writes=150, deadline_s=60)
@@ -316,7 +316,7 @@ def test_a_leader_that_comes_and_goes(three, seed):
 
 @pytest.mark.long
 @pytest.mark.parametrize('who', ['follower', 'leader'])
-def test_a_narrow_link(make_cluster, seed, who):
+def test_cluster_serves_while_one_node_has_a_narrow_link(make_cluster, seed, who):
     """With 1 Mbit/s and values of 20 kB, data that is queued before a heartbeat delays it. This must not leave the
     cluster without a leader for long."""
     cluster = make_cluster(3).start()
@@ -332,7 +332,7 @@ def test_a_narrow_link(make_cluster, seed, who):
 
 @pytest.mark.long
 @pytest.mark.parametrize('delay_ms, jitter_ms, repeat', [(5, 0, 0), (20, 20, 0.1)])
-def test_late_packets_that_overtake_each_other(three, delay_ms, jitter_ms, repeat):
+def test_cluster_serves_with_delayed_and_reordered_packets(three, delay_ms, jitter_ms, repeat):
     cluster, workload = three
     with delayed(cluster, delay_ms, jitter_ms, repeat, *cluster):
         workload.wait_progress(writes=100, deadline_s=60)
@@ -356,7 +356,7 @@ def median_ms(workload, writes):
 
 
 @pytest.mark.long
-def test_one_far_node_slows_nobody_down(three):
+def test_distant_follower_does_not_slow_down_writes(three):
     """The two near nodes are a quorum, so writes do not wait for a follower that is 50 ms away."""
     cluster, workload = three
     far = cluster.others(cluster.leader())[0]
@@ -380,7 +380,7 @@ def slow_down(node, library, flush_ms):
 
 
 @pytest.mark.long
-def test_slow_disks_depose_nobody(make_cluster, library, seed):
+def test_slow_disks_do_not_change_the_leader(make_cluster, library, seed):
     """Flushes take 100 ms, as on a slow cloud disk. Heartbeats do not wait for them."""
     cluster = make_cluster(3)
     for node in cluster:
@@ -394,7 +394,7 @@ def test_slow_disks_depose_nobody(make_cluster, library, seed):
 
 
 @pytest.mark.long
-def test_a_follower_with_a_slow_disk_slows_nobody_down(three, library):
+def test_follower_with_a_slow_disk_does_not_slow_down_writes(three, library):
     cluster, workload = three
     slow = cluster.others(cluster.leader())[0]
     before = median_ms(workload, 100)
@@ -419,7 +419,7 @@ def test_a_follower_that_is_stuck_is_not_ready(three, library):
     workload.leave(stuck)
     disk.hang()
     workload.wait_progress()
-    assert cluster.wait(lambda: says_that_it_is_stuck(stuck), 'a stuck node says so')
+    assert cluster.wait(lambda: says_that_it_is_stuck(stuck), 'the node reports that it is stuck')
     cluster.wait_ready(cluster.others(stuck))
     disk.reset()
     workload.through = list(cluster)
@@ -429,7 +429,7 @@ def test_a_follower_that_is_stuck_is_not_ready(three, library):
 
 def says_that_it_is_stuck(node):
     reply = node.ask('GET', '/readyz?verbose')
-    assert reply is not None, 'it does not answer'
+    assert reply is not None, 'the node does not answer'
     return reply.status == 503 and re.search(r'the disk has not finished a write of the journal for \d+ s',
                                              reply.json['detail'])
 
@@ -454,7 +454,7 @@ def test_a_follower_that_missed_much_catches_up(make_cluster, seed, restarts):
     workload.finish()
 
 
-def test_a_node_that_is_asked_to_end_answers_the_reads_that_wait(make_cluster):
+def test_waiting_reads_do_not_delay_a_shutdown(make_cluster):
     cluster = make_cluster(3).start()
     follower = cluster.others(cluster.leader())[0]
     connection = follower.connection(timeout_s=1)

@@ -93,11 +93,11 @@ def full_disks(node):
 
 def lives(*nodes):
     for node in nodes:
-        assert node.alive(), f'{node} has ended\n{tail(node.log)}'
+        assert node.alive(), f'{node} has exited\n{tail(node.log)}'
 
 
 @pytest.mark.long
-def test_a_follower_with_a_full_disk_stops_nobody(full, disks):
+def test_follower_with_a_full_disk_does_not_stop_the_others(full, disks):
     cluster, workload = full
     follower = cluster.others(cluster.leader())[0]
     disks[follower.number].fill()
@@ -114,7 +114,7 @@ def test_a_follower_with_a_full_disk_stops_nobody(full, disks):
 
 
 @pytest.mark.long
-def test_a_leader_with_a_full_disk(full, disks):
+def test_leader_with_a_full_disk_loses_no_write(full, disks):
     """Another node may take over, or writes may be refused until there is space. In both cases no node exits, and no
     acknowledged write is lost."""
     cluster, workload = full
@@ -130,7 +130,7 @@ def test_a_leader_with_a_full_disk(full, disks):
 
 
 @pytest.mark.long
-def test_all_disks_full(full, disks):
+def test_full_disks_refuse_writes_but_allow_deletes(full, disks):
     """All disks are full. Writes succeed again when there is space."""
     cluster, workload = full
     for disk in disks.values():
@@ -150,7 +150,7 @@ def test_all_disks_full(full, disks):
 
 @pytest.mark.long
 @pytest.mark.parametrize('all_of_them', [False, True])
-def test_restarts_with_full_disks(full, disks, all_of_them):
+def test_nodes_restart_with_full_disks(full, disks, all_of_them):
     cluster, workload = full
     nodes = list(cluster) if all_of_them else [cluster.leader()]
     for node in nodes:
@@ -170,16 +170,16 @@ def test_restarts_with_full_disks(full, disks, all_of_them):
 
 
 @pytest.mark.long
-def test_who_returns_ends_nobody_whose_disk_is_full(cluster, disks):
+def test_nodes_with_full_disks_survive_the_restart_of_a_peer(cluster, disks):
     """The nodes record the peer's new start although their disks have no free byte."""
-    cluster.wait(lambda: all(disk.has_spares() for disk in disks.values()), 'nobody makes files any more')
+    cluster.wait(lambda: all(disk.has_spares() for disk in disks.values()), 'all spare segments exist')
     for disk in disks.values():
         disk.fill(left=0)
     node = cluster.others(cluster.leader())[0]
     node.kill()
     disks[node.number].clear()
     node.spawn()
-    cluster.wait(node.is_ready, 'it is back')
+    cluster.wait(node.is_ready, 'the node is ready again')
     for other in cluster.others(node):
         disks[other.number].clear()
     cluster.wait_ready()
@@ -187,7 +187,7 @@ def test_who_returns_ends_nobody_whose_disk_is_full(cluster, disks):
     cluster.check_logs()
 
 
-def test_checkpoint_without_room_for_its_tree_is_refused(make_cluster, disks):
+def test_checkpoint_is_refused_without_space_for_its_database(make_cluster, disks):
     """A node that is far behind keeps running, and catches up when there is space."""
     cluster = make_cluster(3, '--disk-reserve-bytes', MIB, '--checkpoint-journal-bytes', MIB)
     disk, node = disks[3], cluster[3]
@@ -204,5 +204,5 @@ def test_checkpoint_without_room_for_its_tree_is_refused(make_cluster, disks):
     disk.grow(400)
     cluster.wait_ready()
     zxid = cluster[1].ask('GET', '/v1/znodes').zxid
-    cluster.wait(lambda: cluster.same_state(zxid) is not None, 'all nodes hold the same')
+    cluster.wait(lambda: cluster.same_state(zxid) is not None, 'all nodes have the same state')
     cluster.check_logs()

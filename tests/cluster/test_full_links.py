@@ -47,7 +47,7 @@ def narrow(cluster):
         cluster.network.narrow(node.number, LINKS)
 
 
-def test_reads_and_renewals_are_answered_beside_large_writes(make_cluster):
+def test_reads_and_renewals_are_answered_during_large_writes(make_cluster):
     """A lock is useless if large writes of other clients keep its holder from confirming it."""
     cluster = make_cluster(3).start()
     narrow(cluster)
@@ -69,7 +69,7 @@ def test_reads_and_renewals_are_answered_beside_large_writes(make_cluster):
 
 
 @pytest.mark.long
-def test_what_is_forwarded_stands_in_the_log_once(make_cluster):
+def test_forwarded_write_is_in_the_log_only_once(make_cluster):
     """A follower does not resend a write that waits long, because that would delay all other writes further."""
     cluster = make_cluster(3).start()
     for node in cluster:
@@ -84,7 +84,7 @@ def test_what_is_forwarded_stands_in_the_log_once(make_cluster):
 
 
 @pytest.mark.long(80)
-def test_a_node_returns_while_clients_fill_the_links(make_cluster):
+def test_node_catches_up_while_clients_saturate_the_links(make_cluster):
     """Otherwise the cluster would tolerate no further failure for as long as the load lasts."""
     cluster = make_cluster(3).start()
     for number in range(150):

@@ -10,7 +10,7 @@ from test_members import Writer, await_voters, let_in, voters, why
 
 def same_everywhere(cluster):
     """Waits until all nodes have the same tree, and returns it."""
-    return cluster.wait(lambda: cluster.same_state(cluster[1].status()['zxid']), 'all nodes have the same')
+    return cluster.wait(lambda: cluster.same_state(cluster[1].status()['zxid']), 'all nodes have the same state')
 
 
 @pytest.mark.long

@@ -25,7 +25,7 @@ def hanging(process, name):
     assert len(found) == 1, f'{len(found)} threads are called {name}'
     thread = ctypes.c_long(found[0])
     if libc.ptrace(ctypes.c_long(PTRACE_ATTACH), thread, None, None) != 0:
-        pytest.skip('NO THREAD CAN BE STOPPED HERE (ptrace): hanging parts were not tested')
+        pytest.skip('CANNOT STOP A THREAD (ptrace): hanging parts were not tested')
     os.waitpid(found[0], WALL)
     try:
         yield
@@ -39,7 +39,7 @@ def is_written(node, path='/v1/znodes/a', timeout_s=30):
 
 
 @pytest.mark.long
-def test_a_leader_that_does_not_execute_gives_way(make_cluster):
+def test_leader_that_does_not_execute_is_replaced(make_cluster):
     cluster = make_cluster(3).start()
     assert is_written(cluster[1])
     leader = cluster.leader()
@@ -47,12 +47,12 @@ def test_a_leader_that_does_not_execute_gives_way(make_cluster):
     with hanging(leader.process, 'apply'):
         cluster.wait(lambda: is_written(others[0], timeout_s=3), 'a write through another node')
         assert cluster.leader(among=others) != leader
-        cluster.wait(lambda: not leader.is_ready(), 'who does not execute is not ready')
+        cluster.wait(lambda: not leader.is_ready(), 'the node that does not execute is not ready')
     cluster.wait_ready([leader])
 
 
 @pytest.mark.long
-def test_reads_need_nothing_but_heartbeats(make_cluster):
+def test_reads_need_only_heartbeats(make_cluster):
     """All packets of the leader except heartbeats are dropped, and no client writes."""
     cluster = make_cluster(3).start()
     assert is_written(cluster[1])
@@ -66,7 +66,7 @@ def test_reads_need_nothing_but_heartbeats(make_cluster):
 
 
 @pytest.mark.long
-def test_a_hanging_disk_and_a_broken_link_leave_a_leader(make_cluster, library):
+def test_leader_is_elected_despite_a_hanging_disk_and_broken_links(make_cluster, library):
     """Three of five nodes work and reach each other. A leader is elected, whichever node campaigns first."""
     cluster = make_cluster(5)
     power = Power(cluster, library, random.Random(1))
@@ -82,7 +82,7 @@ def test_a_hanging_disk_and_a_broken_link_leave_a_leader(make_cluster, library):
 
 
 @pytest.mark.long(150)
-def test_slow_disks_everywhere_cost_no_leader(make_cluster, library):
+def test_slow_disks_on_all_nodes_do_not_cause_repeated_elections(make_cluster, library):
     """A flush takes 3 s on every node. Writes succeed at that pace."""
     cluster = make_cluster(3)
     power = Power(cluster, library, random.Random(1))

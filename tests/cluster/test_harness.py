@@ -25,7 +25,7 @@ def test_a_quiet_run_is_accepted(make_cluster, seed):
 
 
 @pytest.mark.parametrize('fault', [killed, terminated, paused])
-def test_a_node_that_goes_and_comes_back_is_accepted(one, fault):
+def test_run_with_node_outages_is_accepted(one, fault):
     cluster, workload = one
     for _ in range(5):
         workload.wait_progress()
@@ -42,15 +42,15 @@ def test_a_restart_loop_is_accepted(one, seed):
     workload.finish()
 
 
-def test_a_write_that_goes_behind_the_history_is_noticed(one):
+def test_unrecorded_write_is_detected(one):
     cluster, workload = one
     workload.wait_progress(writes=50)
     assert cluster[1].ask('PUT', '/v1/znodes/r/0', b'nobody').status in (200, 201)
-    with pytest.raises(AssertionError, match='known to have happened|nobody wrote|violation'):
+    with pytest.raises(AssertionError, match='known to have happened|no client wrote|violation'):
         workload.finish()
 
 
-def test_a_delete_that_goes_behind_the_history_is_noticed(one):
+def test_unrecorded_delete_is_detected(one):
     cluster, workload = one
     workload.wait_progress(writes=50)
     assert cluster[1].ask('DELETE', '/v1/znodes/p/0a').status == 204
@@ -58,7 +58,7 @@ def test_a_delete_that_goes_behind_the_history_is_noticed(one):
         workload.finish()
 
 
-def test_a_disk_that_lies_is_noticed(make_cluster, library, seed):
+def test_disk_that_ignores_flushes_is_detected(make_cluster, library, seed):
     """The harness must fail: either acknowledged writes are lost, or the node refuses to start."""
     chance = random.Random(seed)
     cluster = make_cluster(1)

@@ -26,11 +26,11 @@ def test_large_writes_wait_for_each_other(make_cluster, length, writers, times):
     assert [reply for reply in replies if reply is None or reply.status not in (200, 201)] == []
     assert all(node.alive() for node in cluster)
     zxid = max(reply.zxid for reply in replies)
-    cluster.wait(lambda: cluster.same_state(zxid) is not None, 'all nodes hold the same')
+    cluster.wait(lambda: cluster.same_state(zxid) is not None, 'all nodes have the same state')
     cluster.check_logs()
 
 
-def test_large_writes_on_narrow_links_cost_no_leader(make_cluster):
+def test_large_writes_on_narrow_links_do_not_change_the_leader(make_cluster):
     """Heartbeats do not queue behind the writes, and data in flight is not sent again."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()
@@ -45,7 +45,7 @@ def test_large_writes_on_narrow_links_cost_no_leader(make_cluster):
     assert cluster.leader().status()['ballot'] == ballot
 
 
-def test_a_leader_returns_while_large_writes_go_on(make_cluster):
+def test_former_leader_catches_up_during_large_writes(make_cluster):
     """Its entries are from an earlier ballot, and the log grows about as fast as it receives the new ones."""
     cluster = make_cluster(3).start()
     left = cluster.leader()
@@ -69,7 +69,7 @@ def test_a_leader_returns_while_large_writes_go_on(make_cluster):
     assert all(writer.result() is None for writer in writers)
 
 
-def test_a_leader_whose_large_packets_vanish_gives_way(make_cluster):
+def test_leader_whose_large_packets_are_dropped_is_replaced(make_cluster):
     """Simulates a router with a smaller MTU that drops packets silently. The leader's heartbeats still arrive."""
     cluster = make_cluster(3).start()
     leader = cluster.leader()

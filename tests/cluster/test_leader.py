@@ -13,7 +13,7 @@ def hand_over(asked, number, wait_s=10):
 
 
 @pytest.mark.long
-def test_any_node_hands_leadership_to_the_one_that_is_named(make_cluster):
+def test_any_node_can_transfer_leadership_to_a_given_node(make_cluster):
     cluster = make_cluster(3)
     nodes = start_founders(cluster)
     writers = [Writer(node) for node in nodes]
@@ -34,7 +34,7 @@ def test_any_node_hands_leadership_to_the_one_that_is_named(make_cluster):
 
 
 @pytest.mark.long
-def test_who_cannot_lead_now_is_refused_with_the_reason(make_cluster):
+def test_transfer_to_a_node_that_cannot_lead_is_refused_with_the_reason(make_cluster):
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     leader = cluster.leader(founders)
@@ -45,7 +45,7 @@ def test_who_cannot_lead_now_is_refused_with_the_reason(make_cluster):
     assert (refused.status, refused.json['code']) == (409, 'NOT-LEVEL') and 'a spare' in refused.json['detail']
     assert hand_over(asked, 9).status == 404
     silent.kill()
-    cluster.wait(lambda: asked.status()['members'][silent.number - 1]['reason'], 'it is missed')
+    cluster.wait(lambda: asked.status()['members'][silent.number - 1]['reason'], 'the killed node is reported as not ready')
     refused = hand_over(asked, silent.number, 1)
     assert (refused.status, refused.json['code']) == (409, 'NOT-LEVEL') and 'has not heard from' in refused.json['detail']
     assert cluster.leader([leader, asked]) is leader

@@ -146,7 +146,7 @@ def hurt_the_cluster(cluster, workers, chance, over):
         node.spawn()
 
 
-def test_the_command_of_a_lock_is_alone(make_cluster, tmp_path, seed):
+def test_commands_under_a_lock_never_overlap(make_cluster, tmp_path, seed):
     """Some faults, such as a SIGKILL that comes too late, show only once in several hundred
     rounds."""
     cluster = make_cluster(3).start()
@@ -162,7 +162,7 @@ def test_the_command_of_a_lock_is_alone(make_cluster, tmp_path, seed):
     for trouble in troubles:
         trouble.over.set()
         trouble.join()
-    assert not [worker.left for worker in workers if worker.left], 'somebody was left behind'
+    assert not [worker.left for worker in workers if worker.left], 'a process was orphaned'
     tokens = alone.tokens(tmp_path)
     ends = sum((worker.ends for worker in workers), collections.Counter())
     print(f'{len(tokens)} commands ran, faults: {[trouble.count for trouble in troubles]}, ends: {ends}')

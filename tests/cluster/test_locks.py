@@ -59,18 +59,18 @@ class Holder(threading.Thread):
 def test_a_rolling_restart_changes_no_holder(make_cluster, seed):
     cluster = make_cluster(3).start()
     holders = [Holder(cluster, number, random.Random(f'{seed}/{number}')) for number in range(12)]
-    cluster.wait(lambda: all(holder.holds for holder in holders), 'all hold')
+    cluster.wait(lambda: all(holder.holds for holder in holders), 'all clients hold their locks')
     for node in cluster:
         node.terminate()
         node.spawn()
         cluster.wait_ready()
-    cluster.wait(lambda: all(holder.holds for holder in holders), 'all hold again')
+    cluster.wait(lambda: all(holder.holds for holder in holders), 'all clients hold their locks again')
     for holder in holders:
         assert len(set(holder.tokens)) == 1, holder.tokens
         line = cluster[1].ask('GET', holder.url).json
         assert [place['token'] for place in line['held']] == holder.tokens[:1] and not line['waiting']
         holder.over = True
-    assert sum(len(holder.tokens) for holder in holders) > len(holders), 'nobody had to come back'
+    assert sum(len(holder.tokens) for holder in holders) > len(holders), 'no holder had to reconnect'
     cluster.check_logs()
 
 
@@ -91,7 +91,7 @@ def test_a_change_of_leader_changes_no_holder(make_cluster):
 
 
 @again_if_held_up
-def test_who_is_cut_off_is_told_before_another_one_holds(make_cluster):
+def test_cut_off_holder_is_disconnected_before_another_gets_the_lock(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     follower, other = cluster.others(leader)

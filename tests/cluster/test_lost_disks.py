@@ -8,7 +8,7 @@ from test_members import MEMBERS, Writer, let_in, start_founders, voters, why
 
 
 @pytest.mark.long
-def test_every_disk_is_lost_one_after_the_other(make_cluster):
+def test_cluster_survives_losing_every_disk_one_after_the_other(make_cluster):
     cluster = make_cluster(3).start()
     writer = Writer(cluster[1])
     writer.start()
@@ -19,7 +19,7 @@ def test_every_disk_is_lost_one_after_the_other(make_cluster):
         node.kill()
         shutil.rmtree(node.directory)
         node.spawn()
-        cluster.wait(lambda node=node: 'replaces node' in why(node), f'{node} is let in')
+        cluster.wait(lambda node=node: 'replaces node' in why(node), f'{node} is admitted')
         cluster.wait_ready([node])
         assert voters(node) == peers
 
@@ -28,7 +28,7 @@ def test_every_disk_is_lost_one_after_the_other(make_cluster):
     cluster.wait_ready()
     assert int(cluster[2].ask('GET', '/v1/znodes/load?raw').body) == writer.written - 1
     cluster.wait(lambda: [each['id'] for each in cluster[3].ask('GET', MEMBERS).json['members']] == [8, 9, 10],
-                 'the lost ones have left')
+                 'the lost members have left')
     cluster.check_logs()
 
 
@@ -50,7 +50,7 @@ def see_where_the_data_are(cluster, node):
 
 @pytest.mark.long
 @pytest.mark.parametrize('order', [1, -1])
-def test_blank_nodes_found_nothing_while_a_spare_has_the_data(make_cluster, order):
+def test_empty_nodes_create_no_cluster_while_a_spare_has_the_data(make_cluster, order):
     cluster, founders = lose_founders(make_cluster)
     for node in founders[::order]:
         node.spawn()
@@ -59,7 +59,7 @@ def test_blank_nodes_found_nothing_while_a_spare_has_the_data(make_cluster, orde
 
 
 @pytest.mark.long
-def test_blank_nodes_that_start_at_once_found_nothing_while_a_spare_has_the_data(make_cluster):
+def test_empty_nodes_started_together_create_no_cluster_while_a_spare_has_the_data(make_cluster):
     cluster, founders = lose_founders(make_cluster)
     for node in founders:
         node.spawn()

@@ -48,7 +48,7 @@ def test_the_last_directory_becomes_a_new_cluster(make_cluster, tmp_path):
 
 
 @pytest.mark.long
-def test_of_several_directories_the_one_that_holds_everything_is_taken(make_cluster, tmp_path):
+def test_restore_chooses_the_most_complete_directory(make_cluster, tmp_path):
     cluster = make_cluster(3)
     cluster.start()
     cluster.wait_ready()
@@ -88,7 +88,7 @@ def write_until_only_a_checkpoint_helps(cluster, founders):
 
 
 @pytest.mark.long
-def test_who_joined_by_a_checkpoint_outlives_the_founders(make_cluster, tmp_path):
+def test_node_that_joined_by_a_checkpoint_can_be_restored_alone(make_cluster, tmp_path):
     cluster = make_cluster(4, '--checkpoint-journal-bytes', 1 << 20, founders=3)
     founders, last = start_founders(cluster), cluster[4]
     last.expected_faults = 'this node is not accepted by another one'
@@ -121,7 +121,7 @@ def test_who_joined_by_a_checkpoint_outlives_the_founders(make_cluster, tmp_path
 
 
 @pytest.mark.long
-def test_lost_nodes_that_come_back_are_another_cluster(make_cluster, tmp_path):
+def test_lost_nodes_that_return_stay_a_separate_cluster(make_cluster, tmp_path):
     """The restored node has the number and address of an old member, and a majority of the old cluster runs."""
     cluster = make_cluster(3).start()
     first, second, third = cluster

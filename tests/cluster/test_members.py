@@ -69,7 +69,7 @@ def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
     fourth.spawn()
     cluster.wait(lambda: 'not invited' in why(fourth), 'the fourth says that it is not invited')
     name = let_in(cluster, founders[0], fourth)
-    cluster.wait(lambda: founders[1].ask('GET', name).json['state'] == 'level', 'the fourth is level')
+    cluster.wait(lambda: founders[1].ask('GET', name).json['state'] == 'level', 'the fourth has caught up')
 
     assert fourth.ask('PUT', '/v1/znodes/through', b'fourth').status == 201
     assert founders[2].ask('GET', '/v1/znodes/through?raw').body == b'fourth'
@@ -77,7 +77,7 @@ def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
     assert int(fourth.ask('GET', '/v1/znodes/load?raw').body) >= before - 1  # a linearizable read
 
     fourth.kill()
-    cluster.wait(lambda: founders[1].status()['members'][3]['reason'], 'the others miss it')
+    cluster.wait(lambda: founders[1].status()['members'][3]['reason'], 'the fourth is reported as not ready')
     assert founders[1].status()['tolerates'] == 1  # losing a spare does not matter
     fourth.spawn()
     cluster.wait_ready([fourth])
@@ -92,7 +92,7 @@ def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
     cluster.wait(lambda: 'removed from the cluster' in why(fourth), 'the fourth says that it was removed')
     fourth.terminate()
     fourth.spawn()
-    cluster.wait(lambda: 'removed from the cluster' in why(fourth), 'it is not let in again')
+    cluster.wait(lambda: 'removed from the cluster' in why(fourth), 'the fourth is not admitted again')
     assert [each['id'] for each in founders[0].ask('GET', MEMBERS).json['members']] == [1, 2, 3]
     writer.stop()
     assert int(founders[2].ask('GET', '/v1/znodes/load?raw').body) == writer.written - 1
@@ -100,7 +100,7 @@ def test_a_node_joins_serves_and_leaves_under_load(make_cluster):
 
 
 @pytest.mark.long
-def test_a_second_node_with_the_address_of_a_spare_throws_nobody_out(make_cluster):
+def test_second_node_with_the_address_of_a_spare_does_not_replace_it(make_cluster):
     cluster = make_cluster(5, founders=3)
     founders, fourth, fifth = start_founders(cluster), cluster[4], cluster[5]
     for node in cluster:
@@ -116,9 +116,9 @@ def test_a_second_node_with_the_address_of_a_spare_throws_nobody_out(make_cluste
     fifth.space.ip([f'address add {cluster.network.peer_address(4)}/32 dev lo'])  # it can listen there, but no node reaches it
     fifth.spawn()
     sentence = f'node 8 is running at {fourth.peer}'
-    cluster.wait(lambda: sentence in why(fifth), 'the fifth says who is there')
+    cluster.wait(lambda: sentence in why(fifth), 'the fifth says which node has the address')
     fourth.kill()
-    cluster.wait(lambda: sentence not in why(fifth), 'the others take it for lost')
+    cluster.wait(lambda: sentence not in why(fifth), 'the others consider the fourth lost')
     fourth.spawn()
     cluster.wait_ready([fourth])
     cluster.wait(lambda: founders[1].ask('GET', name).json['state'] == 'level', 'it is back')
@@ -126,13 +126,13 @@ def test_a_second_node_with_the_address_of_a_spare_throws_nobody_out(make_cluste
 
 
 @pytest.mark.long
-def test_of_two_copies_of_a_blank_directory_one_joins(make_cluster):
+def test_only_one_of_two_copies_of_a_new_directory_joins(make_cluster):
     cluster = make_cluster(5, founders=3)
     founders, copies = start_founders(cluster), [cluster[4], cluster[5]]
     for node in cluster:
         node.expected_faults = 'accept'
     copies[0].spawn()
-    cluster.wait(lambda: 'not invited' in why(copies[0]), 'it is formatted')
+    cluster.wait(lambda: 'not invited' in why(copies[0]), 'the directory is initialised')
     copies[0].kill()
     shutil.copytree(copies[0].directory, copies[1].directory)
     for node in copies:
@@ -144,7 +144,7 @@ def test_of_two_copies_of_a_blank_directory_one_joins(make_cluster):
         return [node.is_ready() for node in copies].count(True) == 1 and \
             any(re.search('has a copy of the data directory|removed from the cluster|is not invited', each) for each in told)
 
-    cluster.wait(outcome, 'one serves and the other is told')
+    cluster.wait(outcome, 'one copy serves and the other is refused')
 
 
 def voters(node):
@@ -190,7 +190,7 @@ def test_two_spares_become_voters_and_a_third_replaces_one_that_is_lost(make_clu
 
 
 @pytest.mark.long
-def test_a_voter_leaves_under_load_and_the_leader_too(make_cluster):
+def test_leader_leaves_the_cluster_under_load(make_cluster):
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     cluster[4].expected_faults = 'this node is not accepted by another one'
@@ -206,7 +206,7 @@ def test_a_voter_leaves_under_load_and_the_leader_too(make_cluster):
     key = {'Idempotency-Key': 'leave'}
     assert leader.ask('DELETE', name, None, key).status == 202
     others = [node for node in cluster if node is not leader]
-    cluster.wait(lambda: others[0].ask('GET', name).status == 404, 'it has left')
+    cluster.wait(lambda: others[0].ask('GET', name).status == 404, 'the member has left')
     assert voters(others[0]) == {node.peer for node in others}  # the spare has replaced the leader as a voter
     assert others[1].ask('DELETE', name, None, key).headers['Idempotency-Replayed'] == 'true'
     cluster.wait(lambda: 'removed from the cluster' in why(leader), 'it says that it was removed')
@@ -216,7 +216,7 @@ def test_a_voter_leaves_under_load_and_the_leader_too(make_cluster):
 
 
 @pytest.mark.long
-def test_a_voter_stays_while_the_others_are_too_few(make_cluster):
+def test_voter_cannot_leave_while_too_few_others_are_ready(make_cluster):
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     first, second, _ = founders
@@ -225,14 +225,14 @@ def test_a_voter_stays_while_the_others_are_too_few(make_cluster):
     cluster.wait_ready([cluster[4]])
     assert first.ask('PUT', f'{MEMBERS}/n8', b'{"role":"spare"}').json == {'id': 8, 'wanted': 'spare'}
     second.kill()
-    cluster.wait(lambda: first.status()['members'][1]['reason'], 'it is missed')
+    cluster.wait(lambda: first.status()['members'][1]['reason'], 'the second is reported as not ready')
     for method, body in (('DELETE', None), ('PUT', b'{"role":"spare"}')):
         refused = first.ask(method, f'{MEMBERS}/n3', body)
         assert (refused.status, refused.json['code']) == (409, 'QUORUM-AT-RISK')
         assert refused.json['detail'].startswith('n2 is not ready: without n3 only 1 of 2 voters would be')
 
     assert first.ask('DELETE', f'{MEMBERS}/n2').status == 202  # the lost member can be removed
-    cluster.wait(lambda: first.ask('GET', f'{MEMBERS}/n2').status == 404, 'it has left')
+    cluster.wait(lambda: first.ask('GET', f'{MEMBERS}/n2').status == 404, 'the member has left')
     assert voters(first) == {cluster[number].peer for number in (1, 3)}
     assert first.ask('PUT', '/v1/znodes/two', b'are left').status == 201
     assert first.ask('PUT', f'{MEMBERS}/n8', b'{"role":"as-needed"}').status == 200

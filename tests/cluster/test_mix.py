@@ -29,13 +29,13 @@ def run(cluster, workload, nemesis, seconds):
         print({name: count for name, count in nemesis.done.items() if count})
 
 
-def test_faults_at_random(make_cluster, library, seed):
+def test_three_nodes_survive_random_faults(make_cluster, library, seed):
     """A killed node may also lose the writes that it had not synced."""
     cluster = make_cluster(3, '--checkpoint-journal-bytes', 4 << 20)
     Power(cluster, library, random.Random(f'power/{seed}')).strike_at_kills(0.5)
     run(cluster, Workload(cluster, seed), Nemesis(cluster, seed), 3 * SECONDS // 4)
 
 
-def test_faults_at_random_among_five(make_cluster, seed):
+def test_five_nodes_survive_random_faults(make_cluster, seed):
     cluster = make_cluster(5, '--checkpoint-journal-bytes', 4 << 20)
     run(cluster, Workload(cluster, seed), Nemesis(cluster, seed, list(FAULTS)), SECONDS // 4)

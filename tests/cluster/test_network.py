@@ -57,7 +57,7 @@ def test_a_cut_goes_one_way(network):
     assert links_up(network) == set(network.links())
 
 
-def test_an_isolated_node_reaches_nobody(network):
+def test_isolated_node_reaches_no_other_node(network):
     network.isolate(2)
     assert links_up(network) == {(1, 3), (3, 1)}
 
@@ -73,7 +73,7 @@ def test_packets_are_lost(network):
     assert passes(network, 2, 1, 400) == 400
 
 
-def test_a_refused_connection_breaks_at_once(network):
+def test_refused_connection_is_reset_immediately(network):
     with receiver(network, 2, socket.SOCK_STREAM) as server, \
             network.spaces[1].socket(socket.AF_INET, socket.SOCK_STREAM) as one:
         one.connect((network.peer_address(2), PORT))
@@ -142,7 +142,7 @@ def test_a_delayed_node_is_late_both_ways(network):
     assert links_up(network) == set(network.links())
 
 
-def test_delayed_packets_overtake_each_other_and_come_twice(network):
+def test_delayed_packets_are_reordered_and_duplicated(network):
     network.delay(1, 20, jitter_ms=20, repeat=0.5)
     with receiver(network, 2) as into, \
             network.spaces[1].socket(socket.AF_INET, socket.SOCK_DGRAM) as out:
@@ -158,7 +158,7 @@ def test_delayed_packets_overtake_each_other_and_come_twice(network):
     assert set(got) == set(range(200)) and len(got) > 250 and got != sorted(got)
 
 
-def test_cuts_hold_for_a_delayed_node_too(network):
+def test_cuts_apply_to_a_delayed_node_too(network):
     network.delay(1, 5)
     network.isolate(1)
     assert links_up(network) == {(2, 3), (3, 2)}

@@ -32,7 +32,7 @@ def lose_power(cluster, power, workload, chance, rounds, choose):
         cluster.start()
 
 
-def test_the_whole_cluster_loses_power(make_cluster, library, seed):
+def test_power_loss_on_all_nodes_loses_no_acknowledged_write(make_cluster, library, seed):
     chance = random.Random(seed)
     cluster = make_cluster(3, '--checkpoint-journal-bytes', 1 << 20)
     power = Power(cluster, library, chance)
@@ -44,7 +44,7 @@ def test_the_whole_cluster_loses_power(make_cluster, library, seed):
 
 
 @pytest.mark.long
-def test_some_nodes_lose_power(make_cluster, library, seed):
+def test_power_loss_on_some_nodes_loses_no_acknowledged_write(make_cluster, library, seed):
     chance = random.Random(seed)
     cluster = make_cluster(3, '--checkpoint-journal-bytes', 1 << 20)
     power = Power(cluster, library, chance)
@@ -57,7 +57,7 @@ def test_some_nodes_lose_power(make_cluster, library, seed):
 
 
 @pytest.mark.long
-def test_disks_that_lie_are_noticed(make_cluster, library, seed):
+def test_disks_that_ignore_flushes_are_detected(make_cluster, library, seed):
     """The control experiment. If all disks ignore flushes, then acknowledged writes are lost, or nodes refuse to
     start, or they form no quorum. The checks of the other tests must detect this."""
     chance = random.Random(seed)
@@ -76,11 +76,11 @@ def test_disks_that_lie_are_noticed(make_cluster, library, seed):
     except AssertionError as error:
         print(f'noticed: {str(error)[:300]}')
         return
-    raise AssertionError(f'{power.undone()} sectors were undone and nobody noticed')
+    raise AssertionError(f'{power.undone()} sectors were undone and no check failed')
 
 
 @pytest.mark.long
-def test_a_cluster_is_founded_in_spite_of_power_cuts(make_cluster, library, seed):
+def test_cluster_is_created_despite_power_cuts(make_cluster, library, seed):
     chance = random.Random(seed)
     for _ in range(3):
         cluster = make_cluster(3)

@@ -50,20 +50,20 @@ def put_back(node, copy):
     shutil.move(copy, node.directory)
 
 
-def test_nodes_that_have_heard_more_of_it_refuse_the_copy(make_cluster, tmp_path):
+def test_peers_that_saw_a_later_state_refuse_the_older_copy(make_cluster, tmp_path):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     restored, other = cluster.others(leader)
     copy_running(restored, tmp_path / 'copy')
     write(leader, 0, 40)
-    cluster.wait(lambda: all(applied_by(node, restored) >= 40 for node in (leader, other)), 'the others have heard it')
+    cluster.wait(lambda: all(applied_by(node, restored) >= 40 for node in (leader, other)), 'the others have seen its progress')
     restored.kill()
     put_back(restored, tmp_path / 'copy')
     for node in cluster:
         node.expected_faults = 'runs from an older copy of its data directory'
     restored.spawn()
     for node in cluster:
-        cluster.wait(lambda node=node: node.expected_faults in node.log.read_text(), f'{node} says so')
+        cluster.wait(lambda node=node: node.expected_faults in node.log.read_text(), f'{node} logs the older copy')
     assert not restored.is_ready()
     write(other, 40, 41)
 
@@ -76,7 +76,7 @@ def test_nodes_that_have_heard_more_of_it_refuse_the_copy(make_cluster, tmp_path
 
 
 @pytest.mark.parametrize('more', [0, 60, 'a checkpoint'])
-def test_the_last_node_that_has_acknowledged_writes_ends_and_says_so(make_cluster, tmp_path, more):
+def test_only_node_with_the_lost_writes_exits_and_logs_why(make_cluster, tmp_path, more):
     """The cluster's new log is shorter than the node's own, or longer, or so much longer that only a checkpoint
     covers the slots in between."""
     cluster = make_cluster(3, '--checkpoint-journal-bytes', '1MiB').start()

@@ -11,7 +11,7 @@ def write(path, *lines):
     path.write_text('\n'.join(lines))
 
 
-def test_who_knows_the_secret_is_let_in_and_it_can_be_changed(make_cluster, tmp_path):
+def test_secret_admits_nodes_and_can_be_rotated(make_cluster, tmp_path):
     ours, other = tmp_path / 'ours', tmp_path / 'other'
     write(ours, OLD)
     write(other, OTHER)
@@ -21,9 +21,9 @@ def test_who_knows_the_secret_is_let_in_and_it_can_be_changed(make_cluster, tmp_
     fourth.expected_faults = 'does not accept the secret'
     fourth.options = ['--peer-secret', other]
     fourth.spawn()
-    cluster.wait(lambda: 'does not accept the secret' in why(fourth), 'the fourth says why it is not let in')
+    cluster.wait(lambda: 'does not accept the secret' in why(fourth), 'the fourth says why it is not admitted')
     cluster.wait(lambda: any('does not accept the secret' in node.log.read_text() for node in founders),
-                 'a founder says it, too')
+                 'an initial member logs it too')
     assert len(founders[0].status()['members']) == 3
     fourth.kill()
     fourth.options = []

@@ -37,7 +37,7 @@ class Session:
         reply = node.ask(method, target or f'/v1/sessions/{self.id}', None, self.headers, timeout_s=60)
         self.answered = time.monotonic()
         if silence >= self.timeout_s / 2:
-            raise HeldUp('nobody spoke for the session')
+            raise HeldUp('the test did not renew the session in time')
         assert reply is not None and reply.status == status, reply
 
     def ephemeral(self, node, path):
@@ -137,7 +137,7 @@ def test_a_renewal_at_a_follower_is_known_to_the_leader(make_cluster):
     cluster.check_logs()
 
 
-def test_a_renewal_that_nobody_can_confirm_is_not_confirmed(make_cluster):
+def test_renewal_at_a_cut_off_node_fails(make_cluster):
     cluster = make_cluster(3).start()
     leader = cluster.leader()
     session = Session(leader, 60000)
@@ -152,7 +152,7 @@ def test_a_renewal_that_nobody_can_confirm_is_not_confirmed(make_cluster):
 
 
 @again_if_held_up
-def test_a_leader_that_is_cut_off_ends_nobody(make_cluster):
+def test_cut_off_leader_ends_no_session(make_cluster):
     """The cut-off leader gets no renewals, and its proposals reach the other nodes later. With slow heartbeats it
     stays leader for longer than the session's timeout."""
     cluster = make_cluster(3, '--heartbeat', '500ms').start()
@@ -174,7 +174,7 @@ def test_a_leader_that_is_cut_off_ends_nobody(make_cluster):
     cluster.check_logs()
 
 
-def test_sessions_and_what_they_own_survive_the_end_of_all_nodes(make_cluster):
+def test_sessions_and_their_znodes_survive_a_restart_of_all_nodes(make_cluster):
     cluster = make_cluster(3).start()
     session = Session(cluster[1], 5000)
     session.ephemeral(cluster[2], '/e')

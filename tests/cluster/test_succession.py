@@ -140,7 +140,7 @@ class Meddler:
 
 
 @pytest.mark.long(80)
-def test_roles_and_leaders_change_without_end(make_cluster, seed):
+def test_constant_changes_of_roles_and_leader_fail_no_request(make_cluster, seed):
     cluster = make_cluster(5, founders=3)
     founders = start_founders(cluster)
     crowd = Crowd(cluster, seed, founders)
@@ -154,7 +154,7 @@ def test_roles_and_leaders_change_without_end(make_cluster, seed):
 
 
 @pytest.mark.long(80)
-def test_members_come_and_go_without_end(make_cluster, seed):
+def test_constant_changes_of_members_fail_no_request(make_cluster, seed):
     """The removed nodes return with empty directories."""
     cluster = make_cluster(6, founders=1)
     first, = start_founders(cluster)
@@ -169,7 +169,7 @@ def test_members_come_and_go_without_end(make_cluster, seed):
 
 # ---- Faults that clients may notice, and from which the cluster recovers ----
 
-def test_a_removed_node_holds_no_request(make_cluster):
+def test_removed_node_refuses_requests_without_waiting(make_cluster):
     """Otherwise a session would expire while its renewal waits there. Each request allows a longer wait than the
     timeout of `ask`."""
     cluster = make_cluster(2, founders=1)
@@ -193,7 +193,7 @@ def test_a_removed_node_holds_no_request(make_cluster):
 
 
 @pytest.mark.long
-def test_who_asks_a_node_that_is_removed_is_told_the_truth(make_cluster, seed):
+def test_node_being_removed_reports_correct_outcomes(make_cluster, seed):
     """Clients keep using the node. A write without a reply may have been applied, but a refused one has not."""
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
@@ -210,7 +210,7 @@ def test_who_asks_a_node_that_is_removed_is_told_the_truth(make_cluster, seed):
     crowd.finish()
 
 
-def test_only_the_side_with_a_majority_changes_who_votes(make_cluster, seed):
+def test_only_the_majority_side_changes_the_voters(make_cluster, seed):
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     spare, = join(cluster, founders[0], 4)
@@ -235,7 +235,7 @@ def test_only_the_side_with_a_majority_changes_who_votes(make_cluster, seed):
 
 
 @pytest.mark.long(30)
-def test_nobody_leaves_who_is_needed_since_a_moment_ago(make_cluster):
+def test_voter_stays_if_another_one_has_just_died(make_cluster):
     """A voter dies, and another one is removed before the leader can notice. The removal would leave two voters, of
     which only one runs."""
     cluster = make_cluster(3)
@@ -263,10 +263,10 @@ def await_change(cluster, logs):
                     if CHANGED in log.read():
                         return node
         time.sleep(0.0002)
-    raise AssertionError(f'nobody says that others are to vote\n{cluster.describe()}')
+    raise AssertionError(f'no node has logged a change of voters\n{cluster.describe()}')
 
 
-def test_the_leader_dies_while_it_is_decided_who_votes(make_cluster, seed):
+def test_change_of_voters_completes_when_the_leader_dies(make_cluster, seed):
     cluster = make_cluster(4, founders=3)
     founders = start_founders(cluster)
     spare, = join(cluster, founders[0], 4)
@@ -287,7 +287,7 @@ def test_the_leader_dies_while_it_is_decided_who_votes(make_cluster, seed):
 
 
 @pytest.mark.long(40)
-def test_directories_of_voters_that_were_replaced_change_nothing(make_cluster, seed):
+def test_replaced_voters_that_restart_change_nothing(make_cluster, seed):
     cluster = make_cluster(6, founders=3)
     founders = start_founders(cluster)
     crowd = Crowd(cluster, seed, founders)
@@ -300,7 +300,7 @@ def test_directories_of_voters_that_were_replaced_change_nothing(make_cluster, s
         await_gone(cluster, asked, old)
     new = [cluster[number] for number in (4, 5, 6)]
     assert voters(new[0]) == {node.peer for node in new}
-    ballot = cluster.wait(lambda: (status := new[0].status())['leader'] and status['ballot'], 'somebody leads')
+    ballot = cluster.wait(lambda: (status := new[0].status())['leader'] and status['ballot'], 'there is a leader')
 
     for old in founders:
         old.spawn()
@@ -318,7 +318,7 @@ def test_directories_of_voters_that_were_replaced_change_nothing(make_cluster, s
 
 
 @pytest.mark.long(80)
-def test_directories_are_lost_and_nodes_die_at_any_moment(make_cluster, seed):
+def test_cluster_survives_lost_directories_and_killed_nodes(make_cluster, seed):
     """Only one directory is lost at a time, and a majority of the voters keeps running."""
     cluster = make_cluster(7, '--replace-after', '2s', founders=3)
     founders = start_founders(cluster)
@@ -367,7 +367,7 @@ class Restless(threading.Thread):
 
 
 @pytest.mark.long(80)
-def test_faults_at_random_while_others_are_to_vote(make_cluster, library, seed):
+def test_cluster_survives_random_faults_while_the_voters_change(make_cluster, library, seed):
     cluster = make_cluster(5, '--replace-after', '6s', '--checkpoint-journal-bytes', 4 << 20, founders=3)
     Power(cluster, library, random.Random(f'power/{seed}')).strike_at_kills(0.5)
     founders = start_founders(cluster)
@@ -383,7 +383,7 @@ def test_faults_at_random_while_others_are_to_vote(make_cluster, library, seed):
         nemesis.run(SECONDS, recovered)
     finally:
         restless.stop()
-    print(f'{restless.taken} wishes, epoch', cluster[1].status()['config_epoch'])
+    print(f'{restless.taken} role requests, epoch', cluster[1].status()['config_epoch'])
     for node in cluster:
         assert want(founders[0], node, 'as-needed').status == 200
     await_voters(cluster, founders[0], [1, 2, 3, 4, 5])

@@ -75,7 +75,7 @@ def test_every_watcher_sees_every_change_once(make_cluster, seed):
 def verdict(cluster, workload, watchers):
     stories = [whole_story(node, workload.first_zxid, workload.last_zxid) for node in cluster]
     for story in stories[1:]:
-        assert difference(stories[0], story) is None, 'nodes tell different stories'
+        assert difference(stories[0], story) is None, 'the nodes report different changes'
     check_story(stories[0], workload.ops(), workload.first_zxid, workload.last_zxid)
     for watcher in watchers:
         expected = Projection(stories[0]).of(watcher.paths, watcher.recursive, watcher.data)
@@ -84,7 +84,7 @@ def verdict(cluster, workload, watchers):
         assert expected and len(watcher.nodes) > 1, f'{watcher} has proven nothing'
         print(f'{watcher}: {len(expected)} events, {sum(watcher.cuts.values())} cuts {dict(watcher.cuts)}')
     assert sum(watcher.cuts['inside a transaction'] for watcher in watchers) > 0, \
-        'no transaction was cut: it was not shown that it comes again whole'
+        'no stream broke inside a transaction, so resending one was not tested'
 
 
 # ---- Bookmarks ----
@@ -113,12 +113,12 @@ def test_a_node_that_is_cut_off_stops_its_bookmarks(make_cluster, who):
         looks = [pool.submit(bookmarks, stream, CONTACT_S + BOOKMARK_S + LATE_S) for stream in streams]
         stopped, *going = [look.result() for look in looks]
         assert all(at < CONTACT_S + LATE_S for at in stopped), \
-            f'{alone} says that nothing has happened, and cannot know: {stopped}'
+            f'{alone} sent bookmarks without a quorum: {stopped}'
         assert all(len(times) >= 1 for times in going), f'bookmarks are missing: {going}'
         written = others[0].ask('PUT', '/v1/znodes/new', b'x')
         assert written.status == 201
     for stream in streams:
-        assert stream.change().zxid == written.zxid, 'after the cut it goes on'
+        assert stream.change().zxid == written.zxid, 'the stream must continue after the partition'
     assert streams[0].next().kind == 'bookmark'
     for stream in streams:
         stream.close()
@@ -169,7 +169,7 @@ def test_a_long_poll_without_a_quorum_does_not_say_that_nothing_changed(make_clu
         reply = alone.ask('GET', target, headers={'Prefer': 'wait=1'}, timeout_s=20)
         assert (reply.status, reply.problem) == (503, 'no-leader')
         reply = alone.ask('GET', target + '&consistency=local', timeout_s=20)
-        assert reply.status == 204, 'a local poll tells of this node alone'
+        assert reply.status == 204, 'a local poll must report only the state of this node'
     cluster.wait_ready()
     reply = alone.ask('GET', target)
     assert (reply.status, reply.body, reply.zxid) == (200, b'new', written.zxid)
@@ -184,7 +184,7 @@ STORY = [{'event': 'created', 'path': '/a', 'zxid': 1, 'time': 0, 'stat': {'vers
          {'event': 'deleted', 'path': '/a/b', 'zxid': 4, 'time': 0, 'stat': {'version': 1}}]
 
 
-def test_what_a_watcher_must_see():
+def test_projection_gives_the_events_that_a_watcher_must_see():
     def kinds(*paths, recursive=False):
         return [(event['event'], event['path'], event['zxid'])
                 for event in Projection(STORY).of(paths, recursive, True)]
@@ -198,7 +198,7 @@ def test_what_a_watcher_must_see():
     assert kinds('/aa', recursive=True) == []
 
 
-def test_differences_are_seen():
+def test_wrong_event_sequences_are_detected():
     assert difference(STORY, list(STORY)) is None
     for wrong in (STORY[:-1], STORY[1:], [*STORY, STORY[-1]], [STORY[0], STORY[2], STORY[1], STORY[3]]):
         assert difference(STORY, wrong) is not None

@@ -150,14 +150,14 @@ def attack(tab, node, expression):
 
 
 @pytest.mark.parametrize('name', WRITES)
-def test_a_strange_page_changes_nothing(node, page, name):
+def test_a_page_of_another_origin_cannot_write(node, page, name):
     before = prepare(node)
     told = attack(page, node, WRITES[name])
     assert tree(node) == before, told
 
 
 @pytest.mark.parametrize('name', READS)
-def test_a_strange_page_learns_nothing(node, page, name):
+def test_a_page_of_another_origin_cannot_read(node, page, name):
     prepare(node)
     assert SECRET not in attack(page, node, READS[name])
 
@@ -177,7 +177,7 @@ def test_the_same_attacks_succeed_where_they_are_allowed(trusting, browser, stra
     assert learnt == {'fetch', 'events'}
 
 
-def test_nobody_is_logged_out_or_gets_a_key(node, page):
+def test_a_page_of_another_origin_cannot_log_out_or_create_a_token(node, page):
     tokens = node.root.request('GET', '/v1/tokens?user=somebody').json
     attack(page, node, "changed('/login', {method: 'DELETE'})")
     attack(page, node, "changed('/tokens', {...simple, body: '{\"ttl_ms\":60000}'})")
@@ -185,13 +185,13 @@ def test_nobody_is_logged_out_or_gets_a_key(node, page):
     assert node.own.run('fetch("/v1/znodes").then((reply) => reply.status)') == 200
 
 
-def test_the_console_is_in_no_frame(node, page):
+def test_the_console_cannot_be_framed(node, page):
     """Otherwise a page could trick the user into clicking in a hidden console (clickjacking)."""
     attack(page, node, "framed((frame) => { frame.src = api.replace('/v1', '/console/'); })")
     page.wait_complaint('frame-ancestors')
 
 
-def test_a_name_that_was_led_here_is_not_ours(module_path, browser):
+def test_dns_rebinding_is_refused(module_path, browser):
     """After DNS rebinding the browser sees the page and the node as one origin, and an open node requires no token."""
     open_node = Daemon(module_path / 'open').start()
     api = Client(open_node.port)

@@ -174,7 +174,7 @@ def test_plain_text_properties_and_logs_are_not_checked(apply):
     assert dict(zip(kinds, apply('(text) => kindByLook("value", text)', list(kinds)))) == kinds
 
 
-def test_the_pieces_of_a_difference_make_the_new_text(apply):
+def test_applying_a_diff_gives_the_new_text(apply):
     dice = random.Random(SEED)
     pairs = [[dice.choices('abc', k=dice.randrange(9)) for _ in 'ab'] for _ in range(2000)]
     pairs.append([[f'{side}{i}' for i in range(3000)] for side in 'ab'])  # too different to compare
@@ -185,7 +185,7 @@ def test_the_pieces_of_a_difference_make_the_new_text(apply):
     }''', pairs))
 
 
-def test_a_difference_folds_what_is_long_and_copies_without_labels(apply):
+def test_a_diff_folds_long_parts_and_is_copied_without_labels(apply):
     draw = '''([before, after]) => {
         const drawn = document.querySelector("article").appendChild(drawDifference(before, after, ["then", "now"]));
         getSelection().selectAllChildren(drawn);

@@ -136,7 +136,7 @@ TAKEN = [  # here, there, the lines to take, the result
 ]
 
 
-def test_a_taken_line_leaves_the_rest_as_it_is(visit, api, top):
+def test_taking_a_line_keeps_the_formatting_of_the_rest(visit, api, top):
     tab = compared(visit, api, top, *({f'/{i}': case[side] for i, case in enumerate(TAKEN)} for side in (0, 1)))
     for i, (_, _, lines, _) in enumerate(TAKEN):
         for line in lines:
@@ -147,14 +147,14 @@ def test_a_taken_line_leaves_the_rest_as_it_is(visit, api, top):
 
 @pytest.mark.parametrize('there, line, reason', [('{"a":1,"b":2,"c":3,"d":{"x":1}}', '"d"', 'would break the JSON'),
                                                  ('{"c":4,"a":1,"b":2}', '"c": 4', 'a name twice')])
-def test_a_line_that_spoils_json_is_refused(visit, api, top, there, line, reason):
+def test_a_line_that_breaks_json_is_refused(visit, api, top, there, line, reason):
     tab = compared(visit, api, top, {'': '{"a":1,"b":2,"c":3}'}, {'': there})
     take(tab, line)
     tab.wait(shows(reason))
     assert tab.run(f'{labelled("Save")}.hidden && !{has("[aria-pressed=true]")}')
 
 
-def test_nothing_is_written_if_somebody_else_was_first(visit, api, top):
+def test_nothing_is_written_after_a_concurrent_change(visit, api, top):
     tab = compared(visit, api, top, {'/a': 'a1', '/b': 'b1'}, {'/a': 'a2', '/b': 'b2'})
     take(tab, 'a2')
     take(tab, 'b2')
@@ -169,7 +169,7 @@ def test_nothing_is_written_if_somebody_else_was_first(visit, api, top):
     assert api.data(f'{top}/prod/a') == b'a1'
 
 
-def test_staged_changes_can_be_taken_back_and_are_not_lost_silently(visit, api, top):
+def test_staged_changes_can_be_reverted_and_are_not_lost_silently(visit, api, top):
     tab = compared(visit, api, top, {'': 'one'}, {'': 'two'})
     take(tab, 'two')
     button(tab, 'Swap')
@@ -191,7 +191,7 @@ def test_a_sibling_is_offered_and_keys_alone_take_a_line(visit, api, top):
     assert api.data(f'{top}/prod/limits') == b'max=2'
 
 
-def test_a_cut_listing_has_no_false_differences(visit, api, top):
+def test_a_truncated_listing_shows_no_false_differences(visit, api, top):
     fill(api, top, {'/prod/a': '', '/prod/z': 'z'})
     for first in range(0, 6000, 1000):
         expect(api.multi(*({'op': 'create', 'path': f'{top}/prod/a/{first + i:04}'} for i in range(1000))), 200)
@@ -233,7 +233,7 @@ def test_an_export_is_compared(visit, api, top, tmp_path, encoding, end):
     assert api.data(f'{top}/a').decode() == 'grün'
 
 
-def test_a_wrong_line_refuses_the_file(visit, top, tmp_path):
+def test_a_file_with_an_invalid_line_is_refused(visit, top, tmp_path):
     tab = visit(f'compare{top}')
     for i, line in enumerate(['{"path":"/a/../b","data":""}', '{"path":"/ab","data":""}', '{"path":"/a/b","data":{}}', '{"path":"/a/b"}',
                               '{"path":"/a/b","denied":true,"data":1}', '{"path":"/a/b","data":"61","encoding":"hex"}', '{"path":"/a/b","da']):
@@ -308,14 +308,14 @@ def test_a_closed_or_blocked_window_is_reported(visit, far):
     tab.wait(shows('blocked the window'))
 
 
-def test_a_name_twice_is_refused_in_json_that_is_compared_as_text(visit, api, top):
+def test_a_duplicate_name_is_refused_in_json_that_is_compared_as_text(visit, api, top):
     long = json.dumps('x' * 300000)
     tab = compared(visit, api, top, {'': '{\n"a":1,\n"b":2,\n"c":3,\n"z":%s}' % long}, {'': '{\n"c":4,\n"a":1,\n"b":2,\n"z":%s}' % long})
     take(tab, '"c":4')
     tab.wait(shows('a name twice'))
 
 
-def test_one_line_can_be_taken_back_from_the_whole_value(visit, api, top):
+def test_one_line_can_be_reverted_after_take_all(visit, api, top):
     tab = compared(visit, api, top, {'': 'a=1\nb=1'}, {'': 'a=2\nb=2'})
     button(tab, 'Take all')
     take(tab, 'b=2')
@@ -350,7 +350,7 @@ def test_the_button_says_what_is_not_copied(visit, api, top):
     assert beside == ['will be copied without its access list and TTL', 'will be copied without its access list', 'only there']
 
 
-def test_a_grant_below_the_top_offers_a_change(visit, far, top):
+def test_a_write_grant_below_the_top_allows_changes_only_there(visit, far, top):
     fill(far.root, top, {'/prod/a': '1', '/prod/b': '1', '/staging/a': '2', '/staging/b': '2'})
     give_cookie(visit, far.who_may({top: 'read', f'{top}/prod/b': 'write'}))
     tab = visit(address(f'{top}/prod', f'{top}/staging'), far.server.port)
@@ -396,7 +396,7 @@ def test_a_path_that_hides_its_target_is_not_shared(visit, near):
     visit(f'share/public/../zookeeper?to=http://127.0.0.1:{near.port}').wait(shows('is not a path'))
 
 
-def test_a_taken_line_is_marked_and_saved_with_the_key(visit, api, top):
+def test_a_taken_line_is_marked_and_saved_with_ctrl_s(visit, api, top):
     tab = compared(visit, api, top, {'': 'a = 1'}, {'': 'a = 2'})
     button(tab, '←')
     tab.wait(f'getComputedStyle({has(".pair .his")}).textDecorationLine === "line-through"')
@@ -405,5 +405,5 @@ def test_a_taken_line_is_marked_and_saved_with_the_key(visit, api, top):
     assert api.data(f'{top}/prod') == b'a = 2'
 
 
-def test_a_cluster_can_be_named_as_the_bar_shows_it(visit):
+def test_a_cluster_can_be_named_by_host_and_port_alone(visit):
     visit(address('/', 'staging.example:2181')).wait(labelled('Ask http://staging.example:2181'))

@@ -85,7 +85,7 @@ def test_broken_json_is_saved_only_after_a_question(api, top, edit):
     tab.wait(shows('Version 3'))
 
 
-def test_a_new_znode_is_checked_by_its_name(api, top, look):
+def test_the_name_of_a_new_znode_selects_its_syntax_check(api, top, look):
     tab = look(top)
     tab.wait(shows('Version 0'))
     tab.press('n')
@@ -147,7 +147,7 @@ def test_the_difference_is_shown_while_typing(edit):
 
 
 @pytest.mark.parametrize('separators', [(',', ':'), (', ', ': ')])
-def test_json_in_one_line_is_edited_in_lines_and_stays_in_one(api, top, edit, separators):
+def test_one_line_json_is_edited_as_several_lines_and_saved_as_one(api, top, edit, separators):
     before = json.dumps(LIMITS, separators=separators) + '\n'
     tab = edit(before)
     lines = tab.run(f'{FIELD}.value')
@@ -259,7 +259,7 @@ def test_a_node_that_hangs_is_reported_while_saving(api, nodes, top, edit):
     assert (api.data(top), api.stat(top)['version']) == (b'two', 2)
 
 
-def test_a_draft_goes_on_at_another_node_and_is_saved_once(api, nodes, top, edit):
+def test_a_draft_moves_to_another_node_and_is_saved_once(api, nodes, top, edit):
     expect(api.request('PUT', '/v1/cluster/leader', b'{"id":3}'), 200)
     tab = edit('one')
     tab.wait(shows('nodes agree'))

@@ -26,7 +26,7 @@ def take(api, path, label='', more=''):
 
 @pytest.mark.parametrize('new_format', [False, True])
 @pytest.mark.parametrize('by', ['keys', 'mouse'])
-def test_the_first_page_says_why_a_job_does_not_run_and_what_changed(alone, by, new_format):
+def test_the_home_page_shows_why_a_job_does_not_run_and_what_changed(alone, by, new_format):
     """Frequent changes of locks, a heartbeat and a queue must not push the one important change off the screen."""
     node = alone()
     if new_format:
@@ -123,7 +123,7 @@ def test_a_deletion_is_undone(alone):
     assert api.data('/limits') == b'precious'
 
 
-def test_an_address_opens_the_page_at_a_time(alone):
+def test_a_url_with_a_time_opens_the_page_at_that_time(alone):
     node = alone()
     api = Client(node.port)
     second = expect(api.put('/before'), 201).json['stat']['mtime'] // 1000
@@ -141,7 +141,7 @@ def test_an_address_opens_the_page_at_a_time(alone):
     tab.wait(shows('The time in the address is not valid') + f' && !{CHANGES}.length')
 
 
-def test_a_newcomer_gets_a_line_to_try_and_can_create_a_znode(alone):
+def test_an_empty_cluster_shows_an_example_command_and_can_create_a_znode(alone):
     node = alone()
     api = Client(node.port)
     tab = node.look('/')
@@ -177,7 +177,7 @@ def test_a_user_with_grants_below_the_root_has_a_tree_changes_and_a_feed(alone):
     tab.wait(f'{rows} === "/config,web,limits,/team/a,notes" && ' + shows('Version 1'))
 
 
-def test_holders_on_one_host_are_told_apart(api, top, look):
+def test_holders_on_one_host_are_distinguished_by_pid(api, top, look):
     tokens = [take(api, top, json.dumps({'host': 'vm', 'pid': pid}), '&slots=3') for pid in (11, 12)]
     with contextlib.ExitStack() as stack:
         for token in tokens:

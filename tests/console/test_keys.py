@@ -73,7 +73,7 @@ def test_sessions_end_and_locks_are_freed_with_keys_alone(api, top, look):
     tab.wait(shows('No client holds it'))
 
 
-def test_one_types_on_to_a_name_in_a_long_folder(api, look):
+def test_the_filter_finds_a_name_in_a_long_folder(api, look):
     for _ in range(CHILDREN // 1000):
         expect(api.multi(*[{'op': 'create', 'path': '/long/n-', 'sequential': True, 'parents': True}] * 1000), 200)
     tab = look('/long/n-0000000000')
@@ -89,7 +89,7 @@ def test_one_types_on_to_a_name_in_a_long_folder(api, look):
     tab.wait(shows('zookeeper'))
 
 
-def test_a_long_folder_is_read_once_at_a_time(api, top, look):
+def test_only_one_read_of_a_long_folder_is_in_flight(api, top, look):
     """This holds even while the folder keeps changing."""
     for _ in range(2):
         expect(api.multi(*[{'op': 'create', 'path': f'{top}/n-', 'sequential': True}] * 1000), 200)
@@ -118,7 +118,7 @@ def test_a_screen_reader_has_a_name_for_each_control(api, look, place, words):
     assert {'banner', 'navigation', 'main', 'status'} <= {role for role, _ in told}
 
 
-def test_a_screen_reader_finds_its_way_in_the_tree(api, top, look):
+def test_a_screen_reader_gets_level_and_state_of_tree_items(api, top, look):
     for name in 'abc':
         api.put(f'{top}/{name}')
     tab = look(f'{top}/b')

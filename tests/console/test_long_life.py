@@ -20,7 +20,7 @@ self.fetch = async (url, ...more) => {
 """
 
 
-def test_more_windows_than_connections_follow(api, top, look):
+def test_more_windows_than_the_browser_has_connections_all_get_updates(api, top, look):
     windows = [look(top, window=True) for _ in range(9)]
     for window in windows:
         window.wait(shows('Version 0') + ' && !document.hidden')
@@ -29,7 +29,7 @@ def test_more_windows_than_connections_follow(api, top, look):
         window.wait(shows('for all of you'))
 
 
-def test_a_page_listens_from_where_it_has_read(api, top, look):
+def test_a_page_watches_from_the_zxid_of_its_read(api, top, look):
     """This holds even if the read is slow. Otherwise the node would scan its whole history for each page that opens."""
     expect(api.put(top, 'late'), 200)
     tab = look('about:blank')
@@ -58,14 +58,14 @@ def test_a_hidden_tab_sends_nothing(api, nodes, top, look, browser):
         time.sleep(2 * POLL_S)
         if asked() - before <= 1:
             break
-        assert time.monotonic() < until, 'a hidden tab goes on asking'
+        assert time.monotonic() < until, 'a hidden tab keeps sending requests'
     tab.show()
     tab.wait(shows('unseen'))
     other.close()
     node.close()
 
 
-def test_a_rolling_restart_under_open_pages(nodes, top, look):
+def test_open_pages_survive_a_rolling_restart(nodes, top, look):
     reading, writing = look(top), look(top)
     writing.wait(shows('Version 0'))
     writing.press('e')
@@ -82,7 +82,7 @@ def test_a_rolling_restart_under_open_pages(nodes, top, look):
     assert writing.run('document.querySelector(".diff").textContent').count('written through it all') == 1
 
 
-def test_a_change_is_shown_although_it_could_not_be_read_at_once(api, top, look):
+def test_a_change_is_shown_even_if_the_first_read_fails(api, top, look):
     tab = look(top)
     tab.wait(shows('Version 0'))
     fail_once(tab, f'/znodes{top}')
@@ -90,7 +90,7 @@ def test_a_change_is_shown_although_it_could_not_be_read_at_once(api, top, look)
     tab.wait('failed && ' + shows('late'))
 
 
-def test_what_came_late_is_followed(api, top, look):
+def test_a_znode_is_watched_even_if_the_first_read_fails(api, top, look):
     """This happens if a user opens a znode while the node restarts."""
     tab = look('/')
     tab.wait(shows('Happening now'))
@@ -101,7 +101,7 @@ def test_what_came_late_is_followed(api, top, look):
     tab.wait(shows('and still told'))
 
 
-def test_a_folder_above_is_read_although_it_could_not_be_at_once(api, top, look):
+def test_a_parent_folder_is_shown_even_if_the_first_read_fails(api, top, look):
     parent = f'/0{top[1:]}'  # sorts first, so its row is visible
     expect(api.put(f'{parent}/leaf', parents=True), 201)
     tab = look('/')
@@ -119,7 +119,7 @@ def test_a_worker_belongs_to_the_build_of_its_page(api, nodes, look, browser):
     assert {worker['title'] for worker in workers} == {build}  # a set, because an exiting worker may still be listed
 
 
-def test_a_lost_majority_is_no_silence(nodes, top, look):
+def test_a_lost_majority_is_not_shown_as_an_unreachable_node(nodes, top, look):
     tab = look(top)
     tab.wait(shows('nodes agree'))
     for node in nodes[1:]:
@@ -132,7 +132,7 @@ def test_a_lost_majority_is_no_silence(nodes, top, look):
     tab.wait(shows('nodes agree'), 15)
 
 
-def test_who_cannot_be_reached_is_told(nodes, top, look):
+def test_an_unreachable_node_is_reported_with_links_to_the_others(nodes, top, look):
     tab = look(top)
     tab.resize(390, 800)  # a phone has the least room for the message
     tab.wait(shows('Version 0'))

@@ -8,7 +8,7 @@ from hands import button, has, hold, shows, write
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'notify': 'oncall'}
 
 
-def test_whoever_saves_second_loses_nothing(api, top, look):
+def test_concurrent_changes_of_different_lines_are_merged(api, top, look):
     before = json.dumps(LIMITS, indent=2)
     api.put(top, before)
     tab = look(top)
@@ -24,7 +24,7 @@ def test_whoever_saves_second_loses_nothing(api, top, look):
     assert api.data(top).decode() == before.replace('EUR', 'CHF').replace('oncall', 'mine')
 
 
-def test_two_who_change_one_line_choose(api, top, look):
+def test_a_conflict_in_one_line_makes_the_user_choose(api, top, look):
     api.put(top, 'a\nb\nc')
     tab = look(top)
     tab.wait(shows('b'))
@@ -52,7 +52,7 @@ def test_a_line_inserted_beside_a_changed_line_is_a_conflict(api, top, look):
     assert tab.run(shows('changed the same lines')) and not tab.run(shows('Take both'))
 
 
-def test_what_is_there_already_is_saved(api, top, look):
+def test_a_value_that_is_already_stored_counts_as_saved(api, top, look):
     """This happens after a save whose answer was lost."""
     tab = look(top)
     tab.wait(shows('Version 0'))
@@ -63,7 +63,7 @@ def test_what_is_there_already_is_saved(api, top, look):
     tab.wait(shows('Version 1') + f' && !{has("textarea.field")} && !' + shows('Not saved'))
 
 
-def test_who_goes_on_typing_chooses_nothing(api, top, look):
+def test_typing_does_not_answer_the_conflict_dialog(api, top, look):
     """If the conflict dialog put the focus on "Mine only", the next space would undo the other
     user's change."""
     api.put(top, 'a')
@@ -81,7 +81,7 @@ def test_who_goes_on_typing_chooses_nothing(api, top, look):
     assert api.data(top) == b'theirs'
 
 
-def test_two_tabs_save_the_same_znode(api, top, look):
+def test_saves_of_two_tabs_are_merged(api, top, look):
     api.put(top, 'a\nb\nc')
     tabs = {text: look(top) for text in ('a\nb\nlast', 'first\nb\nc')}
     for text, tab in tabs.items():
@@ -103,7 +103,7 @@ def test_two_tabs_save_the_same_znode(api, top, look):
     assert api.data(top) == b'first\nb\nlast'
 
 
-def test_what_was_deleted_meanwhile_is_made_again(api, top, look):
+def test_a_znode_deleted_during_the_edit_can_be_created_again(api, top, look):
     tab = look(top)
     tab.wait(shows('Version 0'))
     tab.press('e')
@@ -115,7 +115,7 @@ def test_what_was_deleted_meanwhile_is_made_again(api, top, look):
     assert api.data(top) == b'kept'
 
 
-def test_line_ends_stay_as_they_are(api, top, look):
+def test_line_endings_are_preserved(api, top, look):
     api.put(top, 'a\r\nb\r\n')
     tab = look(top)
     tab.wait(shows('Version 1'))
@@ -148,7 +148,7 @@ def test_a_change_is_saved_once_while_the_leader_is_lost(api, nodes, top, look):
     tab.wait(shows('All 3 nodes serve'))
 
 
-def test_nothing_is_typed_while_it_is_saved(api, top, look):
+def test_the_field_ignores_typing_during_a_save(api, top, look):
     """Such text would not be saved, and would be lost when the field closes."""
     tab = look(top)
     tab.wait(shows('Version 0'))
@@ -164,7 +164,7 @@ def test_nothing_is_typed_while_it_is_saved(api, top, look):
     assert api.data(top) == b'all of it'
 
 
-def test_who_left_while_it_was_saved_is_not_called_back(api, top, look):
+def test_a_late_save_does_not_navigate_back_to_its_znode(api, top, look):
     """It also must not discard what the user has since typed for another znode."""
     expect(api.put(f'{top}/other', 'elsewhere'), 201)
     tab = look(top)
@@ -189,7 +189,7 @@ def test_who_left_while_it_was_saved_is_not_called_back(api, top, look):
     assert tab.run(f'{has("textarea.field")}?.value') == 'kept'
 
 
-def test_a_new_znode_may_lie_deeper(api, top, look):
+def test_the_name_of_a_new_znode_may_contain_slashes(api, top, look):
     tab = look(top)
     tab.wait(shows('Version 0'))
     tab.press('n')
@@ -200,7 +200,7 @@ def test_a_new_znode_may_lie_deeper(api, top, look):
     assert api.children(f'{top}/a') == ['b']
 
 
-def test_a_member_that_both_have_added_is_a_conflict(api, top, look):
+def test_a_json_member_that_both_sides_added_is_a_conflict(api, top, look):
     before = json.dumps(LIMITS, indent=2)
     api.put(top, before)
     tab = look(top)

@@ -12,7 +12,7 @@ MARKUP = '<img src=x onerror=document.title="ran">'
 LIMITS = {'currency': 'EUR', 'daily': 250000, 'retry': {'attempts': 4, 'backoff_ms': 200}, 'notify': 'oncall'}
 
 
-def test_the_tree_shows_a_value_and_what_others_make_of_it(api, top, look):
+def test_the_tree_shows_a_value_and_follows_changes_by_other_clients(api, top, look):
     path = f'{top}/limits'
     api.put(path, json.dumps(LIMITS))
     tab = look(path)
@@ -27,7 +27,7 @@ def test_the_tree_shows_a_value_and_what_others_make_of_it(api, top, look):
     tab.wait(shows('There is no such znode'))
 
 
-def test_a_row_can_be_clicked_while_a_lot_happens(api, top, look):
+def test_a_row_stays_clickable_during_frequent_changes(api, top, look):
     """The row stays the same DOM element after a change that does not affect it."""
     tab = look(top)
     tab.wait(has('.cursor[aria-selected=true]') + ' && ' + has(f'.feed a[title="{top}"]'))
@@ -37,7 +37,7 @@ def test_a_row_can_be_clicked_while_a_lot_happens(api, top, look):
     assert tab.run('row.isConnected')
 
 
-def test_a_button_stays_while_there_is_nothing_new(look):
+def test_an_unchanged_button_is_not_redrawn(look):
     tab = look('cluster')
     tab.wait(labelled('Let n'))
     tab.run(f'self.control = {labelled("Let n")}; self.axis = {has(".axis")}; true')
@@ -60,7 +60,7 @@ def test_nothing_that_is_shown_becomes_markup(api, top, look):
     assert tab.run('document.images.length') == 0 and tab.run('document.title') != 'ran'
 
 
-def test_a_subtree_is_found_by_its_name_and_deleted_after_a_question(api, top, look):
+def test_a_subtree_is_found_by_its_name_and_deleted_after_confirmation(api, top, look):
     api.put(f'{top}/a')
     tab = look('cluster')
     tab.wait(shows('Can tolerate the failure of'))
@@ -76,7 +76,7 @@ def test_a_subtree_is_found_by_its_name_and_deleted_after_a_question(api, top, l
     assert api.stat(top) is None
 
 
-def test_what_is_deleted_is_what_was_asked_about(api, top, look):
+def test_delete_applies_to_the_znode_that_the_dialog_names(api, top, look):
     """This holds even if the user has moved to another znode while the dialog was open."""
     for name in 'ab':
         expect(api.put(f'{top}/{name}'), 201)
@@ -92,7 +92,7 @@ def test_what_is_deleted_is_what_was_asked_about(api, top, look):
     assert tab.run('location.hash') == f'#{top}/b'
 
 
-def test_who_deletes_one_znode_deletes_no_child(api, top, look):
+def test_deleting_a_single_znode_does_not_delete_a_new_child(api, top, look):
     """The child is created while the confirmation dialog is open."""
     tab = look(top)
     tab.wait(shows('Version 0'))
@@ -104,7 +104,7 @@ def test_who_deletes_one_znode_deletes_no_child(api, top, look):
     assert api.stat(f'{top}/new') is not None
 
 
-def test_what_a_session_owns_is_told_as_it_is_now(api, top, look):
+def test_the_count_of_znodes_that_a_session_owns_is_current(api, top, look):
     """This applies to the session's page and to the confirmation dialog for ending it."""
     session = expect(api.request('POST', '/v1/sessions', b'{"timeout_ms": 60000}'), 201).json
     owner = {'Curlew-Session': session['credential']}
@@ -130,7 +130,7 @@ def test_a_stuck_lock_is_freed(api, top, look):
     assert api.request('GET', f'/v1/locks{top}').json['held'] == []
 
 
-def test_all_who_hold_a_lock_together_are_named(api, top, look):
+def test_all_holders_of_a_shared_lock_are_named(api, top, look):
     for name in (b'one', b'two'):
         taken = api.request('POST', f'/v1/locks{top}?shared&ttl=10m', name, {'Accept': 'application/json'})
         assert taken.status in (200, 201), taken
@@ -141,7 +141,7 @@ def test_all_who_hold_a_lock_together_are_named(api, top, look):
         expect(api.request('DELETE', f'/v1/locks{top}?token={place["token"]}'), 204)
 
 
-def test_a_holder_is_text_whatever_he_shows(api, top, look):
+def test_the_value_of_a_holder_is_always_shown_as_text(api, top, look):
     value = b'{"host":[{"style":{"position":"fixed","inset":"0"},"onclick":"x"},"Log in at evil.example"],"command":{"class":"unseen"}}'
     held = api.request('POST', f'/v1/locks{top}?ttl=10m', value, {'Accept': 'application/json'})
     assert held.status in (200, 201), held
@@ -151,7 +151,7 @@ def test_a_holder_is_text_whatever_he_shows(api, top, look):
     expect(api.request('DELETE', f'/v1/locks{top}?token={api.request("GET", f"/v1/locks{top}").json["held"][0]["token"]}'), 204)
 
 
-def test_who_only_looks_is_offered_no_change(api, top, look):
+def test_read_only_mode_offers_no_changes(api, top, look):
     tab = look(top)
     tab.wait(shows('New child'))
     tab.run('localStorage.changes = "off"; location.reload()')
@@ -163,7 +163,7 @@ def test_who_only_looks_is_offered_no_change(api, top, look):
     tab.run('localStorage.clear()')
 
 
-def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
+def test_a_closed_node_requires_a_login_and_a_logout_affects_all_tabs(tmp_path, browser):
     node = Daemon(tmp_path / 'data', '--access', 'closed').start()
     token = subprocess.run([binary(), 'token', '--data-dir', str(node.directory)], env=environment(), capture_output=True, text=True, check=True).stdout.strip()
     api = Client(node.port)
@@ -206,7 +206,7 @@ def test_a_closed_node_asks_for_a_token_and_goes_on(tmp_path, browser):
     assert not tab.complaints
 
 
-def test_what_one_may_no_longer_read_is_gone(tmp_path, browser):
+def test_a_value_disappears_when_its_grant_is_removed(tmp_path, browser):
     """Znodes that the user may still read continue to be updated."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('somebody', {'/': 'read'})
@@ -227,7 +227,7 @@ def test_what_one_may_no_longer_read_is_gone(tmp_path, browser):
         node.server.stop()
 
 
-def test_whose_token_has_ended_is_asked_on_every_screen(tmp_path, browser):
+def test_every_screen_asks_for_a_login_when_the_token_ends(tmp_path, browser):
     """This includes a screen that sends no requests of its own, which would otherwise keep showing old data."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('somebody', {'/': 'read'})
@@ -264,7 +264,7 @@ def test_events_are_shown_where_the_user_may_read(tmp_path, browser):
         node.server.stop()
 
 
-def test_who_comes_back_is_told_what_has_happened(tmp_path, browser):
+def test_the_feed_resumes_after_a_new_login(tmp_path, browser):
     """The login ends while the user is looking at another tab."""
     node = Closed(Daemon(tmp_path / 'data', '--access', 'closed').start())
     user = node.user('somebody', {'/': 'read'})
@@ -292,7 +292,7 @@ def test_who_comes_back_is_told_what_has_happened(tmp_path, browser):
         node.server.stop()
 
 
-def test_a_screen_that_comes_late_covers_no_other(look):
+def test_a_screen_that_loads_late_does_not_replace_the_current_one(look):
     tab = look('/')
     tab.wait(shows('Happening now'))
     paused, note = [], tab.note
@@ -314,7 +314,7 @@ def test_a_screen_that_comes_late_covers_no_other(look):
     assert tab.run(shows('Open: '))
 
 
-def test_what_happens_begins_with_the_newest(api, top, look):
+def test_the_feed_begins_with_the_newest_change(api, top, look):
     """This holds even directly after a transaction with more changes than the page shows in a second."""
     expect(api.multi(*({'op': 'create', 'path': f'{top}/{i}'} for i in range(100))), 200)
     expect(api.put(f'{top}/newest'), 201)
@@ -324,7 +324,7 @@ def test_what_happens_begins_with_the_newest(api, top, look):
     tab.wait(shows('Live, up to 20 events per second') + ' && ' + shows(f'{top}/newest'))
 
 
-def test_events_begin_with_the_newest_whatever_the_page_knew(api, top, look):
+def test_events_begin_with_the_newest_even_if_the_page_knew_an_older_zxid(api, top, look):
     """The page polls the cluster's position only every two seconds, and not at all while it is hidden."""
     tab = look('cluster')
     tab.wait(shows('nodes agree'))

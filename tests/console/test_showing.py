@@ -57,7 +57,7 @@ def test_a_binary_value_says_where_it_is_cut_and_can_be_downloaded(api, top, loo
 
 
 @pytest.mark.parametrize('end', ['\n', '\r\n'])
-def test_a_copied_value_has_no_remarks(api, top, look, end):
+def test_a_copied_value_has_no_annotations(api, top, look, end):
     for number in (200, 250):
         expect(api.put(top, f'a = 1{end}{end}backoff_ms = {number}{end}'), 200)
     tab = look(top)
@@ -92,7 +92,7 @@ def test_a_path_with_right_to_left_names_begins_with_the_parent(api, top, look, 
     assert lefts == sorted(lefts)
 
 
-def test_a_screen_reader_gets_names_without_keys_and_tells_buttons_apart(api, top, look):
+def test_button_names_for_a_screen_reader_are_unique_and_omit_shortcuts(api, top, look):
     for value in ('one', 'two', 'three'):
         expect(api.put(top, value), 200)
     tab = look(top)
@@ -186,7 +186,7 @@ def test_back_asks_once_and_keeps_the_history_of_the_browser(api, top, look):
     tab.wait(shows('value b'))
 
 
-def test_the_files_for_comparing_are_loaded_only_for_that(top, look):
+def test_the_modules_for_comparing_are_loaded_only_on_demand(top, look):
     loaded = 'performance.getEntriesByType("resource").map(({name}) => name.split("/console/")[1]).join()'
     tab = look(top)
     tab.wait(f'/check.js/.test({loaded}) && /sessions.js/.test({loaded})')
@@ -195,7 +195,7 @@ def test_the_files_for_comparing_are_loaded_only_for_that(top, look):
     tab.wait(shows('Compare with'))
 
 
-def test_the_tree_shows_children_that_came_while_it_was_closed_or_to_a_leaf(api, top, look):
+def test_the_tree_shows_new_children_of_a_leaf_and_those_added_while_it_was_hidden(api, top, look):
     expect(api.put(f'{top}/leaf'), 201)
     tab = look(f'{top}/leaf')
     tab.wait(has('[title=leaf][aria-selected=true]') + ' && ' + shows('History'))
@@ -231,7 +231,7 @@ def test_a_value_that_could_not_be_read_again_is_marked(api, top, look):
     tab.wait('marked && ' + shows('Version 1') + ' && !' + shows('This may be old'))
 
 
-def test_the_key_creates_the_missing_znode_itself(api, top, look):
+def test_the_n_key_on_a_missing_znode_offers_to_create_that_znode(api, top, look):
     tab = look(f'{top}/missing')
     tab.wait(shows('There is no such znode'))
     tab.press('n')

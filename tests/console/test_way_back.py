@@ -28,7 +28,7 @@ def maria(nodes):
     return {'Authorization': f'Bearer {made.json["token"]}'}
 
 
-def test_a_version_is_looked_at_and_restored(api, kept, maria, look):
+def test_a_version_is_compared_and_restored(api, kept, maria, look):
     path = f'{kept}/limits'
     first = json.dumps({'daily': 100, 'notify': 'oncall'})
     api.put(path, first)
@@ -46,7 +46,7 @@ def test_a_version_is_looked_at_and_restored(api, kept, maria, look):
     assert api.data(path).decode() == first
 
 
-def test_nothing_is_undone_that_was_not_asked_about(api, kept, look):
+def test_restore_asks_again_if_it_would_undo_more_than_was_confirmed(api, kept, look):
     then = expect(api.put(f'{kept}/a', 'one'), 201).json['zxid']
     expect(api.put(f'{kept}/a', 'two'), 200)
     tab = look(f'{kept}?at={then}')
@@ -59,7 +59,7 @@ def test_nothing_is_undone_that_was_not_asked_about(api, kept, look):
     button(tab, 'Go back')
 
 
-def test_who_is_at_a_button_stays_at_it(api, kept, look):
+def test_the_focus_stays_on_the_same_restore_button(api, kept, look):
     """A new version shifts the rows, so the button at the same position would restore a different version."""
     for value in ('one', 'two', 'three'):
         expect(api.put(kept, value), 200)
@@ -72,7 +72,7 @@ def test_who_is_at_a_button_stays_at_it(api, kept, look):
     assert tab.run('document.activeElement.closest("tr")?.textContent') == row
 
 
-def test_an_event_tells_what_has_changed(api, kept, look):
+def test_an_event_shows_what_has_changed(api, kept, look):
     """It shows the change line by line."""
     api.put(f'{kept}/limits', '{"daily": 100, "notify": "oncall", "weekly": 500}')
     tab = look('events')
@@ -124,7 +124,7 @@ def test_a_deleted_subtree_comes_back(api, kept, look):
     assert api.data(f'{kept}/a/b') == b'deep'
 
 
-def test_old_values_are_kept_from_now_on(api, top, look):
+def test_the_keep_old_values_button_starts_recording(api, top, look):
     api.put(top, 'one')
     tab = look(top)
     tab.wait(shows('History'))
@@ -138,7 +138,7 @@ def test_old_values_are_kept_from_now_on(api, top, look):
         expect(api.request('DELETE', '/v1/history' + top), 204)
 
 
-def test_a_value_that_changes_during_the_question_is_not_overwritten(api, top, look):
+def test_a_value_that_changes_during_the_confirmation_is_not_overwritten(api, top, look):
     for value in ('one', 'two'):
         expect(api.put(top, value), 200)
     tab = look(top)

@@ -14,7 +14,7 @@ UP_S = 15
 STOP_S = 5
 
 
-def test_up_from_nothing(running):
+def test_first_up_creates_a_working_cluster(running):
     started = time.monotonic()
     running.up()
     running.wait_healthy()
@@ -42,7 +42,7 @@ def test_all_nodes_have_the_same_settings(cluster):
         assert 'name=--peers value="n1,n2,n3" from=CURLEW_PEERS' in cluster.log(node)
 
 
-def test_one_variable_says_who_is_let_in_and_who_needs_a_token(cluster):
+def test_one_variable_sets_the_published_address_of_ports_and_nodes(cluster):
     for address in cluster.address, '0.0.0.0':
         nodes = yaml.safe_load(cluster.compose('config', address=address))['services']
         for node in NODES:
@@ -57,7 +57,7 @@ def test_only_known_hosts_are_answered(cluster):
     assert client.request('GET', '/v1/cluster', headers={'Host': 'pages.example:2181'}).status == 421
 
 
-def test_everything_stays_after_down_and_up(cluster):
+def test_data_survives_down_and_up(cluster):
     client = cluster.client(2)
     written = [client.put('/kept', f'{number}' * 1000).zxid for number in range(50)][-1]
     identity = cluster.ask(1, '/v1/cluster').json['cluster_id']
@@ -72,7 +72,7 @@ def test_everything_stays_after_down_and_up(cluster):
 
 
 @pytest.mark.long
-def test_the_leader_is_killed(cluster):
+def test_cluster_survives_killing_the_container_of_the_leader(cluster):
     leader = cluster.leader()
     other = cluster.others(leader)[0]
     engine.docker('kill', cluster.container(leader))
@@ -91,7 +91,7 @@ def livez_inside(cluster, node):
 
 
 @pytest.mark.long
-def test_the_leader_loses_the_network(cluster):
+def test_disconnected_leader_is_unhealthy_and_recovers(cluster):
     leader = cluster.leader()
     other = cluster.others(leader)[0]
     cluster.wait_healthy(leader)  # during the start period, failed health checks do not count
@@ -112,7 +112,7 @@ def test_the_leader_loses_the_network(cluster):
     assert cluster.client(leader).data('/disconnected') == b'x'
 
 
-def test_addresses_change(cluster):
+def test_nodes_find_each_other_after_their_addresses_change(cluster):
     """n1 and n2 restart with each other's address. n3 finds them by their names."""
     before = {node: cluster.ip(node) for node in NODES}
     for node in (1, 2):
@@ -127,7 +127,7 @@ def test_addresses_change(cluster):
 
 
 @pytest.mark.long
-def test_a_lost_volume_is_made_anew(cluster):
+def test_node_with_a_lost_volume_rejoins(cluster):
     client = cluster.client(1)
     assert client.put('/kept-by-two', 'x').status == 201
     cluster.compose('rm', '-fs', 'n3')
@@ -163,7 +163,7 @@ def test_three_nodes_become_five_and_three_again(cluster):
     assert [each['role'] for each in members(cluster)] == ['voter'] * 3
 
 
-def test_a_stop_is_quick_whatever_is_open(cluster):
+def test_stop_is_quick_despite_open_connections(cluster):
     idle = [cluster.client(1) for _ in range(5)]
     assert [client.request('GET', '/livez').status for client in idle] == [200] * 5
     stream, poll = (Wire(cluster.port(1), f'GET {url} HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode(),

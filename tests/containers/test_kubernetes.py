@@ -66,13 +66,13 @@ def found():
     return objects()
 
 
-def test_every_field_is_one_of_the_api(found):
+def test_every_field_exists_in_the_kubernetes_api(found):
     for (kind, name), each in found.items():
         whole = {'apiVersion': str, 'kind': str, 'metadata': META, 'spec': SPECS[each['apiVersion'], kind]}
         assert strange(each, whole, name) == []
 
 
-def test_what_belongs_together_has_the_same_names(found):
+def test_labels_and_port_names_match_between_objects(found):
     pods = found['StatefulSet', 'curlew']['spec']
     labels = pods['template']['metadata']['labels']
     nodes = found['Service', pods['serviceName']]['spec']
@@ -91,7 +91,7 @@ def test_variables_are_expanded_as_in_a_pod():
     assert expand('$(A).b $$(A) $(date +%u)', {'A': 'a'}) == 'a.b $(A) $(date +%u)'
 
 
-def test_the_image_of_a_registry_is_put_in():
+def test_documented_sed_command_sets_the_image_of_a_registry():
     shown = section((engine.SOURCE / 'docs/deployment.md').read_text(), 'Kubernetes')
     put_in = re.search(r'^(sed .*) \| kubectl apply', shown, re.M)[1]
     images = re.findall(r'image: (\S+)', engine.run('sh', '-c', f'cd {engine.SOURCE} && {put_in}'))
@@ -125,13 +125,13 @@ def await_voters(pods, count):
 
 def remove(pods, member):
     """Removes the member. Retries, because the request is refused until a new voter has caught up."""
-    wait_until(lambda: pods.client(0).request('DELETE', member).status == 404, DEADLINE_S, f'{member} is gone')
+    wait_until(lambda: pods.client(0).request('DELETE', member).status == 404, DEADLINE_S, f'{member} is removed')
 
 
 @pytest.mark.long(30)
 def test_the_cluster_grows_and_shrinks_with_its_replicas(pods):
     pods.scale(1)
-    wait_until(lambda: pods.passes(0, 'livenessProbe'), DEADLINE_S, 'the first one lives')
+    wait_until(lambda: pods.passes(0, 'livenessProbe'), DEADLINE_S, 'the first pod is alive')
     assert not pods.passes(0, 'readinessProbe')
     pods.scale(pods.set['replicas'])
     pods.wait_ready()
@@ -149,7 +149,7 @@ def test_the_cluster_grows_and_shrinks_with_its_replicas(pods):
     assert [pods.client(ordinal).data('/kept') for ordinal in range(3)] == [b'x'] * 3
 
 
-def test_who_has_no_token_is_nobody(pods):
+def test_client_without_a_token_is_refused(pods):
     pods.scale(pods.set['replicas'])
     pods.wait_ready()
     assert Client(2181, host=pods.host(0)).get('/').status == 401

@@ -83,7 +83,7 @@ def follow_failures(reader):
 
 
 @pytest.mark.long(300)
-def test_the_life_of_a_cluster(reader):
+def test_examples_for_operating_a_cluster_work(reader):
     reader.machines.boot('a', 'b', 'c')
     reader.follow(FIRST)
     reader.follow(OPERATIONS, 'Move the leadership')

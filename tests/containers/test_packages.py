@@ -47,7 +47,7 @@ class Machine:
         command = re.search('^ExecStart=(.*)$', self(f'cat {UNIT}'), re.M)[1]
         self('mkdir -p /var/lib/curlew; chown -R 65000:65000 /var/lib/curlew')
         engine.docker('exec', '-d', '-u', '65000:65000', self.name, 'sh', '-c', f'echo $$ >/tmp/pid; exec {command}')
-        wait_until(lambda: self('curlew status || true').startswith('Node 1 serves alone.'), what='a node that is well')
+        wait_until(lambda: self('curlew status || true').startswith('Node 1 serves alone.'), what='a healthy node')
         self('curlew status')
 
     def stop(self):
@@ -91,7 +91,7 @@ def raise_version(package, directory):
 
 
 @pytest.mark.long(200)
-def test_packages_serve_upgrade_and_go(machine, packages, tmp_path):
+def test_packages_install_upgrade_and_uninstall_cleanly(machine, packages, tmp_path):
     install(machine, *packages)
     assert machine(f'systemd-analyze verify --man=no {UNIT} 2>&1') == ''
     machine.start()

@@ -25,7 +25,7 @@ def test_one_container_is_a_durable_node(single):
     assert client.request('GET', '/livez', headers={'Host': 'pages.example'}).status == 421
 
 
-def test_whoever_is_published_for_others_wants_a_token(single):
+def test_container_published_to_other_machines_requires_a_token(single):
     """Simulates `docker run -p 2181:2181`, but really publishes only a loopback address."""
     address = loopback_address()
     container = single.run('-p', f'{address}:2181:2181', '-e', 'CURLEW_PUBLISHED=0.0.0.0:2181')
@@ -37,7 +37,7 @@ def test_whoever_is_published_for_others_wants_a_token(single):
     assert operator.request('GET', '/v1/cluster').json['members'][0]['access'] == 'closed'
 
 
-def test_the_image_is_small_and_harmless(image):
+def test_image_is_small_and_runs_unprivileged(image):
     told = json.loads(engine.docker('image', 'inspect', image))[0]['Config']
     assert told['User'] == '2180:2180'
     assert told['Healthcheck']['Test'] == ['CMD', '/usr/bin/curlewd', 'health']
@@ -57,7 +57,7 @@ def test_a_backup_is_read_from_standard_input(single, image):
     assert re.fullmatch('whole: .*', engine.run('sh', '-c', command))
 
 
-def test_a_blank_node_that_waits_is_alive_but_not_healthy(single):
+def test_new_node_waiting_for_its_peers_is_alive_but_not_healthy(single):
     container = single.run('--hostname', 'n2', *PEERS)
     line = engine.docker('exec', container, 'sh', '-c',
                          'until curlewd health | grep n3; do sleep 0.1; done', timeout_s=patience(20))
@@ -90,13 +90,13 @@ def test_a_foreign_volume_is_refused(single):
             'if its data is not needed, start with an empty directory') in log
 
 
-def test_a_volume_that_is_not_writable_is_named(single):
+def test_unwritable_volume_is_reported(single):
     status, log = single.ended(single.run('--tmpfs', '/data:uid=0,mode=0755'))
     assert status == 78
     assert '/data' in log and 'Permission denied' in log
 
 
-def test_a_volume_without_room_for_a_start_is_named(single):
+def test_volume_without_space_for_startup_is_reported(single):
     status, log = single.ended(single.run('--tmpfs', '/data:uid=2180,mode=0700,size=1m'))
     assert status == 78
     assert 'No space left on device' in log and 'msg="cannot start" error=disk-full' in log
@@ -109,7 +109,7 @@ def test_a_volume_below_the_reserve_takes_no_writes(single):
     assert 'msg="the disk is nearly full: only reads and deletes are served" free_bytes=' in engine.logs(container)
 
 
-def test_a_full_volume(single):
+def test_full_volume_refuses_writes_but_allows_reads_and_deletes(single):
     """Writes are refused with the outcome `not_applied`, and the node stays ready."""
     container, address = single.publish('--tmpfs', '/data:uid=2180,mode=0700,size=160m',
                                         '-e', 'CURLEW_DISK_RESERVE_BYTES=8MiB', '-e', 'CURLEW_MAP_SIZE=64MiB')
@@ -119,7 +119,7 @@ def test_a_full_volume(single):
     while reply is None or reply.status == 201:
         reply = client.put(f'/a{count}', b'x' * 1000000)
         count += 1
-        assert count < 500, 'it is never full'
+        assert count < 500, 'the volume never gets full'
     assert (reply.status, reply.slug, reply.json['outcome']) == (507, 'disk-full', 'not_applied')
     assert client.data('/a0') == b'x' * 1000000
     assert engine.docker('exec', container, 'curlewd', 'health') == 'ready'
@@ -128,7 +128,7 @@ def test_a_full_volume(single):
         assert client.delete(f'/a{number}').status == 204
 
 
-def test_a_tree_in_memory_stays_below_the_limit_of_the_container(single):
+def test_database_on_tmpfs_stays_below_the_memory_limit_of_the_container(single):
     """A tmpfs reports half of the host's memory as its size. Without a check, the kernel would kill the node, and
     again at each start."""
     container, address = single.publish('-m', '128m', '--memory-swap', '128m', '--tmpfs', '/live:uid=2180,mode=0700',
@@ -138,7 +138,7 @@ def test_a_tree_in_memory_stays_below_the_limit_of_the_container(single):
     count = 0
     while (reply := client.put(f'/a{count}', b'x' * 900000)).status == 201:
         count += 1
-        assert count < 150, 'more than the container may have'
+        assert count < 150, 'the node has accepted more than the memory limit'
     assert (reply.status, reply.slug, reply.json['outcome']) == (507, 'disk-full', 'not_applied')
     engine.docker('restart', container)
     single.healthy(container)

@@ -118,7 +118,7 @@ def site(names, packages, tmp_path):
 
 @pytest.mark.long(200)
 @pytest.mark.parametrize('names', ['a', 'abc'])
-def test_the_takeover_and_the_return(site, names):
+def test_takeover_and_return_to_zookeeper_work(site, names):
     reader = site.reader
     (three_hosts, one_server), (switch_one, switch_three) = blocks(GUIDE, '1. Name the hosts'), blocks(GUIDE, '4. Switch')
     ways = [(one_server, switch_one), (three_hosts, switch_three)]

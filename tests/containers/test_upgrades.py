@@ -17,7 +17,7 @@ STOP_S = 5
 
 
 @pytest.mark.long
-def test_a_rolling_restart(cluster):
+def test_rolling_restart_fails_no_write(cluster):
     load = Load(cluster)
     load.progress(*NODES)
     for node in NODES:
@@ -35,7 +35,7 @@ def test_a_rolling_restart(cluster):
 
 
 @pytest.mark.long(60)
-def test_a_rolling_upgrade(cluster):
+def test_rolling_upgrade_fails_no_write(cluster):
     load = Load(cluster)
     old, new = cluster.image, engine.build(f'curlew-test-next:{engine.TAG}', '--build-arg', 'VERSION=next')
     ids = {name: engine.inspect(name)['Id'] for name in (old, new)}
@@ -84,7 +84,7 @@ class Queue(threading.Thread):
             self.open = None
 
 
-def test_who_leaves_answers_what_it_has_received(cluster):
+def test_stopping_node_answers_the_requests_that_it_has_received(cluster):
     """At most the last request of each client gets no reply. Retried at another node, it takes effect once."""
     node = cluster.leader()
     other = cluster.others(node)[0]

@@ -203,13 +203,13 @@ class Ledger:
                 own.zxid = node['stat']['mzxid']
                 own.register = (unknown, own.zxid, version)
             elif own.register is None:
-                require(node is None, 'a register that nobody set', node)
+                require(node is None, 'a register exists that was never set', node)
             else:
                 require(node is not None, 'an acknowledged register is gone', own.register)
                 stat = node['stat']
                 require((node['data'], stat['mzxid'], stat['version']) == own.register,
                         'a register is not what was acknowledged', node, own.register)
-        require(not found, 'registers of nobody', list(found))
+        require(not found, 'registers that belong to no writer', list(found))
 
     def _check_singles(self, api):
         found, stat = listing(api, '/single')
@@ -269,5 +269,5 @@ class Ledger:
         differ = {name: (found[name], wanted[name]) for name in found
                   if name in wanted and found[name] != wanted[name]}
         require(not missing, 'acknowledged writes are lost:', dict(list(missing.items())[:5]))
-        require(not surplus, 'writes that nobody made:', dict(list(surplus.items())[:5]))
+        require(not surplus, 'writes that no client made:', dict(list(surplus.items())[:5]))
         require(not differ, 'writes differ (found, acknowledged):', dict(list(differ.items())[:5]))

@@ -87,7 +87,7 @@ def copy_of(original, tmp_path):
     return directory
 
 
-def test_a_copy_without_damage_has_everything(original, tmp_path):
+def test_undamaged_copy_starts_with_all_data(original, tmp_path):
     directory, content = original
     copy = copy_of(directory, tmp_path)
     assert start_damaged(copy, content, copy, 'no damage') == 'started'
@@ -114,7 +114,7 @@ def test_flipped_bits_are_noticed(original, tmp_path, seed):
     assert 'noticed' in verdicts, 'no flip was ever noticed: the test proved nothing'
 
 
-def test_unreadable_places_are_noticed(original, tmp_path, seed):
+def test_unreadable_blocks_are_noticed(original, tmp_path, seed):
     """A failing disk usually returns a read error rather than wrong bytes."""
     chance = random.Random(seed)
     directory, content = original
@@ -202,7 +202,7 @@ def newest_write(content):
     return max(stat['mzxid'] for _, stat, _ in content)
 
 
-def test_what_stands_before_damage_is_saved(original, tmp_path):
+def test_restore_saves_the_writes_before_the_damage(original, tmp_path):
     directory, content = original
     copy = copy_of(directory, tmp_path)
     path = max(files_of(copy / 'journal'), key=lambda file: len(used_sectors(file)))
@@ -217,7 +217,7 @@ def test_what_stands_before_damage_is_saved(original, tmp_path):
     assert newest_write(content) - 20 < newest_write(saved) < newest_write(content)
 
 
-def test_a_whole_checkpoint_is_saved_from_a_lost_journal(original, tmp_path):
+def test_restore_saves_the_newest_checkpoint_if_the_journal_is_lost(original, tmp_path):
     directory, content = original
     copy = copy_of(directory, tmp_path)
     for path in files_of(copy / 'journal'):
@@ -229,7 +229,7 @@ def test_a_whole_checkpoint_is_saved_from_a_lost_journal(original, tmp_path):
     assert newest_write(content) - 35 < newest_write(saved) < newest_write(content)
 
 
-def test_unreadable_places_of_a_directory_are_left_out(original, tmp_path):
+def test_restore_skips_unreadable_blocks_that_it_does_not_need(original, tmp_path):
     """The unreadable blocks are in the first groups of the journal and in the older checkpoint."""
     directory, content = original
     copy = copy_of(directory, tmp_path)

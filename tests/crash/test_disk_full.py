@@ -91,7 +91,7 @@ def test_a_full_disk_refuses_writes_and_clears_by_itself(node, disk):
     node.stop()
 
 
-def test_a_full_disk_gives_whole_backups(node, disk):
+def test_backups_are_complete_on_a_full_disk(node, disk):
     api = Client(node.port)
     expect(api.put('/kept', os.urandom(900000)), 201)
     fill(disk, 12 * MIB)
@@ -102,7 +102,7 @@ def test_a_full_disk_gives_whole_backups(node, disk):
     node.stop()
 
 
-def test_a_restore_without_room_says_so_and_is_done_again(node, disk, tmp_path):
+def test_restore_reports_a_full_disk_and_can_be_repeated(node, disk, tmp_path):
     api = Client(node.port)
     for number in range(8):
         expect(api.put(f'/n{number}', os.urandom(900000)), 201)
@@ -214,7 +214,7 @@ def test_a_node_logs_a_full_disk_once(make, disk, tmp_path):
     node.stop()
 
 
-def test_a_live_tree_that_is_gone_ends_the_node_with_a_sentence(make, tmp_path):
+def test_truncated_database_ends_the_node_with_a_message(make, tmp_path):
     """Truncation has the same effect as a file system that has no space for a page, or cannot read one."""
     node = make()
     node.expected_errors = True
@@ -229,7 +229,7 @@ def test_a_live_tree_that_is_gone_ends_the_node_with_a_sentence(make, tmp_path):
     node.stop()
 
 
-def test_a_small_disk_of_its_own_for_the_journal(make, tmp_path):
+def test_journal_works_on_its_own_small_disk(make, tmp_path):
     """A new node accepts a file system fresh from mkfs. When it is full, writes get 507 until the next checkpoint,
     and the node keeps running."""
     node = make(directory=tmp_path / 'data')
@@ -258,7 +258,7 @@ def create_until_refused(port, number):
     return reply
 
 
-def test_a_burst_does_not_fill_a_live_directory_to_its_end(make, disk, tmp_path):
+def test_burst_of_writes_does_not_fill_the_live_directory_completely(make, disk, tmp_path):
     """The writes that are pending when the reserve is reached are larger than the reserve."""
     node = make('--live-dir', disk / 'live', directory=tmp_path / 'data')
     node.expected_errors = True
@@ -273,7 +273,7 @@ def test_a_burst_does_not_fill_a_live_directory_to_its_end(make, disk, tmp_path)
     node.stop()
 
 
-def test_exports_leave_the_room_of_writes_alone(node, disk):
+def test_exports_do_not_use_the_space_that_writes_need(node, disk):
     api = Client(node.port)
     for number in range(12):
         expect(api.put(f'/large/{number}', os.urandom(900000), parents=True), 201)

@@ -50,7 +50,7 @@ def test_a_device_that_lies_is_noticed(make, library, tmp_path, seed):
         return
     except BrokenPromise:
         return
-    raise AssertionError(f'{undone} was undone and nobody noticed')
+    raise AssertionError(f'{undone} was undone, but neither the node nor the check noticed')
 
 
 def test_a_first_start_survives_power_loss(make, library, tmp_path, seed):

@@ -39,11 +39,11 @@ os.fsync(d)
 
 
 @pytest.mark.parametrize('number', range(ROUNDS))
-def test_what_was_synced_stays(play, number):
+def test_synced_data_survives(play, number):
     assert play(SYNCED, number) == {'a': b'x' * 5000}
 
 
-def test_what_was_synced_goes_if_the_device_lies(play):
+def test_synced_data_can_be_lost_if_the_device_lies(play):
     assert any(play(SYNCED, seed, lie=True) != {'a': b'x' * 5000} for seed in range(ROUNDS))
 
 
@@ -61,24 +61,24 @@ def test_unsynced_sectors_are_old_or_new(play):
     assert len(seen) > 2
 
 
-def test_an_unsynced_name_can_go(play):
+def test_an_unsynced_new_file_can_be_lost(play):
     script = 'os.close(os.open("new", os.O_RDWR | os.O_CREAT))\n'
     assert {tuple(play(script, seed)) for seed in range(ROUNDS)} == {(), ('new',)}
 
 
-def test_an_unsynced_rename_leaves_the_old_or_the_new(play):
+def test_an_unsynced_rename_leaves_the_old_or_the_new_file(play):
     script = SYNCED + ('g = os.open("b", os.O_RDWR | os.O_CREAT)\nos.write(g, b"new")\n'
                        'os.fsync(g)\nos.rename("b", "a")\n')
     seen = {play(script, seed)['a'] for seed in range(ROUNDS)}
     assert seen == {b'x' * 5000, b'new'}
 
 
-def test_an_unsynced_unlink_can_come_back(play):
+def test_an_unsynced_unlink_can_be_undone(play):
     seen = {tuple(play(SYNCED + 'os.unlink("a")\n', seed).items()) for seed in range(ROUNDS)}
     assert seen == {(), (('a', b'x' * 5000),)}
 
 
-def test_writes_behind_the_sync_are_not_covered_by_it(play):
+def test_a_sync_does_not_cover_later_writes(play):
     script = SYNCED + 'os.pwrite(f, b"z", 0)\n'
     assert {play(script, seed)['a'][:1] for seed in range(ROUNDS)} == {b'x', b'z'}
 

@@ -130,7 +130,7 @@ def level_of(name):
 
 
 @pytest.mark.parametrize('name', OPERATIONS)
-def test_who_shows_nothing(closed, name):
+def test_request_without_a_token_reaches_only_public_routes(closed, name):
     needs = OPERATIONS[name][2]
     reply = ask(closed.asker(), name)
     if needs in ('nothing', 'anybody') and name != 'login_post':
@@ -140,20 +140,20 @@ def test_who_shows_nothing(closed, name):
 
 
 @pytest.mark.parametrize('name', OPERATIONS)
-def test_who_shows_a_wrong_token(closed, name):
+def test_wrong_token_is_refused_wherever_tokens_are_checked(closed, name):
     for authorization in (f'Bearer {WRONG}', basic('root', WRONG), 'Digest x', 'Bearer', 'Basic !'):
         reply = ask(closed.asker(), name, Authorization=authorization)
         assert reply.status == (ROWS[name][3] if OPERATIONS[name][2] == 'nothing' else 401), (authorization, reply)
 
 
 @pytest.mark.parametrize('name', OPERATIONS)
-def test_a_user_without_grants(closed, name):
+def test_user_without_grants_is_refused_where_a_level_is_needed(closed, name):
     reply = ask(closed.who_may({}), name)
     assert reply.status == (403 if level_of(name) else ROWS[name][3]), reply
 
 
 @pytest.mark.parametrize('name', [name for name in OPERATIONS if level_of(name)])
-def test_one_level_too_low(closed, name):
+def test_user_one_level_too_low_is_refused(closed, name):
     level, place = level_of(name), ROWS[name][2]
     reply = ask(closed.who_may({place: BELOW[level]}), name)
     assert reply.status == 403, reply
@@ -162,13 +162,13 @@ def test_one_level_too_low(closed, name):
 
 
 @pytest.mark.parametrize('name', [name for name in OPERATIONS if level_of(name)])
-def test_the_right_level(closed, name):
+def test_user_with_the_needed_level_is_accepted(closed, name):
     reply = ask(closed.who_may({ROWS[name][2]: level_of(name)}), name)
     assert reply.status == ROWS[name][3], reply
 
 
 @pytest.mark.parametrize('name', [name for name, row in ROWS.items() if row[4]])
-def test_the_session_of_another_user(closed, name):
+def test_session_of_another_user_is_refused(closed, name):
     owner = closed.who_may({'/t': 'write'})
     opened = expect(owner.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json
     level = level_of(name)
@@ -181,10 +181,10 @@ def test_the_session_of_another_user(closed, name):
     expect(owner.request('DELETE', f'/v1/sessions/{opened["id"]}', None, {'Curlew-Session': opened['credential']}), 204)
 
 
-def test_the_way_back_needs_all_that_is_below(closed):
+def test_restore_needs_write_access_to_the_whole_subtree(closed):
     secretive = closed.who_may({'/t': 'write', '/t/secrets': 'read'})
     expect(secretive.request('POST', '/v1/history/t?at=0&dry'), 403, 'no-auth')
 
 
-def test_the_table_has_no_row_too_many():
+def test_table_has_exactly_one_row_per_operation():
     assert set(ROWS) == set(OPERATIONS)

@@ -29,7 +29,7 @@ def nodes(module_path):
         each.check_log()
 
 
-def test_a_new_token_counts_everywhere_at_once(nodes):
+def test_new_token_works_on_every_node_immediately(nodes):
     for number in range(ROUNDS):
         here, there = nodes[number % 3], nodes[(number + 1) % 3]
         token = expect(here.root.request('PUT', f'/v1/users/new{number}', b'{"grants":{"/t":"write"}}'), 201).json['token']
@@ -39,7 +39,7 @@ def test_a_new_token_counts_everywhere_at_once(nodes):
         asker.close()
 
 
-def test_new_grants_count_everywhere_at_once(nodes):
+def test_new_grants_apply_on_every_node_immediately(nodes):
     here, there = nodes[0], nodes[1]
     token = expect(here.root.request('PUT', '/v1/users/changing', b'{}'), 201).json['token']
     asker = there.asker(token)
@@ -53,7 +53,7 @@ def test_new_grants_count_everywhere_at_once(nodes):
         expect(asker.put('/t', 'x'), 200 if level == 'write' else 403)
 
 
-def test_an_ended_token_counts_nowhere(nodes):
+def test_token_of_a_deleted_user_fails_on_every_node(nodes):
     for number in range(ROUNDS):
         here, there = nodes[number % 3], nodes[(number + 1) % 3]
         expect(here.root.request('PUT', '/v1/users/ending', b'{"grants":{"/t":"write"}}'), 201)
@@ -65,12 +65,12 @@ def test_an_ended_token_counts_nowhere(nodes):
         asker.close()
 
 
-def test_a_root_token_is_good_at_its_node_alone(nodes):
+def test_root_token_is_valid_only_on_its_own_node(nodes):
     refused = expect(nodes[1].asker(nodes[0].root.token, 'root').get('/t'), 401, 'unauthenticated')
     assert 'node 1' in refused.json['detail']
 
 
-def test_a_large_body_of_who_is_not_known_here_is_not_read(nodes):
+def test_large_body_with_an_unknown_token_is_refused(nodes):
     token = expect(nodes[0].root.request('PUT', '/v1/users/large', b'{"grants":{"/t":"write"}}'), 201).json['token']
     stranger = nodes[1].asker('clw_' + '0' * 32)
     expect(stranger.put('/t', b'x' * 100000), 401)

@@ -57,7 +57,7 @@ def hidden(closed, web, request):
 
 # ---- Setting and reading a list ------------------------------------------------------------------
 
-def test_a_list_is_set_and_told(closed, web, other):
+def test_access_list_can_be_set_and_read(closed, web, other):
     expect(web.put('/list', 'x'), 201)
     assert acl_of(other, '/list') == {'path': '/list', 'acl': ['world:anyone:cdrwa'], 'aversion': 0}
     made = expect(protect(web, '/list', 'auth::cdrwa', 'digest:me:hash:r', 'world:anyone:r', 'world:anyone:r'), 200).json
@@ -82,12 +82,12 @@ def test_a_list_is_set_and_told(closed, web, other):
     ({'acl': ['ip:10.0.0.300:r']}, 'invalid-acl'), ({'acl': ['digest:me:r']}, 'invalid-acl'),
     ({'acl': ['sasl:' + 'a' * 400 + f'{i}:r' for i in range(9)]}, 'invalid-acl'),
 ])
-def test_what_is_no_list_is_refused(web, body, slug):
+def test_malformed_access_list_is_refused(web, body, slug):
     expect(web.request('PUT', '/v1/acl', json.dumps(body).encode()), 400, slug)
     assert acl_of(web, '/')['acl'] == ['world:anyone:cdrwa']
 
 
-def test_who_has_not_said_who_he_is_has_no_auth(api, top):
+def test_auth_scheme_is_refused_for_an_anonymous_client(api, top):
     expect(api.request('PUT', f'/v1/acl{top}', b'{"acl":["auth::r"]}'), 400, 'invalid-acl')
 
 
@@ -109,7 +109,7 @@ def test_a_read_is_refused(web, other, hidden, url):
 
 
 @pytest.mark.parametrize('url', LISTS)
-def test_a_list_tells_only_that_it_is_there(web, other, hidden, url):
+def test_listing_shows_only_that_a_hidden_znode_exists(web, other, hidden, url):
     url = url.format(n=hidden, top=hidden.rpartition('/')[0])
     for headers in ({}, {'Accept': 'application/x-ndjson'}):
         told = expect(other.request('GET', url, headers=headers, check=not headers), 200).body.decode()
@@ -120,7 +120,7 @@ def test_a_list_tells_only_that_it_is_there(web, other, hidden, url):
         assert SECRET in web.request('GET', url).body.decode()
 
 
-def test_the_time_before_a_list_is_hidden_with_it(web, other, hidden):
+def test_list_also_hides_values_from_before_it_was_set(web, other, hidden):
     before = expect(web.request('GET', f'/v1/history{hidden}'), 200).json['from']
     assert expect(web.get(hidden, at=before), 200).json['data'] == SECRET
     expect(other.get(hidden, at=before), 403, 'no-auth')
@@ -129,7 +129,7 @@ def test_the_time_before_a_list_is_hidden_with_it(web, other, hidden):
     assert web.data(hidden) == SECRET.encode()
 
 
-def test_what_comes_back_has_the_list_that_it_had(closed, web, other, hidden):
+def test_restored_znode_keeps_its_access_list(closed, web, other, hidden):
     there = web.stat(hidden)['mzxid']
     expect(closed.root.delete(hidden, recursive=True), 204)
     expect(web.request('POST', f'/v1/history{hidden}?at={there}'), 200)
@@ -137,7 +137,7 @@ def test_what_comes_back_has_the_list_that_it_had(closed, web, other, hidden):
     expect(other.get(hidden), 403)
 
 
-def test_streams_leave_it_out(closed, web, other, hidden):
+def test_streams_leave_out_a_hidden_znode(closed, web, other, hidden):
     top = hidden.rpartition('/')[0]
     port = closed.server.port
     with Stream(port, top, recursive=True, initial=True, data=True, headers={'Authorization': other.authorization}) as stream, \
@@ -156,7 +156,7 @@ def test_streams_leave_it_out(closed, web, other, hidden):
         assert (event.kind, event.data['data']) == ('created', 'open')
 
 
-def test_a_stream_passes_many_that_are_hidden_in_several_turns(closed, web, other):
+def test_stream_skips_many_hidden_znodes_in_several_steps(closed, web, other):
     """Skipping them all in one step would block the other clients of the HTTP worker, and the
     expiry of all sessions."""
     expect(web.put('/many', ''), 201)
@@ -173,7 +173,7 @@ def test_a_stream_passes_many_that_are_hidden_in_several_turns(closed, web, othe
     expect(closed.root.delete('/many', recursive=True), 204)
 
 
-def test_locks_show_no_place_that_is_hidden(web, other, hidden):
+def test_lock_listings_leave_out_hidden_entries(web, other, hidden):
     line = hidden.rpartition('/')[0] + '/line'
     taken = expect(web.request('POST', f'/v1/locks{line}?ttl=1h', SECRET.encode()), 200)
     (place,) = expect(other.request('GET', f'/v1/locks{line}'), 200).json['held']
@@ -206,7 +206,7 @@ def test_changes_are_refused(web, other, hidden):
     assert web.data(hidden) == (SECRET + '2').encode()
 
 
-def test_admin_passes_lists(closed, hidden):
+def test_admin_bypasses_access_lists(closed, hidden):
     expect(closed.root.get(hidden), 200)
     boss = closed.user('boss', {hidden: 'admin'})
     expect(boss.get(hidden), 200)

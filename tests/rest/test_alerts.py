@@ -115,12 +115,12 @@ def test_two_healthy_clusters_fire_nothing(tmp_path):
     ('CurlewRequestsFail', 'curlew_request_duration_seconds_count{op="read",result="failed"}', '0+60', {**N2, 'op': 'read'},
      '50% of the read requests fail on n2'),
 ])
-def test_an_alert_fires_only_for_the_sick_cluster(tmp_path, alert, metric, value, labels, summary):
+def test_an_alert_fires_only_for_the_unhealthy_cluster(tmp_path, alert, metric, value, labels, summary):
     expect_alerts(tmp_path, {('live', 'n2', metric): value}, (alert, labels, summary))
 
 
 @needs_promtool
-def test_a_node_is_behind_its_own_cluster(tmp_path):
+def test_lag_is_measured_against_the_nodes_of_the_same_cluster(tmp_path):
     expect_alerts(tmp_path, {('live', node, 'curlew_zxid'): 20500 for node in ('n1', 'n3')},
                   ('CurlewBehind', N2, 'n2 is 20000 changes behind'))
 
@@ -141,7 +141,7 @@ def test_a_fresh_backup_does_not_hide_the_old_one_of_another_cluster(tmp_path):
 
 
 @needs_promtool
-def test_the_backup_of_a_cluster_that_got_other_labels_does_not_grow_old(tmp_path):
+def test_backup_alert_does_not_fire_for_former_labels_of_a_cluster(tmp_path):
     before = {('former', 'n1', 'up'): ['1', '1', 'stale'], ('former', 'n1', 'curlew_backup_last_success_seconds'): ['0', '3600', 'stale']}
     expect_alerts(tmp_path, before, step_s=3600, steps=48)
 
@@ -149,7 +149,7 @@ def test_the_backup_of_a_cluster_that_got_other_labels_does_not_grow_old(tmp_pat
 @needs_promtool
 @pytest.mark.parametrize('nodes, after', [(['n2'], 0), (['n2'], 2), (NODES, 2)], ids=['never up', 'one node', 'all nodes'])
 @pytest.mark.parametrize('step_s, steps', [(60, 3), (12 * 3600, 30 * 2)], ids=['a minute', 'a month'])
-def test_a_node_is_down_in_a_job_of_any_name(tmp_path, nodes, after, step_s, steps):
+def test_node_down_alert_fires_in_a_job_of_any_name(tmp_path, nodes, after, step_s, steps):
     expect_alerts(tmp_path, down(*nodes, after=after),
                   *[('CurlewNodeDown', {**LIVE, 'instance': node}, f'{node} does not answer scrapes') for node in nodes],
                   step_s=step_s, steps=steps)

@@ -50,7 +50,7 @@ def closed(start, audit):
     made.check_log()
 
 
-def test_who_changed_what_from_where_and_what_came_of_it(closed, audit):
+def test_audit_line_has_user_address_operation_and_outcome(closed, audit):
     web = closed.user('web', {'/web': 'write'})
     key = closed.token(web, label='build 42', ttl_ms=60000)
     build = closed.asker(key['token'])
@@ -85,7 +85,7 @@ def test_a_change_that_failed_and_a_refusal_have_lines_and_a_read_has_none(close
     assert value(metrics, 'curlew_refusals_total') == 3
 
 
-def test_who_does_not_wait_for_the_reply_is_told_all_the_same(closed, audit):
+def test_request_is_logged_even_if_its_client_disconnects(closed, audit):
     web = closed.user('web', {'/web': 'write'})
     expect(web.put('/web'), 201)
     for path, code, outcome in (('/web/gone', 'OK', 'applied'), ('/web/no/parent', 'NONODE', 'not_applied'),
@@ -98,27 +98,27 @@ def test_who_does_not_wait_for_the_reply_is_told_all_the_same(closed, audit):
     assert audit.await_line(paths=['/web/gone'])['zxid'] == expect(web.get('/web/gone'), 200).json['stat']['czxid']
 
 
-def test_who_asked_before_on_a_connection_is_not_blamed(closed, audit):
+def test_refusal_does_not_name_the_previous_user_of_the_connection(closed, audit):
     web = closed.user('web', {'/web': 'write'})
     expect(web.put('/web', 'x'), 201)
     reply = expect(web.put('/web', 'x', headers={'Authorization': 'Bearer clw_' + 32 * '0'}), 401)
     assert 'user' not in audit.await_line(request_id=reply.headers['X-Request-Id'])
 
 
-def test_of_a_multi_the_first_sixteen_paths_are_told(closed, audit):
+def test_multi_is_logged_with_its_first_sixteen_paths(closed, audit):
     expect(closed.root.multi(*({'op': 'create', 'path': f'/n{i}'} for i in range(20))), 200)
     line = audit.await_line(operation='multi_post')
     assert (line['paths'], line['operations']) == ([f'/n{i}' for i in range(16)], 20)
 
 
-def test_sessions_and_locks_are_told_by_their_ids(closed, audit):
+def test_session_is_logged_by_its_id_without_its_secret(closed, audit):
     session = expect(closed.root.request('POST', '/v1/sessions', b'{"timeout_ms":10000}'), 201).json
     expect(closed.root.request('DELETE', f'/v1/sessions/{session["id"]}'), 204)
     assert audit.await_line(operation='session_delete')['target'] == session['id']
     assert session['credential'].split('.')[1] not in audit.path.read_text()
 
 
-def test_strangers_do_not_fill_the_disk(closed, audit):
+def test_every_refusal_is_logged_or_counted_as_left_out(closed, audit):
     stranger = closed.asker()
     count = 400
     for _ in range(count):
@@ -130,7 +130,7 @@ def test_strangers_do_not_fill_the_disk(closed, audit):
     assert len(lines) + sum(line.get('refusals_left_out', 0) for line in lines) == count + 1
 
 
-def test_a_file_that_was_moved_is_begun_anew(closed, audit, tmp_path):
+def test_moved_audit_file_is_created_again(closed, audit, tmp_path):
     expect(closed.root.put('/a', 'x'), 201)
     audit.await_line(paths=['/a'])
     audit.path.rename(tmp_path / 'audit.log.1')
@@ -143,7 +143,7 @@ def lost(client):
     return value(families(expect(client.request('GET', '/metrics'), 200).body.decode()), 'curlew_audit_lines_lost_total')
 
 
-def test_a_full_disk_costs_lines_and_no_request(start):
+def test_full_disk_loses_audit_lines_but_fails_no_request(start):
     client = Client(start('--audit', '/dev/full').port)
     expect(client.put('/a', 'x'), 201)
     limit = time.monotonic() + DEADLINE_S
@@ -152,7 +152,7 @@ def test_a_full_disk_costs_lines_and_no_request(start):
         time.sleep(0.01)
 
 
-def test_who_does_not_read_the_lines_is_told_how_many_he_missed(start, tmp_path):
+def test_slow_reader_of_a_pipe_gets_the_number_of_lost_lines(start, tmp_path):
     pipe = tmp_path / 'pipe'
     os.mkfifo(pipe)
     reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
@@ -179,7 +179,7 @@ def test_a_file_that_cannot_be_opened_stops_the_start(tmp_path):
     assert 'cannot be opened to append: No such file or directory' in server.log()
 
 
-def test_without_a_file_the_log_tells_of_users(start):
+def test_without_an_audit_file_user_changes_go_to_the_main_log(start):
     closed = Closed(start('--access', 'closed'))
     closed.user('web', {'/web': 'write'})
     closed.server.wait_line(r'msg="access rules or quotas changed" operation=user_put target="web" user=root address=127\.0\.0\.1')

@@ -76,7 +76,7 @@ def test_a_backup_has_every_write_that_was_acknowledged_before(start, restore):
     assert len(written) > 10
 
 
-def test_a_damaged_checkpoint_is_no_backup(start, restore):
+def test_damaged_checkpoint_is_not_served_as_a_backup(start, restore):
     """The checkpoint is damaged on disk after it was written, and no write has made it outdated."""
     server = start()
     server.expected_errors = True
@@ -96,7 +96,7 @@ def test_a_damaged_checkpoint_is_no_backup(start, restore):
     assert 'check the disk' in expect(api.request('GET', '/v1/cluster'), 200).json['warnings'][0]
 
 
-def test_a_backup_is_whole_or_refused(api, top):
+def test_check_accepts_only_an_intact_backup(api, top):
     expect(api.put(top + '/big', b'x' * 200000), 201)
     data = expect(backup(api), 200).body
     assert b'whole: cluster ' in curlewd('check', '-', data=data).stdout
@@ -108,7 +108,7 @@ def test_a_backup_is_whole_or_refused(api, top):
     assert curlewd('check').returncode == 64
 
 
-def test_a_part_of_a_backup_is_told_as_the_node_told_it(api, top):
+def test_export_of_a_subtree_equals_the_reply_of_the_node(api, top):
     expect(api.put(top + '/app', 'é'), 201)
     expect(api.put(top + '/app/bytes', b'\xff\x00'), 201)
     expect(api.put(top + '/other', 'x'), 201)
@@ -124,7 +124,7 @@ def test_a_part_of_a_backup_is_told_as_the_node_told_it(api, top):
     assert curlewd('export', '-', data=data[:-1]).returncode == 65
 
 
-def test_an_export_that_is_not_read_to_its_end_leaves_nothing(api, top, tmp_path):
+def test_interrupted_export_leaves_no_temporary_files(api, top, tmp_path):
     for number in range(4):
         expect(api.put(f'{top}/{number}', b'x' * 200000), 201)
     file, temporary = tmp_path / 'backup', tmp_path / 'temporary'
@@ -138,7 +138,7 @@ def test_an_export_that_is_not_read_to_its_end_leaves_nothing(api, top, tmp_path
     assert list(temporary.iterdir()) == []
 
 
-def test_a_download_goes_on_only_in_the_same_file(api, top):
+def test_download_resumes_only_with_a_matching_if_range(api, top):
     expect(api.put(top, b'x' * 100000), 200)
     first = expect(backup(api), 200)
     expect(api.put(top, b'y' * 100000), 200)
@@ -155,7 +155,7 @@ def test_a_download_goes_on_only_in_the_same_file(api, top):
         assert whole.body.startswith(b'CURLEWCK')
 
 
-def test_one_backup_is_lent_at_a_time(start):
+def test_new_backup_waits_for_the_download_of_an_older_one(start):
     server = start()
     api = Client(server.port)
     for number in range(40):
@@ -183,7 +183,7 @@ def test_the_last_backup_is_in_the_metrics(start):
     assert abs(last() - time.time()) < 600
 
 
-def test_nothing_new_is_written_when_nothing_has_changed(api, top):
+def test_backup_is_reused_when_nothing_has_changed(api, top):
     expect(api.put(top, 'x'), 200)
     assert expect(backup(api), 200).etag == expect(backup(api), 200).etag
 
@@ -191,7 +191,7 @@ def test_nothing_new_is_written_when_nothing_has_changed(api, top):
 # ---- The restore ---------------------------------------------------------------------------------
 
 
-def test_nobody_takes_the_past_for_progress(start, restore):
+def test_restored_cluster_has_higher_zxids_and_no_old_sessions(start, restore):
     api = Client(start().port)
     expect(api.put('/config', 'old'), 201)
     session = expect(api.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json['credential']
@@ -224,19 +224,19 @@ def test_nobody_takes_the_past_for_progress(start, restore):
 
 
 @pytest.mark.parametrize('word', ['check', 'export'])
-def test_a_directory_is_no_backup(tmp_path, word):
+def test_check_and_export_refuse_a_directory(tmp_path, word):
     done = curlewd(word, tmp_path)
     assert done.returncode == 66 and done.stderr.startswith(f'curlewd: {tmp_path} is a directory'.encode())
 
 
-def test_the_number_is_that_of_the_host_in_the_list(tmp_path, api):
+def test_restore_takes_the_node_number_from_peers_or_id(tmp_path, api):
     data = expect(backup(api), 200).body
     for number, given in ((1, ()), (3, ('--peers', f'1=a.example,3={socket.gethostname()}')), (2, ('--id', 2))):
         done = curlewd('restore', '-', '--data-dir', tmp_path / str(number), *given, data=data)
         assert f'a new cluster of one, node {number}, in ' in done.stdout.decode(), done.stderr
 
 
-def test_a_restore_needs_a_blank_directory_and_a_whole_backup(tmp_path, start, api, top):
+def test_restore_refuses_a_used_directory_and_a_truncated_backup(tmp_path, start, api, top):
     expect(api.put(top, 'x'), 200)
     data = expect(backup(api), 200).body
     target = tmp_path / 'target'
@@ -266,7 +266,7 @@ def test_a_restore_can_leave_out_the_tokens(tmp_path, start):
         expect(Asker(copy.port, stolen.token).get('/a'), status)
 
 
-def test_a_restore_that_was_broken_off_is_noticed_and_done_again(tmp_path, start, api, top):
+def test_interrupted_restore_is_detected_and_can_be_repeated(tmp_path, start, api, top):
     expect(api.put(top, 'x'), 200)
     data = expect(backup(api), 200).body
     target = tmp_path / 'target'
@@ -330,7 +330,7 @@ def fill(server):
 
 
 @pytest.mark.parametrize('damage', ['none', 'lost', 'cut', 'zeros'])
-def test_a_directory_that_stood_alone_is_saved_without_its_identity(tmp_path, start, damage):
+def test_directory_of_a_single_node_is_restored_even_without_its_identity(tmp_path, start, damage):
     server = start()
     names = fill(server)
     target = tmp_path / 'target'
@@ -360,7 +360,7 @@ def test_a_directory_that_stood_alone_is_saved_without_its_identity(tmp_path, st
     assert [expect(copy.get(name), 200).json['data'] for name in names] == names
 
 
-def test_a_directory_on_another_file_system_is_saved(tmp_path, start):
+def test_directory_on_another_file_system_can_be_restored(tmp_path, start):
     if not os.access('/dev/shm', os.W_OK) or os.stat('/dev/shm').st_dev == os.stat(tmp_path).st_dev:
         pytest.skip('there is only one file system here')
     server = start()
@@ -374,7 +374,7 @@ def test_a_directory_on_another_file_system_is_saved(tmp_path, start):
     assert [expect(copy.get(name), 200).json['data'] for name in names] == names
 
 
-def test_what_is_not_understood_of_lost_directories_is_refused(tmp_path):
+def test_malformed_lost_option_and_missing_directory_are_refused(tmp_path):
     target = tmp_path / 'target'
     for lost in ('n2', '2,b', '2,', '2 3', ''):
         refused = curlewd('restore', tmp_path, '--data-dir', target, '--lost', lost)

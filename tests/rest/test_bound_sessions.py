@@ -82,7 +82,7 @@ def test_binding_is_a_change_of_the_state(api, session, bind):
     assert bound(bind(session)).zxid > before
 
 
-def test_who_may_not_is_refused_and_nothing_is_bound(api, session, bind):
+def test_refused_stream_request_binds_nothing(api, session, bind):
     stream = bind(session)
     bound(stream)
     wrong = {'Curlew-Session': session.id + '.' + '0' * 32}
@@ -112,7 +112,7 @@ def test_head_binds_nothing(session, top):
     assert lives(session)
 
 
-def test_streams_of_sessions_are_counted_apart(start):
+def test_session_streams_are_counted_separately(start):
     daemon = start()
     api = Client(daemon.port)
 
@@ -153,7 +153,7 @@ def test_a_session_lives_while_its_stream_is_open(api, top, bind, lines):
         raise HeldUp(f'{stream.comments} heartbeats')
 
 
-def test_a_process_that_stands_still_keeps_its_session_and_a_killed_one_does_not(daemon, api, top):
+def test_stopped_process_keeps_its_session_and_a_killed_one_loses_it(daemon, api, top):
     """The kernel still acknowledges the TCP data of a stopped process."""
     with contextlib.ExitStack() as held:
         def begin(session):
@@ -218,7 +218,7 @@ def test_a_network_that_is_silent_falls_back_to_the_timeout(api, top, bind):
         raise HeldUp(f'{lasted} s of {session.timeout_s}')
 
 
-def test_a_connection_that_is_given_up_is_no_departure(api, bind):
+def test_tcp_timeout_of_the_stream_does_not_end_the_session(api, bind):
     """The client keeps renewing over another connection."""
     def outlast(session):
         with bind(session) as stream:
@@ -251,7 +251,7 @@ def holder(port, session):
             process.kill()
 
 
-def test_the_death_of_a_process_is_an_event_for_those_who_watch(daemon, api, session, top):
+def test_watchers_get_an_event_when_the_owning_process_dies(daemon, api, session, top):
     expect(session.ephemeral(top + '/e', 'x'), 201)
     with Stream(daemon.port, top, recursive=True) as watch, holder(daemon.port, session) as process:
         watch.next()
@@ -272,7 +272,7 @@ LEAVING = {
 
 @pytest.mark.parametrize('lines', [False, True])
 @pytest.mark.parametrize('leave', LEAVING)
-def test_a_client_that_leaves_ends_its_session_at_once(api, session, top, bind, leave, lines):
+def test_disconnect_ends_the_session_immediately(api, session, top, bind, leave, lines):
     for name in 'ab':
         expect(session.ephemeral(f'{top}/{name}'), 201)
     stream = bind(session, lines=lines)
@@ -283,7 +283,7 @@ def test_a_client_that_leaves_ends_its_session_at_once(api, session, top, bind, 
     expect(session.show(), 410, 'session-expired')
 
 
-def test_who_leaves_before_it_is_bound_ends_the_session(session, wire):
+def test_disconnect_before_the_bound_event_ends_the_session(session, wire):
     connection = wire(f'GET {session.url}/stream HTTP/1.1\r\nHost: localhost\r\n'
                       f'Curlew-Session: {session.credential}\r\n\r\n'.encode())
     connection.socket.shutdown(socket.SHUT_WR)
@@ -303,7 +303,7 @@ def test_a_stream_on_a_used_connection_binds(session, wire):
 
 
 @pytest.mark.optimised
-def test_a_thousand_that_leave_together_all_end(api, daemon, top):
+def test_a_thousand_simultaneous_disconnects_end_all_sessions(api, daemon, top):
     sessions = [Session(api, LONG_MS) for _ in range(1000)]
     for index, session in enumerate(sessions):
         expect(session.ephemeral(f'{top}/{index}'), 201)
@@ -326,7 +326,7 @@ def test_heartbeats_come_every_second_however_long_the_timeout(session, bind):
         assert stream.next_or_comment() is None
 
 
-def test_the_grace_is_given(api, session, top, bind):
+def test_session_outlives_its_stream_by_the_grace_period(api, session, top, bind):
     expect(session.ephemeral(top + '/e'), 201)
     stream = bind(session, grace='700ms')
     bound(stream)
@@ -336,7 +336,7 @@ def test_the_grace_is_given(api, session, top, bind):
     assert time.monotonic() - left >= 0.7
 
 
-def test_who_comes_back_within_the_grace_has_kept_its_session(api, top, bind):
+def test_client_that_reconnects_within_the_grace_keeps_its_session(api, top, bind):
     def come_back(grace_s):
         session, path = Session(api, LONG_MS), f'{top}/{grace_s}'
         expect(session.ephemeral(path), 201)
@@ -353,7 +353,7 @@ def test_who_comes_back_within_the_grace_has_kept_its_session(api, top, bind):
     wait_gone(api, path, AT_ONCE_S)
 
 
-def test_a_session_that_says_no_more_than_a_renewal_within_the_grace_ends(session, bind):
+def test_renewal_within_the_grace_does_not_keep_the_session(session, bind):
     """Only a new stream keeps it."""
     stream = bind(session, grace='1s')
     bound(stream)
@@ -364,7 +364,7 @@ def test_a_session_that_says_no_more_than_a_renewal_within_the_grace_ends(sessio
 
 # ---- More than one stream ------------------------------------------------------------------------
 
-def test_the_newest_stream_binds_and_the_older_one_is_told(api, session, top, bind):
+def test_newest_stream_binds_and_the_older_one_gets_replaced(api, session, top, bind):
     expect(session.ephemeral(top + '/e'), 201)
     first = bind(session)
     bound(first)
@@ -382,7 +382,7 @@ def test_the_newest_stream_binds_and_the_older_one_is_told(api, session, top, bi
 
 
 @pytest.mark.parametrize('leave', LEAVING)
-def test_the_late_end_of_an_older_stream_ends_nothing(session, bind, leave):
+def test_closing_a_replaced_stream_does_not_end_the_session(session, bind, leave):
     """The clients of the older streams do not read, so they disconnect without seeing the `replaced` event."""
     older = [bind(session) for _ in range(10)]
     newest = bind(session)
@@ -398,7 +398,7 @@ def test_the_late_end_of_an_older_stream_ends_nothing(session, bind, leave):
     ended(session)
 
 
-def test_many_at_once_leave_one_that_binds(session, daemon):
+def test_only_one_of_many_concurrent_streams_stays_bound(session, daemon):
     streams = [open_stream(daemon.port, session) for _ in range(20)]
     for stream in streams:
         bound(stream)
@@ -421,7 +421,7 @@ def test_many_at_once_leave_one_that_binds(session, daemon):
 
 # ---- Streams that the server ends ----------------------------------------------------------------
 
-def test_a_session_that_is_closed_tells_its_stream(session, bind):
+def test_closing_a_session_sends_expired_to_its_stream(session, bind):
     stream = bind(session)
     bound(stream)
     reply = expect(session.close(), 204)
@@ -432,7 +432,7 @@ def test_a_session_that_is_closed_tells_its_stream(session, bind):
         stream.next()
 
 
-def test_draining_and_a_restart_leave_the_session(start):
+def test_session_survives_draining_and_a_restart(start):
     daemon = start()
     api = Client(daemon.port)
     session = Session(api, 3000)
@@ -455,7 +455,7 @@ def test_draining_and_a_restart_leave_the_session(start):
     again.close()
 
 
-def test_a_node_that_dies_leaves_the_session_to_its_timeout(start):
+def test_after_a_crash_the_session_ends_only_by_its_timeout(start):
     daemon = start()
     api = Client(daemon.port)
 

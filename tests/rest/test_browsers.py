@@ -47,13 +47,13 @@ def test_a_mutation_of_our_own_page_is_served(daemon, api, top, origin):
     expect(api.delete(top, headers=headers), 204)
 
 
-def test_own_is_what_host_says(daemon, api, top):
+def test_own_origin_is_derived_from_the_host_header(daemon, api, top):
     host = f'localhost:{daemon.port}'
     expect(api.put(top, 'x', headers={'Host': host, 'Origin': f'http://{host}'}), 200)
     expect(api.put(top, 'x', headers={'Host': host, 'Origin': 'http://127.0.0.1:1'}), 403)
 
 
-def test_a_foreign_page_may_ask_but_not_read(api, top):
+def test_reply_to_a_foreign_page_has_no_cors_headers(api, top):
     reply = expect(api.get(top, headers={'Origin': 'http://evil.example'}), 200)
     assert not [name for name, _ in reply.headers.pairs if name.startswith('access-control')]
 
@@ -68,7 +68,7 @@ def test_a_preflight_is_not_granted(api, top):
                                   '127.0.0.1.evil.example', 'xlocalhost', 'curlew.example.evil',
                                   '2130706433.evil', 'example'])
 @pytest.mark.parametrize('method', ['GET', 'PUT'])
-def test_a_host_that_we_are_not_is_421(api, top, host, method):
+def test_unknown_host_is_421(api, top, host, method):
     body = b'x' if method == 'PUT' else None
     reply = api.request(method, target(top), body, {'Host': host})
     expect(reply, 421, 'misdirected')
@@ -78,18 +78,18 @@ def test_a_host_that_we_are_not_is_421(api, top, host, method):
 @pytest.mark.parametrize('host', ['localhost', 'localhost:1', 'LOCALHOST', '127.0.0.1', '127.9.9.9:80',
                                   '[::1]', '[::1]:2181', '192.0.2.7', ALLOWED_HOST,
                                   ALLOWED_HOST + ':99', ALLOWED_HOST.upper()])
-def test_a_host_that_can_be_ours_is_served(api, top, host):
+def test_localhost_ip_addresses_and_allowed_hosts_are_served(api, top, host):
     expect(api.get(top, headers={'Host': host}), 200)
 
 
-def test_the_name_that_it_listens_at_is_its_own(start):
+def test_name_in_the_listen_address_is_an_allowed_host(start):
     node = start(listen='127.1:0')  # the Host check takes this for a name, not an IP address
     expect(Client(node.port).get('/', headers={'Host': f'127.1:{node.port}'}), 200)
     reply = expect(Client(node.port).get('/', headers={'Host': 'a.example'}), 421)
     assert '--allowed-host a.example' in reply.json['detail']
 
 
-def test_the_settings_of_the_image_know_the_name_of_the_service(start):
+def test_docker_image_allows_the_service_name_as_host(start):
     """The other containers of a compose file use http://curlew:2181."""
     line = re.search(r'^ENV (.*)$', (SOURCE / 'docker/Dockerfile').read_text(), re.M).group(1)
     environ = dict(word.split('=', 1) for word in line.split()) | {'CURLEW_PUBLISHED': '127.0.0.1:2181'}
@@ -252,7 +252,7 @@ def open_once_there_is_room(port):
                 raise
 
 
-def test_a_real_event_source_comes_back_to_an_overloaded_server(start, tmp_path):
+def test_a_real_event_source_reconnects_to_an_overloaded_server(start, tmp_path):
     with page_server() as server:
         origin = f'http://localhost:{server.server_address[1]}'
         daemon = start('--cors-origin', origin, '--max-connections', '3')
@@ -265,7 +265,7 @@ def test_a_real_event_source_comes_back_to_an_overloaded_server(start, tmp_path)
     assert kind == 'bookmark' and refusals >= 1
 
 
-def test_the_page_of_the_recipes_is_told_of_changes(start, tmp_path):
+def test_the_page_of_the_recipes_receives_events(start, tmp_path):
     recipe, = re.findall(r'^```js\n(.*?)^```$', (SOURCE / 'docs/recipes.md').read_text(encoding='utf-8'), re.M | re.S)
     with page_server() as server:
         origin = f'http://localhost:{server.server_address[1]}'
@@ -280,14 +280,14 @@ def test_the_page_of_the_recipes_is_told_of_changes(start, tmp_path):
 # ---- CORS ----------------------------------------------------------------------------------------
 
 @pytest.mark.parametrize('origin', ['http://evil.example', 'null', 'http://pages.example'])
-def test_other_origins_get_no_leave_to_read(api, top, origin):
+def test_other_origins_get_no_cors_headers(api, top, origin):
     for reply in (api.get(top, {'Origin': origin}),
                   api.request('OPTIONS', target(top), headers={
                       'Origin': origin, 'Access-Control-Request-Method': 'PUT'})):
         assert not [name for name, _ in reply.headers.pairs if name.startswith('access-control')]
 
 
-def test_pages_of_a_named_origin_may_read_everything(api, top):
+def test_pages_of_an_allowed_origin_may_read_everything(api, top):
     origin = {'Origin': ALLOWED_ORIGIN}
     tag = api.get(top).etag
     for reply in (api.get(top, origin), api.get(top + '/absent', origin), api.put(top, 'x', origin),
@@ -301,7 +301,7 @@ def test_pages_of_a_named_origin_may_read_everything(api, top):
     assert 'Access-Control-Allow-Origin' not in api.get(top).headers
 
 
-def test_preflight_requests_of_a_named_origin(api, top):
+def test_preflight_of_an_allowed_origin_is_granted(api, top):
     ask = {'Origin': ALLOWED_ORIGIN, 'Access-Control-Request-Method': 'DELETE',
            'Access-Control-Request-Headers': 'if-match, idempotency-key'}
     reply = expect(api.request('OPTIONS', target(top), headers=ask), 204)
@@ -313,7 +313,7 @@ def test_preflight_requests_of_a_named_origin(api, top):
     assert 'Access-Control-Allow-Methods' not in plain.headers
 
 
-def test_streams_of_a_named_origin(daemon, top):
+def test_streams_of_an_allowed_origin_have_cors_headers(daemon, top):
     with Stream(daemon.port, top, headers={'Origin': ALLOWED_ORIGIN}) as stream:
         assert stream.headers['Access-Control-Allow-Origin'] == ALLOWED_ORIGIN
         assert stream.next().kind == 'bookmark'

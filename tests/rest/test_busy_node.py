@@ -124,7 +124,7 @@ def test_a_busy_node_ends_no_session_that_is_renewed(start, load):
     api.close()
 
 
-def test_a_renewal_does_not_wait_for_all_that_came_before_it(start):
+def test_a_renewal_does_not_queue_behind_earlier_requests(start):
     """Otherwise a burst of large reads on the same HTTP worker delays renewals by seconds."""
     port = start().port
     api = Client(port, timeout_s=120, check=False)

@@ -61,7 +61,7 @@ def test_pages_of_every_size_make_the_same_list(api, family, limit):
     assert len(got) <= len(NAMES) // limit + 1
 
 
-def test_detail_stat_tells_each_stat(api, family):
+def test_detail_stat_returns_each_stat(api, family):
     for page in pages(api, family, view='children', detail='stat', limit=5):
         assert [node['path'] for node in page['nodes']] == \
             [f'{family}/{name}' for name in page['children']]
@@ -70,7 +70,7 @@ def test_detail_stat_tells_each_stat(api, family):
             assert node['stat'] == api.stat(node['path'])
 
 
-def test_detail_data_tells_each_value(api, top):
+def test_detail_data_returns_each_value(api, top):
     values = {'text': b'hello', 'binary': b'\xff\0', 'empty': b''}
     for name, value in values.items():
         api.put(f'{top}/{name}', value)
@@ -80,20 +80,20 @@ def test_detail_data_tells_each_value(api, top):
 
 @pytest.mark.parametrize('pattern', ['*', 'a*', 'a', 'a?', '?', '*a', 'é', 'x*', 'b*', '本*', '0*'])
 @pytest.mark.parametrize('limit', [1, 3, 1000])
-def test_a_pattern_chooses_children(api, family, pattern, limit):
+def test_a_pattern_filters_children(api, family, pattern, limit):
     got = list(pages(api, family, view='children', match=pattern, limit=limit))
     names = [name for page in got for name in page['children']]
     assert names == [name for name in sorted(NAMES, key=str.encode) if fnmatch.fnmatchcase(name, pattern)]
     assert limit < 1000 or len(got) == 1
 
 
-def test_a_pattern_chooses_in_a_tree_by_the_last_name(api, tree):
+def test_a_pattern_filters_a_tree_by_the_last_path_segment(api, tree):
     got = [page['nodes'] for page in pages(api, tree, view='tree', match='?', limit=2)]
     paths = [node['path'] for page in got for node in page]
     assert paths == [f'{tree}/{path}' for path in ('a', 'a/x', 'a/x/1', 'a/x/2', 'a/y', 'a-/k', 'b', 'b/q', 'c')]
 
 
-def test_names_are_compared_in_pages(api, top):
+def test_a_pattern_search_of_many_names_takes_several_pages(api, top):
     plant(api, top, [f'{i:05}' for i in range(10000)])
     got = list(pages(api, top, view='children', match='*7777'))
     assert len(got) > 1 and [name for page in got for name in page['children']] == ['07777']
@@ -101,7 +101,7 @@ def test_names_are_compared_in_pages(api, top):
 
 @pytest.mark.parametrize('query', ['match=a', 'view=stat&match=a', 'view=children&match=', 'view=tree&match=a/b',
                                    'view=children&wait=1s&match=a', 'view=children&match=' + 'x' * 501])
-def test_a_pattern_is_for_names_of_lists(api, top, query):
+def test_malformed_or_misplaced_pattern_is_refused(api, top, query):
     expect(api.request('GET', f'/v1/znodes{top}?{query}'), 400, 'bad-query')
 
 
@@ -115,7 +115,7 @@ def test_a_cursor_outlives_its_znode(api, family):
         api.put(f'{family}/{order[count - 1]}')
 
 
-def test_a_list_shows_what_changed_behind_the_cursor(api, family):
+def test_later_pages_show_only_new_children_after_the_cursor(api, family):
     page = api.get(family, view='children', limit=5).json
     api.put(family + '/zz')
     api.put(family + '/!')
@@ -163,7 +163,7 @@ def test_a_tree_has_parents_first_and_siblings_in_order(api, tree):
         assert siblings == sorted(siblings, key=str.encode)
 
 
-def test_a_tree_tells_each_stat(api, tree):
+def test_a_tree_returns_each_stat(api, tree):
     for node in api.get(tree, view='tree').json['nodes']:
         assert node['stat'] == api.stat(node['path'])
 
@@ -204,7 +204,7 @@ def test_the_root_lists_like_any_other(api, top):
     assert paths[0] == '/' and set(paths[1:]) == {'/' + name for name in children}
 
 
-def test_a_page_is_cut_by_bytes_and_goes_on(api, top):
+def test_listing_continues_after_a_page_that_reaches_the_byte_limit(api, top):
     names = [f'{number:02d}' for number in range(24)]
     for name in names:
         api.put(f'{top}/{name}', b'x' * 500000)
@@ -225,7 +225,7 @@ def test_default_page_is_a_thousand(api, top):
     expect(api.delete(top, recursive=True), 204)
 
 
-def test_the_operator_can_lower_the_page(start):
+def test_max_list_items_lowers_the_page_size(start):
     api = Client(start('--max-list-items', 5).port)
     api.put('/t')
     plant(api, '/t', [str(number) for number in range(8)])

@@ -13,7 +13,7 @@ from test_deep_paths import processor_s
 WRITE = b'PUT /v1/znodes/busy HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx'
 
 
-def test_as_many_ready_sockets_as_the_library_takes_in_one_turn(start):
+def test_a_worker_with_exactly_128_ready_sockets_does_not_hang(start):
     """With its own threads, libmicrohttpd 0.9.75 hangs when exactly 128 sockets of a worker are ready at the same
     time. So all connections send together, and none sends again until all have a reply."""
     daemon = start('--http-workers', '2')
@@ -27,7 +27,7 @@ def test_as_many_ready_sockets_as_the_library_takes_in_one_turn(start):
         wire.socket.close()
 
 
-def test_clients_that_leave_while_parked_do_not_keep_the_daemon(start):
+def test_clients_that_disconnect_during_a_write_do_not_block_shutdown(start):
     """If a disconnected client still counted as waiting for its write, SIGTERM would never end the node."""
     daemon = start()
     for _ in range(20):
@@ -42,7 +42,7 @@ def test_clients_that_leave_while_parked_do_not_keep_the_daemon(start):
     assert daemon.process.wait(timeout=patience(10)) == 0
 
 
-def test_clients_that_do_not_read_do_not_keep_the_daemon(start):
+def test_clients_that_do_not_read_do_not_block_shutdown(start):
     daemon = start()
     api = Client(daemon.port)
     expect(api.put('/large', b'x' * 1000000), 201)
@@ -58,7 +58,7 @@ def test_clients_that_do_not_read_do_not_keep_the_daemon(start):
         wire.socket.close()
 
 
-def test_a_chunk_that_does_not_begin_costs_no_time(start):
+def test_an_oversized_chunk_header_does_not_make_the_worker_spin(start):
     """libmicrohttpd 0.9.75 has no buffer space for the chunk's first line. Calling it again and again until the
     request times out would waste CPU time."""
     daemon = start('--request-timeout', '4s')
@@ -70,7 +70,7 @@ def test_a_chunk_that_does_not_begin_costs_no_time(start):
     assert processor_s(daemon) - before < 2
 
 
-def test_a_machine_that_has_slept_stops_as_soon(start):
+def test_shutdown_is_not_delayed_after_the_machine_has_slept(start):
     """The boot clock counts the time asleep, and the monotonic clock does not. One request stays unfinished."""
     asleep = ['unshare', '--time', '--boottime', '600', '--']
     if subprocess.run([*asleep, 'true'], check=False).returncode != 0:
@@ -81,7 +81,7 @@ def test_a_machine_that_has_slept_stops_as_soon(start):
         assert daemon.terminate() == 0
 
 
-def test_a_node_without_room_for_clients_says_that_it_lives(start):
+def test_livez_answers_at_the_connection_limit(start):
     server = start('--max-connections', 5)
     crowd = []
 

@@ -12,7 +12,7 @@ FILES = sorted((SOURCE / 'console').iterdir())
 BROWSER = {'Accept': 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8'}
 
 
-def test_what_a_browser_gets_is_small(api):
+def test_compressed_console_stays_within_its_size_limit(api):
     """A browser gets the files for comparing only if the user opens that screen: see tests/console/test_showing.py."""
     sizes = {file.name: len(api.request('GET', f'/console/{file.name}', headers={'Accept-Encoding': 'gzip'}).body) for file in FILES}
     comparing = sum(sizes[name] for name in ('compare.js', 'share.js'))
@@ -31,7 +31,7 @@ def test_each_file_is_served_under_the_policy(api, file):
 
 
 @pytest.mark.parametrize('file', FILES, ids=lambda file: file.name)
-def test_each_file_is_sent_packed_to_who_takes_that(api, file):
+def test_each_file_is_gzipped_if_the_client_accepts_that(api, file):
     packed = expect(api.request('GET', f'/console/{file.name}', headers={'Accept-Encoding': 'gzip, deflate, br'}), 200)
     assert packed.headers['Content-Encoding'] == 'gzip' and 'Accept-Encoding' in packed.headers.all('Vary')
     assert gzip.decompress(packed.body) == file.read_bytes()
@@ -40,7 +40,7 @@ def test_each_file_is_sent_packed_to_who_takes_that(api, file):
     assert plain.etag != packed.etag
 
 
-def test_the_page_asks_at_once_for_what_its_first_screen_needs():
+def test_the_page_preloads_all_modules_of_its_first_screen():
     """Otherwise a browser finds each module only in the one that imports it, a round trip later."""
     needed, asked = set(), ['app.js', 'tree.js']
     while asked:
@@ -51,25 +51,25 @@ def test_the_page_asks_at_once_for_what_its_first_screen_needs():
     assert set(re.findall(r'<link rel="modulepreload" href="(.*?)">', page)) == needed - {'app.js'}
 
 
-def test_a_browser_is_led_there(api):
+def test_a_browser_is_redirected_to_the_console(api):
     for url in ('/', '/console'):
         reply = expect(api.request('GET', url, headers=BROWSER), 302)
         assert reply.headers['Location'] == 'console/'
     assert api.request('GET', '/console/').body == (SOURCE / 'console/index.html').read_bytes()
 
 
-def test_other_files_are_not_there(api):
+def test_other_files_are_404(api):
     for name in ('x.js', '..%2fREADME.md', 'index.html%00'):
         expect(api.request('GET', f'/console/{name}'), 404, 'not-found')
 
 
-def test_the_log_names_it(start):
+def test_the_log_has_the_url_of_the_console(start):
     node = start()
     url = re.search(r'console=(\S+)', node.log()).group(1)
     assert url == f'http://127.0.0.1:{node.port}/console/'
 
 
-def test_off_removes_it(start):
+def test_console_off_removes_the_console(start):
     node = start('--console', 'off')
     api = Client(node.port)
     for url in ('/console', '/console/', '/console/app.js'):
@@ -78,7 +78,7 @@ def test_off_removes_it(start):
     assert 'console=' not in node.log()
 
 
-def test_read_only_is_told_to_the_page(start):
+def test_read_only_mode_is_passed_to_the_page(start):
     page = expect(Client(start('--console', 'read-only').port).request('GET', '/console/'), 200)
     assert b'<meta name="console" content="read-only">' in page.body
     assert page.headers['Cache-Control'] == 'no-store'

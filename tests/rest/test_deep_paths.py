@@ -27,7 +27,7 @@ def test_a_wait_below_a_deep_path_costs_little(start):
     api.close()
 
 
-def test_a_deep_path_costs_those_who_watch_a_tree_little(start):
+def test_a_deep_path_is_cheap_for_recursive_watches(start):
     daemon = start()
     api = Client(daemon.port)
     expect(api.put('/config'), 201)
@@ -41,7 +41,7 @@ def test_a_deep_path_costs_those_who_watch_a_tree_little(start):
     api.close()
 
 
-def test_a_deep_path_costs_who_reads_the_history_little(start):
+def test_a_deep_path_is_cheap_for_history_reads(start):
     """If access lists exist, the node looks up the znode of each change, because it must hide those that the client
     may not read."""
     daemon = start()

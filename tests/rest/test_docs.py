@@ -12,7 +12,7 @@ ROW = re.compile(r'X\(\d+, (\w+), (-?\d+), "([^"]+)",\s*\\?\s*"([^"]+)",\s*\\?\s
                  r'\\?\s*"([^"]+)"\)')
 
 
-def test_the_table_of_errors_in_the_guide_is_the_source():
+def test_the_table_of_errors_in_the_guide_matches_errors_h():
     rows = ROW.findall((SOURCE / 'base/errors.h').read_text())
     assert len(rows) > 40
     expected = [f'| `{slug}` | {status} | {code} | {outcome.lower()} | {"yes" if retry == "true" else "no"} | {title} |'
@@ -29,7 +29,7 @@ def test_the_man_page_names_only_options_that_exist():
     assert named <= set(re.findall(r'--[a-z]+(?:-[a-z]+)*', offered))
 
 
-def test_the_tour_names_only_files_that_exist():
+def test_the_documents_name_only_files_that_exist():
     for document in ('README.md', 'docs/architecture.md', 'docs/testing.md'):
         text = (SOURCE / document).read_text()
         for name in re.findall(r'`((?:api|base|docs|openapi|paxos|server|storage|tests)/[\w./]*)`', text):

@@ -20,7 +20,7 @@ def write(file, text):
     os.rename(new, file)
 
 
-def test_a_root_token_of_ones_own_is_read_again(start, tmp_path):
+def test_a_replaced_root_token_file_is_read_again(start, tmp_path):
     file = tmp_path / 'token'
     write(file, FIRST + '\n')
     node = start('--access', 'closed', '--root-token-file', file)
@@ -33,7 +33,7 @@ def test_a_root_token_of_ones_own_is_read_again(start, tmp_path):
     assert FIRST not in node.log() and SECOND not in node.log()
 
 
-def test_without_a_node_there_is_no_token(tmp_path):
+def test_curlewd_token_fails_without_a_running_node(tmp_path):
     told = subprocess.run([binary(), 'token', '--data-dir', tmp_path], capture_output=True, text=True, env=environment())
     assert (told.returncode, told.stdout) == (1, '')
     assert 'no node runs' in told.stderr
@@ -54,7 +54,7 @@ def test_the_token_of_the_installed_node_is_found(start, tmp_path, setting):
     assert told.returncode == 1 and 'no node runs' in told.stderr
 
 
-def test_an_open_node_beside_a_closed_one_is_warned_of(tmp_path):
+def test_a_cluster_with_open_and_closed_nodes_warns(tmp_path):
     addresses = [loopback_address() for _ in range(2)]
     peers = ','.join(f'{number}={address}:2281' for number, address in enumerate(addresses, 1))
     nodes = [Daemon(tmp_path / str(number), '--id', number, '--peers', peers, *more)
@@ -79,11 +79,11 @@ def test_an_open_node_beside_a_closed_one_is_warned_of(tmp_path):
 
 
 @pytest.mark.parametrize('options, warned', [((), True), (('--access', 'open'), False), (('--access', 'closed'), False)])
-def test_names_for_clients_of_an_open_node_tell_of_a_proxy(start, options, warned):
+def test_allowed_host_on_an_implicitly_open_node_warns_about_proxies(start, options, warned):
     assert ('if it is behind a proxy, every client of the proxy can write' in start('--allowed-host', 'curlew.example', *options).log()) == warned
 
 
-def test_a_proxy_that_says_nothing_is_warned_of(start):
+def test_a_proxy_without_forwarding_headers_causes_a_warning(start):
     """nginx and HAProxy send no such headers by default."""
     node = start()
     client = Client(node.port)
@@ -95,7 +95,7 @@ def test_a_proxy_that_says_nothing_is_warned_of(start):
 
 
 @pytest.mark.parametrize('options, said', [(('--access', 'shut'), 'open or closed'), (('--published', 'here'), 'ADDR:PORT')])
-def test_what_is_neither_is_refused(tmp_path, options, said):
+def test_invalid_access_and_published_values_are_refused(tmp_path, options, said):
     node = Daemon(tmp_path / 'data', *options)
     node.spawn()
     assert node.finish() == 64

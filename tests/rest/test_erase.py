@@ -87,7 +87,7 @@ def test_a_kept_history_loses_only_the_values_of_the_path(api):
     assert SECRET.encode() not in backup(api)
 
 
-def test_all_changes_go_with_their_names(api):
+def test_erasing_all_changes_also_erases_their_paths(api):
     expect(api.request('PUT', '/v1/history/c'), 201)
     then = api.put('/c/hunter2', parents=True).zxid
     last = api.delete('/c/hunter2').zxid
@@ -106,7 +106,7 @@ def test_all_changes_go_with_their_names(api):
 
 
 @pytest.mark.parametrize('url', ['/v1/old-values/', '/v1/old-changes'])
-def test_locks_and_sessions_stay(api, url):
+def test_erasing_keeps_locks_and_sessions(api, url):
     session = Session(api, 60000)
     session.ephemeral('/mine', 'me')
     with Place(api.port, '/v1/locks/l', 'one') as one:
@@ -139,7 +139,7 @@ def test_a_large_history_takes_several_steps_of_one_request(api, url, tmp_path):
 
 
 @pytest.mark.parametrize('url', ['/v1/old-values/big', '/v1/old-changes'])
-def test_an_erasure_without_time_for_all_its_steps_is_finished_by_the_next(api, url):
+def test_an_erasure_that_times_out_is_finished_by_the_next(api, url):
     expect(api.request('PUT', '/v1/history/big'), 201)
     for _ in range(25):
         api.put('/big', SECRET * 60000)

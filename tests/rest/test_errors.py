@@ -25,7 +25,7 @@ def table():
     return rows
 
 
-def test_openapi_lists_every_slug_that_a_client_can_meet():
+def test_openapi_lists_every_slug_that_a_client_can_get():
     slugs = {row['slug'] for row in table()}
     assert set(contract.document()['x-problem-slugs']) == slugs - INTERNAL
     assert INTERNAL <= slugs
@@ -71,7 +71,7 @@ def test_a_sloppy_query_is_refused_or_harmless(api, top, query):
     assert reply.status in (200, 400), reply
 
 
-def test_an_empty_query_is_none(api, top):
+def test_an_empty_query_is_accepted(api, top):
     expect(api.request('GET', f'{target(top)}?'), 200)
 
 
@@ -116,16 +116,16 @@ def test_a_wrong_wait_is_refused_or_ignored_but_never_fatal(api, top, prefer):
 
 
 @pytest.mark.parametrize('prefer', ['wait=50', 'respond-async, wait=20', 'wait=100000000'])
-def test_a_wait_is_taken(api, top, prefer):
+def test_a_valid_prefer_wait_is_accepted(api, top, prefer):
     expect(api.put(top, 'x', headers={'Prefer': prefer}), 200)
 
 
-def test_who_waits_for_nothing_may_not_learn_the_outcome(api, top):
+def test_wait_0_may_leave_the_outcome_unknown(api, top):
     reply = api.put(top, 'x', headers={'Prefer': 'wait=0'})
     assert reply.status == 200 or expect(reply, 504).json['outcome'] == 'unknown'
 
 
-def test_the_detail_escapes_what_came_from_outside(api, top):
+def test_the_detail_escapes_client_input(api, top):
     reply = api.request('GET', f'{target(top)}?%22%3C%00%0A%ff=1')
     assert reply.status == 400 and reply.json['detail']
 

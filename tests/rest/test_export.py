@@ -61,7 +61,7 @@ def varied(api, top):
     return top
 
 
-def test_pages_and_lines_tell_the_same(api, varied):
+def test_pages_and_json_lines_have_the_same_content(api, varied):
     found = lines(api, varied)
     assert [node['path'] for node in found] == \
         [node['path'] for page in pages(api, varied, view='tree') for node in page['nodes']]
@@ -79,7 +79,7 @@ def test_an_export_says_how_each_znode_was_made(api, varied):
     assert set(found['text']) == {'op', 'path', 'data', 'encoding'}
 
 
-def test_an_export_is_an_import(api, varied, start):
+def test_an_export_can_be_imported_with_a_multi(api, varied, start):
     exported = [node for node in lines(api, '/') if 'ephemeral' not in node]
     assert exported[0]['path'] == '/' and not any('/zookeeper' in node['path'] for node in exported)
     other = Client(start().port)
@@ -103,14 +103,14 @@ def test_the_largest_value_fits_into_a_multi_again(api, top, data):
     assert api.data(top + '/again') == data
 
 
-def test_lines_go_on_over_many_pieces(api, top):
+def test_a_long_export_is_complete_and_in_order(api, top):
     names = [f'{number:04d}' for number in range(3000)]
     plant(api, top, names)
     assert [node['path'] for node in lines(api, top)] == [top] + [f'{top}/{name}' for name in names]
     assert len(lines(api, top, depth=0)) == 1
 
 
-def test_what_an_export_does_not_take(api, top):
+def test_an_export_refuses_paging_and_a_missing_znode(api, top):
     for query in ({'limit': 5}, {'cursor': 'AQ'}):
         reply = api.request('GET', target(top, {'view': 'tree', 'detail': 'data', **query}), headers=LINES)
         assert 'Accept' in expect(reply, 400, 'bad-query').json['detail']
@@ -119,7 +119,7 @@ def test_what_an_export_does_not_take(api, top):
         ['/zookeeper', '/zookeeper/config', '/zookeeper/quota']
 
 
-def test_a_parent_stands_before_its_children_while_others_write(api, top):
+def test_parents_precede_children_despite_concurrent_writes(api, top):
     plant(api, top, [f'{number:04d}' for number in range(2000)])
     stop = threading.Event()
 
@@ -164,7 +164,7 @@ def is_ready(port):
         return False
 
 
-def test_an_export_that_is_cut_short_is_seen_to_be(start):
+def test_the_client_can_detect_a_truncated_export(start):
     server = start()
     api = Client(server.port)
     for number in range(20):
@@ -179,7 +179,7 @@ def test_an_export_that_is_cut_short_is_seen_to_be(start):
     connection.close()
 
 
-def test_a_slow_reader_gets_the_subtree_of_the_moment_at_which_it_asked(start):
+def test_a_slow_reader_gets_the_subtree_as_of_its_request(start):
     server = start()
     api = Client(server.port)
     expect(api.put('/top'), 201)
@@ -196,7 +196,7 @@ def test_a_slow_reader_gets_the_subtree_of_the_moment_at_which_it_asked(start):
 
 
 @pytest.mark.parametrize('count', [2000, 6000], ids=['in memory', 'through a file'])
-def test_an_export_has_no_halves_of_transactions(api, top, count):
+def test_an_export_has_no_partial_transactions(api, top, count):
     plant(api, top, [f'{number:04d}' for number in range(count)])
     ends, stop = [f'{top}/0000', f'{top}/{count - 1}'], threading.Event()
 
@@ -218,7 +218,7 @@ def test_an_export_has_no_halves_of_transactions(api, top, count):
         writer.join()
 
 
-def test_the_end_of_its_token_cuts_an_export(start):
+def test_deleting_its_user_aborts_an_export(start):
     closed = Closed(start('--access', 'closed'))
     for number in range(20):
         expect(closed.root.put(f'/n{number:02d}', os.urandom(700000)), 201)
@@ -230,7 +230,7 @@ def test_the_end_of_its_token_cuts_an_export(start):
     connection.close()
 
 
-def test_readers_that_leave_free_their_files(start):
+def test_scratch_files_are_closed_when_readers_disconnect(start):
     server = start()
     api = Client(server.port)
     for number in range(20):
@@ -247,7 +247,7 @@ def test_readers_that_leave_free_their_files(start):
     assert len(lines(api, '/')) == 21
 
 
-def test_only_so_many_exports_at_once(start):
+def test_concurrent_exports_are_limited(start):
     server = start()
     api = Client(server.port)
     for number in range(20):
@@ -260,7 +260,7 @@ def test_only_so_many_exports_at_once(start):
     api.close()
 
 
-def test_as_many_lines_as_a_multi_takes_are_operations_as_they_are(api, top):
+def test_a_thousand_exported_lines_fit_into_one_multi_unchanged(api, top):
     expect(api.multi(*({'op': 'create', 'path': f'{top}/{number}', 'ttl_ms': 3600000, 'next_sequence': 1, 'acl': ['world:anyone:rd']}
                        for number in range(1000))), 200)
     exported = lines(api, top)[1:]

@@ -217,7 +217,7 @@ def test_expect_100_continue_is_answered_before_the_body(wire, api, top):
     assert api.data(top) == b'after'
 
 
-def test_expect_100_continue_can_be_refused_at_once(wire, api, top):
+def test_expect_100_continue_can_be_refused_before_the_body(wire, api, top):
     connection = wire(put(top, HOST + 'Content-Length: 9999999\r\nExpect: 100-continue\r\n', ''))
     assert connection.response(interim=True).status == 413
     assert api.stat(top)['version'] == 0
@@ -279,7 +279,7 @@ def test_unknown_methods_are_refused(wire, top, method):
     assert expect(reply, 405).headers['Allow']
 
 
-def test_noise_is_survived(wire, api):
+def test_the_node_survives_garbage_input(wire, api):
     for noise in (b'\0' * 100, b'\x16\x03\x01\x02\0\x01\0\x01\xfc\x03\x03' + b'\xaa' * 60,
                   b'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', b'\r\n' * 100, b'\xff' * 1000, b'GET'):
         wire(noise).socket.close()

@@ -66,19 +66,19 @@ def answers():
         each.close()
 
 
-def test_a_node_that_is_ready(daemon):
+def test_a_running_node_is_ready(daemon):
     assert health(f'127.0.0.1:{daemon.port}') == (0, 'ready')
     assert health(f'localhost:{daemon.port}') == (0, 'ready')
     assert health('127.0.0.1:1', '--listen', f'127.0.0.1:{daemon.port}') == (0, 'ready')
 
 
 @pytest.mark.parametrize('host', ['0.0.0.0', '*', '', '[::]', 'localhost', '127.1', '127.0.0.9'])
-def test_every_form_of_listen_can_be_asked(start, host):
+def test_every_form_of_listen_address_can_be_checked(start, host):
     node = start(listen=f'{host}:0', host='127.0.0.9' if host == '127.0.0.9' else '127.0.0.1')
     assert health(f'{host}:{node.port}') == (0, 'ready')
 
 
-def test_nobody_is_there():
+def test_a_refused_connection_is_not_ready():
     with socket.socket() as taken:
         taken.bind(('127.0.0.1', 0))  # reserves the port without accepting connections
         port = taken.getsockname()[1]
@@ -86,7 +86,7 @@ def test_nobody_is_there():
             (1, f'not ready: nothing answers at 127.0.0.1 port {port}: Connection refused')
 
 
-def test_silence_ends_after_two_seconds(answers):
+def test_a_silent_server_times_out_after_two_seconds(answers):
     listen, started = answers(None), time.monotonic()
     assert ask(listen) == SILENCE
     assert 1.5 < time.monotonic() - started < patience(10)
@@ -100,19 +100,19 @@ def problem(body):
     (problem('{"title":"t","detail":"no quorum"}'), 'not ready: no quorum'),
     (problem('{"title":"The server is shutting down"}'), 'not ready: The server is shutting down'),
     (problem('{"detail":"two\\nlines\\u001b[2J"}'), 'not ready: two lines [2J')])
-def test_the_reason_is_told(answers, reply, line):
+def test_the_reason_is_printed(answers, reply, line):
     assert health(answers(reply)) == (1, line)
 
 
 @pytest.mark.parametrize('reply', [b'SSH-2.0-x\r\n', b'\0' * 20000, problem('[1]'), problem('null'),
                                    problem('{"detail":5}'), problem('{"detail":'), problem('"x"'),
                                    b'HTTP/1.1 404 \r\n\r\n', b'HTTP/1.1 2000 \r\n\r\n'])
-def test_what_is_no_node_is_not_ready(answers, reply):
+def test_a_server_that_is_not_curlew_is_not_ready(answers, reply):
     status, line = health(answers(reply))
     assert status == 1 and ('is not a Curlew node' in line or 'is closed' in line)
 
 
-def test_a_connection_that_is_closed(answers):
+def test_a_connection_closed_without_a_reply_is_not_ready(answers):
     status, line = health(answers(b''))
     assert (status, line) == (1, 'not ready: the connection was closed without an answer')
 

@@ -54,13 +54,13 @@ def test_pages_of_every_size_make_the_same_history(api, top, limit):
     assert told(got)[:-1] == expected[::-1]
 
 
-def test_the_root_has_the_history_of_all(api, top):
+def test_the_history_of_the_root_has_all_changes(api, top):
     last = api.put(top, 'x').zxid
     page = expect(api.request('GET', '/v1/history?limit=1'), 200).json
     assert told([page]) == [('changed', top, last)] and 'next' in page
 
 
-def test_the_history_is_as_long_as_the_watches(start):
+def test_a_trimmed_history_is_marked_incomplete(start):
     api = Client(start().port, timeout_s=60)
     first = api.put('/a').zxid
     for i in range(36):
@@ -85,12 +85,12 @@ def test_a_history_checks_its_query(api, top, query):
     expect(api.request('GET', f'/v1/history{top}?{query}'), 400, 'bad-query')
 
 
-def test_a_cursor_that_nobody_was_given_costs_nothing(api, top):
+def test_a_forged_cursor_in_the_future_is_cheap(api, top):
     """A search that starts at a zxid far in the future would keep an HTTP worker busy for ever."""
     cursor = base64.urlsafe_b64encode(b'\x01%d.0' % (2 ** 64 - 1)).decode().rstrip('=')
     page = expect(api.request('GET', f'/v1/history{top}?cursor={cursor}'), 200).json
     assert told([page]) == [('created', top, api.stat(top)['czxid'])]
 
 
-def test_a_position_that_nobody_has_reached(api, top):
+def test_since_in_the_future_is_412(api, top):
     expect(api.request('GET', f'/v1/history{top}?since={api.put(top).zxid + 1000}'), 412, 'future-position')

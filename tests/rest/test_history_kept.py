@@ -33,7 +33,7 @@ def tree(api, top):
     return {node['path']: (node['data'], node['encoding']) for node in nodes}
 
 
-def test_each_change_tells_what_it_replaced(api, kept):
+def test_each_change_has_the_value_that_it_replaced(api, kept):
     began = history(api, kept)['from']
     one = api.put(kept + '/a', 'one').zxid
     api.put(kept + '/a', 'two')
@@ -48,7 +48,7 @@ def test_each_change_tells_what_it_replaced(api, kept):
     assert history(api, kept, f'?since={began}')['complete'] and not history(api, kept, '?since=1h')['complete']
 
 
-def test_pages_of_a_kept_history(api, kept):
+def test_a_kept_history_is_paged_without_gaps(api, kept):
     for i in range(7):
         api.put(kept, str(i))
     got, cursor = [], ''
@@ -61,7 +61,7 @@ def test_pages_of_a_kept_history(api, kept):
     assert got == ['5', '4', '3', '2', '1', '0', '']
 
 
-def test_a_znode_as_it_was(api, kept):
+def test_at_reads_an_earlier_version_of_a_znode(api, kept):
     one = api.put(kept + '/a', 'one')
     two = api.put(kept + '/a', 'two')
     gone = api.delete(kept + '/a').zxid
@@ -85,7 +85,7 @@ def change_something(api, top, generator):
         api.put(path, generator.choice(['', 'x', 'y' * 3000, b'\xff']), parents=True)
 
 
-def test_the_way_back_of_random_changes(api, kept):
+def test_restore_undoes_random_changes(api, kept):
     generator = random.Random(7)
     moments = []
     for i in range(240):
@@ -106,7 +106,7 @@ def test_the_way_back_of_random_changes(api, kept):
             assert tree(api, kept) == before
 
 
-def test_a_part_goes_back_alone(api, kept):
+def test_part_of_a_subtree_can_be_restored_alone(api, kept):
     api.put(kept + '/a/b', '1', parents=True)
     zxid = api.put(kept + '/c', '1').zxid
     api.delete(kept + '/a', recursive=True)
@@ -116,7 +116,7 @@ def test_a_part_goes_back_alone(api, kept):
     assert (api.data(kept + '/a/b'), api.data(kept + '/c')) == (b'1', b'2')
 
 
-def test_ephemerals_stay_or_are_in_the_way(api, kept):
+def test_restore_keeps_ephemerals_and_fails_on_a_conflict_with_one(api, kept):
     session = Session(api, 60000)
     zxid = api.put(kept + '/x', '1').zxid
     expect(session.ephemeral(kept + '/e'), 201)
@@ -132,7 +132,7 @@ def test_ephemerals_stay_or_are_in_the_way(api, kept):
     session.close()
 
 
-def test_locks_and_members_do_not_stop_the_way_back(api, kept):
+def test_locks_and_group_members_do_not_block_a_restore(api, kept):
     zxid = api.put(kept + '/colour', 'blue').zxid
     api.put(kept + '/colour', 'bad')
     api.put(kept + '/jobs/old/log', parents=True)
@@ -148,7 +148,7 @@ def test_locks_and_members_do_not_stop_the_way_back(api, kept):
 
 
 @pytest.mark.parametrize('before, now', [({}, {'ttl': '1h'}), ({'ttl': '2h'}, {'ttl': '1h'}), ({'container': True}, {})])
-def test_a_leaf_ends_as_it_did_before(api, kept, before, now):
+def test_a_restored_leaf_gets_its_old_ttl_and_container_flag(api, kept, before, now):
     def exported():
         return [{**node, 'stat': None} for node in api.get(kept + '/x', view='tree', detail='data').json['nodes']]
     zxid = api.post(kept + '/x', 'same', **before).zxid
@@ -161,7 +161,7 @@ def test_a_leaf_ends_as_it_did_before(api, kept, before, now):
     assert exported() == wanted
 
 
-def test_a_repeated_way_back_is_gone_once(api, kept):
+def test_a_restore_repeated_with_its_key_is_applied_once(api, kept):
     zxid = api.put(kept + '/a', '1').zxid
     api.put(kept + '/a', '2')
     key = {'Idempotency-Key': 'k' + kept[-20:]}
@@ -172,7 +172,7 @@ def test_a_repeated_way_back_is_gone_once(api, kept):
     assert api.data(kept + '/a') == b'3'
 
 
-def test_the_way_back_among_writers(daemon, api, kept):
+def test_restore_succeeds_despite_concurrent_writes(daemon, api, kept):
     zxid = api.put(kept + '/a', json.dumps({})).zxid
     stop = threading.Event()
 
@@ -195,7 +195,7 @@ def test_the_way_back_among_writers(daemon, api, kept):
         writer.join()
 
 
-def test_histories_are_few_and_none_is_inside_another(api, kept):
+def test_nested_histories_and_invalid_restores_are_refused(api, kept):
     assert expect(api.request('PUT', '/v1/history' + kept), 200).json['from'] == history(api, kept)['from']
     expect(api.request('PUT', f'/v1/history{kept}/a'), 400, 'bad-arguments')
     expect(api.request('DELETE', f'/v1/history{kept}/a'), 410, 'history-gone')

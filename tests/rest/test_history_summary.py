@@ -175,7 +175,7 @@ def test_the_reply_stays_within_the_byte_limit(launch):
     assert ['after' in change for change in reply['changes'][:4]] == [True, True, False, False]
 
 
-def test_the_summary_ends_where_the_paths_are_too_much_work(api):
+def test_the_summary_stops_at_its_work_limit_for_deep_paths(api):
     write(api, '/old', 'v')
     before = api.stat('/old')['mtime']
     wait_until(lambda: time.time() * 1000 > before + 2)

@@ -59,7 +59,7 @@ REFUSALS = {
 
 
 @pytest.mark.parametrize('kind', REFUSALS)
-def test_a_refusal_by_the_log_is_kept(api, top, kind):
+def test_a_refusal_during_execution_is_stored(api, top, kind):
     headers = keyed()
     first = REFUSALS[kind](api, top, headers)
     assert first.status == (404 if kind == 'multi' else kind)
@@ -67,7 +67,7 @@ def test_a_refusal_by_the_log_is_kept(api, top, kind):
     assert_replayed(first, REFUSALS[kind](api, top, headers))
 
 
-def test_a_refusal_outlives_its_reason(api, top):
+def test_a_refusal_is_replayed_after_its_cause_is_gone(api, top):
     headers = keyed()
     expect(api.post(top + '/a/b', headers=headers), 404)
     api.put(top + '/a')
@@ -82,7 +82,7 @@ def test_a_refusal_outlives_its_reason(api, top):
     lambda api, top, h: api.put(top, b'x' * 1000001, headers=h),
     lambda api, top, h: api.put(top, 'x', headers={**h, 'Content-Encoding': 'gzip'}),
 ], ids=['400-query', '400-path', '411', '413', '415'])
-def test_a_refusal_before_the_log_is_not_kept(api, top, send):
+def test_a_refusal_before_execution_is_not_stored(api, top, send):
     headers = keyed()
     assert send(api, top, headers).status >= 400
     reply = expect(api.put(top, 'good', headers=headers), 200)
@@ -152,7 +152,7 @@ def test_two_keys_are_refused(wire, api, top):
     assert api.stat(top)['version'] == 0
 
 
-def test_requests_under_way_together_happen_once(daemon, api, top):
+def test_concurrent_requests_with_one_key_are_applied_once(daemon, api, top):
     headers = keyed()
 
     def send(_):
@@ -204,7 +204,7 @@ def test_a_full_table_is_429_and_clears_by_itself(start):
                what='room in the table of keys')
 
 
-def test_a_kept_key_answers_also_while_the_table_is_full(start):
+def test_a_stored_key_is_replayed_even_while_the_table_is_full(start):
     api = Client(start('--key-capacity', 2).port)
     headers = [keyed(), keyed()]
     first = [api.put('/n', 'x', headers=h) for h in headers]

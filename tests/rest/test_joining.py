@@ -118,7 +118,7 @@ def test_a_member_that_moves_is_found_by_all(cluster):
             wait_until(lambda each=each: places(each) == (moved, True), what=f'{places(each)}')
 
 
-def test_nobody_joins_unasked(cluster):
+def test_an_uninvited_node_cannot_join(cluster):
     founders = cluster()
     stranger = cluster.start('stranger', '--peer-address', f'{cluster.address}:2284')
     stranger.expected_errors = True
@@ -130,7 +130,7 @@ def test_nobody_joins_unasked(cluster):
     assert sorted(members(founders[0])) == [1, 2, 3]
 
 
-def test_who_forgot_its_number_is_told_of_it(cluster):
+def test_a_node_without_a_number_suggests_the_id_option(cluster):
     lost = cluster.start('lost', '--peer-address', f'{cluster.address}:2284')
     lost.port = int(lost.wait_line(rf'msg="{PEERS_OPEN}" address=\S+:(\d+)').group(1))
     sentence = 'is not in --peers (if it is, set its number with --id): waiting to be admitted to the cluster by node 1'
@@ -138,7 +138,7 @@ def test_who_forgot_its_number_is_told_of_it(cluster):
                what='that it is told of --id')
 
 
-def test_a_node_of_a_longer_list_does_not_join(cluster):
+def test_a_node_with_a_longer_peer_list_does_not_join(cluster):
     cluster()
     longer = ','.join(f'{n}={cluster.address}:{2280 + n}' for n in (1, 2, 3, 4))
     fourth = cluster.start('fourth', '--id', 4, '--peers', longer)

@@ -9,7 +9,7 @@ MB = 1000000
 VALUES = 100
 
 
-def test_a_start_loses_nothing_and_leaves_no_pages_over(start):
+def test_a_start_loses_no_data_and_leaves_no_unused_pages(start):
     daemon = start()
     api = Client(daemon.port, check=False)
     for number in range(VALUES):
@@ -42,7 +42,7 @@ def test_a_start_with_too_small_a_map_says_so(start, source):
     assert 'needs more space' in cramped.log()
 
 
-def test_a_database_that_cannot_be_written_is_no_fault_of_the_checkpoint(start):
+def test_an_unwritable_database_is_not_blamed_on_the_checkpoint(start):
     daemon = start()
     api = Client(daemon.port, check=False)
     for number in range(VALUES // 2):

@@ -76,12 +76,12 @@ def cookies(count, length):
     cookies(110, 40), cookies(200, 40), cookies(1, 7000), cookies(2, 4000), cookies(1, 12000),
     {'Proxy-Authorization': 'x' * 12000}, {f'X-{number}': 'x' for number in range(160)}],
     ids=['110', '200', 'a-large-one', 'of-a-log-in-proxy', 'all-there-may-be', 'authorization', 'small-headers'])
-def test_usual_headers_are_taken(api, headers):
+def test_usual_headers_are_accepted(api, headers):
     expect(api.get('/', headers=headers), 200)
 
 
 @pytest.mark.parametrize('count', [260, 300, 400, 600, 800, 1200])
-def test_more_cookies_than_there_is_room_for_are_a_problem(wire, count):
+def test_too_many_cookies_get_a_431_problem(wire, count):
     """The reply that libmicrohttpd would send itself has a status line in its body."""
     connection = wire(b'GET /v1/znodes HTTP/1.1\r\nHost: localhost\r\nCookie: '
                       + cookies(count, 40)['Cookie'].encode() + b'\r\n\r\n')
@@ -125,7 +125,7 @@ def test_a_large_body_is_413_in_chunks(client):
     assert client.data('/chunks') == b'x' * 1024
 
 
-def test_an_endless_body_does_not_go_on(small):
+def test_an_endless_body_is_cut_off(small):
     with Wire(small.port) as wire:
         wire.send(b'PUT /v1/znodes/endless HTTP/1.1\r\nHost: localhost\r\n'
                   b'Transfer-Encoding: chunked\r\n\r\n')
@@ -210,7 +210,7 @@ FOR_ALL = [b'GET /v1/znodes/a?wait=1s HTTP/1.1\r\n', b'GET /v1/sessions/0x1/stre
            b'PUT /v1/watch HTTP/1.1\r\n', b'GET /v1/wat', b'', b'\r\n', b'\x16\x03\x01']
 
 
-def test_who_wants_to_watch_is_not_refused_with_a_status(start):
+def test_a_watch_over_the_connection_limit_is_closed_without_a_status(start):
     """An EventSource stops for good at any status other than 200, but reconnects if the connection just closes."""
     daemon = start('--max-connections', 8, '--max-connections-per-address', 6)
     opened = occupy(daemon, 6, '127.0.0.2') + occupy(daemon, 2, '127.0.0.3')
@@ -303,7 +303,7 @@ def test_what_fits_into_a_put_fits_into_a_multi(api, top):
     assert '--max-body-bytes' in expect(multi('x' * 2000000), 413, 'body-too-large').json['detail']
 
 
-def test_a_refusal_is_seen_by_who_sends_all_first(api, top):
+def test_a_client_that_sends_its_whole_body_first_sees_the_refusal(api, top):
     """Most libraries work this way. If the server closed the connection during the upload, they would report only
     that."""
     expect(api.put(top, b'x' * (40 << 20)), 413, 'body-too-large')
@@ -311,7 +311,7 @@ def test_a_refusal_is_seen_by_who_sends_all_first(api, top):
     expect(api.put(top, b'x'), 200)
 
 
-def test_a_slow_upload_that_goes_on_is_taken(start):
+def test_a_slow_upload_that_makes_progress_is_accepted(start):
     timeout_s = leisure(2)
     daemon = start('--request-timeout', f'{timeout_s * 1000:.0f}ms')
     with Wire(daemon.port, b'PUT /v1/znodes/slow HTTP/1.1\r\nHost: localhost\r\nContent-Length: 400000\r\n\r\n') as wire:
@@ -343,7 +343,7 @@ def test_bodies_in_memory_are_bounded(start):
         wire.socket.close()
 
 
-def test_many_clients_at_once_are_all_answered(daemon, top):
+def test_many_concurrent_clients_are_all_answered(daemon, top):
     def work(number):
         client = Client(daemon.port)
         statuses = [client.put(f'{top}/{number}-{turn}', b'x').status for turn in range(20)]

@@ -87,7 +87,7 @@ def test_a_port_that_is_taken_on_one_address_is_refused(make, taken):
     ('n.example', [f'127.0.0.{number}' for number in range(1, 13)], ':', 8),
     ('n.example', ['0.0.0.0', '::'], ':', 1),
 ], ids=['without IPv6', 'too many', 'wildcards'])
-def test_the_node_starts_with_the_addresses_that_it_can_have(make, name, addresses, network, count):
+def test_the_node_starts_with_the_addresses_that_it_can_bind(make, name, addresses, network, count):
     node = make(name, addresses, listen=f'{name}:2181', network=f'ip link set lo up; {network}')
     node.spawn()
     assert node.wait_line('msg="listening"'), node.log()

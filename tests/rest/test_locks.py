@@ -28,7 +28,7 @@ def values(api, url):
     return api.request('GET', url + '?raw').body.decode().splitlines()
 
 
-def test_one_holds_and_the_next_one_follows(api, lock):
+def test_waiting_clients_get_the_lock_in_order(api, lock):
     with Place(api.port, lock, 'one') as one:
         token = one.token()
         two, three = Place(api.port, lock, 'two'), Place(api.port, lock, 'three')
@@ -44,7 +44,7 @@ def test_one_holds_and_the_next_one_follows(api, lock):
     wait_until(lambda: line(api, lock)['held'] == [])
 
 
-def test_readers_hold_together_and_no_writer_is_passed(api, lock):
+def test_readers_share_the_lock_and_do_not_overtake_a_writer(api, lock):
     with Place(api.port, lock, 'a', 'shared') as a, Place(api.port, lock, 'b', 'shared') as b:
         assert a.token() < b.token()
         with Place(api.port, lock, 'writer') as writer, Place(api.port, lock, 'c', 'shared') as c:
@@ -57,7 +57,7 @@ def test_readers_hold_together_and_no_writer_is_passed(api, lock):
             assert c.token()
 
 
-def test_a_semaphore_lets_in_as_many_as_all_say(api, lock):
+def test_a_semaphore_admits_as_many_holders_as_it_has_slots(api, lock):
     places = [Place(api.port, lock, str(i), 'slots=2') for i in range(3)]
     assert places[0].token() < places[1].token() and places[2].waits()
     expect(api.request('POST', lock + '?slots=3', b''), 409, 'lock-differs')
@@ -68,7 +68,7 @@ def test_a_semaphore_lets_in_as_many_as_all_say(api, lock):
         place.close()
 
 
-def test_who_waits_only_so_long_gets_no_line(api, lock):
+def test_a_wait_that_times_out_returns_no_token(api, lock):
     with Place(api.port, lock) as holder:
         holder.token()
         expect(api.request('POST', lock + '?wait=0s', b''), 409, 'lock-held')
@@ -93,7 +93,7 @@ def test_a_time_to_live_needs_no_connection(api, lock):
         assert place.token() > int(again.body)
 
 
-def test_who_waits_can_give_his_place_back(api, lock):
+def test_a_waiting_client_can_delete_its_entry(api, lock):
     """A waiting client finds its token in the X-Zxid header, even when it reconnects with its key."""
     key = {'Idempotency-Key': lock}
     with Place(api.port, lock) as holder, Place(api.port, lock, 'late', 'timeout=10s', key) as place:
@@ -105,7 +105,7 @@ def test_who_waits_can_give_his_place_back(api, lock):
             assert again.end() == 'ended' and line(api, lock)['waiting'] == []
 
 
-def test_delete_ends_the_reply_and_is_told_once(api, lock):
+def test_delete_ends_the_reply_and_succeeds_only_once(api, lock):
     with Place(api.port, lock) as place:
         token = place.token()
         assert expect(api.request('GET', f'{lock}?token={token}'), 200).json['value'] == 'me'
@@ -116,7 +116,7 @@ def test_delete_ends_the_reply_and_is_told_once(api, lock):
     expect(api.request('DELETE', lock), 400, 'bad-query')
 
 
-def test_a_repeated_delete_is_answered_alike(api, lock):
+def test_a_delete_repeated_with_its_key_gets_the_same_reply(api, lock):
     """A client that lost the first reply must not get 412 `not_applied` for a lock that it has
     freed."""
     first, second = (int(expect(api.request('POST', f'{lock}/{name}?ttl=1h', b''), 200).body) for name in 'ab')
@@ -129,14 +129,14 @@ def test_a_repeated_delete_is_answered_alike(api, lock):
     expect(api.request('DELETE', f'{lock}/b?token={second}'), 204)
 
 
-def test_the_lock_of_another_path_is_none(api, lock):
+def test_a_token_is_not_valid_for_another_path(api, lock):
     with Place(api.port, lock + '/a') as place:
         token = place.token()
         expect(api.request('DELETE', f'{lock}/b?token={token}'), 412, 'lock-lost')
         expect(api.request('DELETE', f'{lock}?token={token}'), 412, 'lock-lost')
 
 
-def test_events_tell_how_it_goes(api, lock):
+def test_events_report_waiting_holding_and_release(api, lock):
     headers = {'Accept': 'application/x-ndjson'}
     with Place(api.port, lock) as holder, Place(api.port, lock, headers=headers) as place:
         holder.token()
@@ -159,12 +159,12 @@ def test_events_tell_how_it_goes(api, lock):
     ('/v1/locks/a?timeout=100ms', b'', 'bad-query'), ('/v1/locks/a/', b'', 'bad-path'), ('/v1/locks/', b'', 'bad-path'),
     ('/v1/locks/a//b', b'', 'bad-path'), ('/v1/locks/a', b'two\nlines', 'bad-request'),
     ('/v1/locks/a', b'x' * 5000, 'body-too-large'), ('/v1/locks/zookeeper/a', b'', 'no-auth')])
-def test_what_is_refused_ends_without_a_line(api, url, body, slug):
+def test_a_refusal_does_not_end_with_a_newline(api, url, body, slug):
     reply = api.request('POST', url, body)
     assert reply.slug == slug and not reply.body.endswith(b'\n')
 
 
-def test_a_node_that_stops_cuts_and_the_key_goes_on(start):
+def test_an_entry_survives_a_restart_and_is_resumed_with_its_key(start):
     node = start()
     key = {'Idempotency-Key': 'mine'}
     place = Place(node.port, '/v1/locks/job', query='timeout=1m', headers=key)
@@ -207,7 +207,7 @@ def job(directory, text):
     file.chmod(0o755)
 
 
-def test_a_job_is_alone_also_when_it_closes_its_input(shell, tmp_path):
+def test_jobs_do_not_overlap_even_if_they_close_their_input(shell, tmp_path):
     assert len(LOCKED) == 2
     job(tmp_path, 'exec <&-; mkdir busy || echo overlap >>log; sleep 0.1; rmdir busy; echo done >>log; exit 3\n')
     jobs = [shell(line) for line in (*LOCKED, LOCKED[1])]
@@ -242,7 +242,7 @@ def test_the_next_job_runs_when_curl_is_killed(api, shell, tmp_path):
 
 # ---- Tokens on writes ------------------------------------------------------------------------------
 
-def test_no_write_is_applied_behind_the_end_of_the_place(api, top, lock):
+def test_no_write_is_applied_after_its_lock_is_lost(api, top, lock):
     with Place(api.port, lock) as place:
         token = place.token()
         fence = {'Curlew-Lock': str(token)}
@@ -258,7 +258,7 @@ def test_no_write_is_applied_behind_the_end_of_the_place(api, top, lock):
     assert api.data(top + '/result') == b'2'
 
 
-def test_several_places_are_several_conditions(api, top, lock):
+def test_a_write_with_several_tokens_needs_all_their_locks(api, top, lock):
     with Place(api.port, lock + '/a') as a, Place(api.port, lock + '/b') as b:
         tokens = f'{a.token()}, {b.token()}'
         expect(api.put(top + '/x', b'', {'Curlew-Lock': tokens}), 201)
@@ -267,13 +267,13 @@ def test_several_places_are_several_conditions(api, top, lock):
 
 
 @pytest.mark.parametrize('value', ['', 'mine', '5,', '5,,6', '-5', '5;6', ','.join('123456789')])
-def test_tokens_that_are_none_are_refused(api, top, value):
+def test_malformed_tokens_are_refused(api, top, value):
     expect(api.put(top, b'', {'Curlew-Lock': value}), 400, 'bad-header')
 
 
 # ---- Renewing --------------------------------------------------------------------------------------
 
-def test_put_renews_and_shows_another_value(api, lock):
+def test_put_renews_an_entry_and_can_change_its_value(api, lock):
     with Place(api.port, lock, 'one') as place:
         token = place.token()
         assert expect(api.request('PUT', f'{lock}?token={token}', b''), 200).json['value'] == 'one'
@@ -301,7 +301,7 @@ class Renewals:
 
 
 @again_if_held_up
-def test_who_renews_holds_without_a_connection(api, lock):
+def test_a_renewing_client_keeps_the_lock_without_a_connection(api, lock):
     """With a grace period as long as the timeout, each renewal lasts for the whole timeout, even after the
     connection has closed."""
     timeout_ms = int(leisure(1) * 1000)
@@ -325,7 +325,7 @@ def outlast_grace(api, lock):
     wait_until(lambda: line(api, f'{lock}/witness')['held'] == [])
 
 
-def test_a_renewal_holds_whatever_becomes_of_the_connection(api, lock):
+def test_a_renewed_lock_survives_the_loss_of_its_connection(api, lock):
     """It also survives the loss of connections that were opened after the renewal."""
     key = {'Idempotency-Key': lock}
     with Place(api.port, lock, query=SHORT, headers=key) as place:
@@ -341,7 +341,7 @@ def test_a_renewal_holds_whatever_becomes_of_the_connection(api, lock):
     expect(api.request('DELETE', url), 204)
 
 
-def test_who_waits_and_renews_keeps_his_place(api, lock):
+def test_waiting_client_that_renews_keeps_its_entry(api, lock):
     with Place(api.port, lock) as holder:
         holder.token()
         with Place(api.port, lock, 'late', SHORT) as place:
@@ -352,7 +352,7 @@ def test_who_waits_and_renews_keeps_his_place(api, lock):
         expect(api.request('DELETE', f'{lock}?token={token}'), 204)
 
 
-def test_who_waits_and_renews_is_let_in(api, lock):
+def test_waiting_client_that_renews_gets_the_lock(api, lock):
     """A renewal by PUT detaches the entry from its connection; if raising the timeout still
     required that connection, the queue would stop for ever."""
     with Place(api.port, lock) as holder:
@@ -365,7 +365,7 @@ def test_who_waits_and_renews_is_let_in(api, lock):
             expect(api.request('DELETE', f'{lock}?token={token}'), 204)
 
 
-def test_who_has_renewed_while_he_waited_may_come_back_twice(api, lock):
+def test_renewal_while_waiting_gives_the_full_timeout_after_reconnects(api, lock):
     """The client's full timeout applies, although the timeout was limited to 10 s while it waited."""
     key = {'Idempotency-Key': lock}
     with Place(api.port, lock) as holder:
@@ -383,7 +383,7 @@ def test_who_has_renewed_while_he_waited_may_come_back_twice(api, lock):
     expect(api.request('DELETE', f'{lock}?token={token}'), 204)
 
 
-def test_who_has_renewed_leaves_no_session_behind(api, lock):
+def test_deleting_a_renewed_entry_ends_its_session(api, lock):
     with Place(api.port, lock, query=SHORT) as place:
         token = place.token()
         expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
@@ -392,7 +392,7 @@ def test_who_has_renewed_leaves_no_session_behind(api, lock):
     wait_until(lambda: api.request('GET', f'/v1/sessions/{token:#x}').status == 410)
 
 
-def test_who_has_renewed_without_a_connection_leaves_no_session_behind(api, lock):
+def test_deleting_a_renewed_entry_without_a_connection_ends_its_session(api, lock):
     with Place(api.port, lock, query=SHORT) as place:
         token = place.token()
         expect(api.request('PUT', f'{lock}?token={token}', b''), 200)
@@ -401,7 +401,7 @@ def test_who_has_renewed_without_a_connection_leaves_no_session_behind(api, lock
 
 
 @again_if_held_up
-def test_a_time_to_live_goes_on_as_long_as_it_is_renewed(api, lock):
+def test_a_lock_with_a_ttl_lasts_as_long_as_it_is_renewed(api, lock):
     ttl_s = leisure(1.5)
     token = int(expect(api.request('POST', f'{lock}?ttl={ttl_s * 1000:.0f}ms', b'work'), 200).body)
     renewals = Renewals(api, f'{lock}?token={token}', ttl_s)
@@ -423,7 +423,7 @@ def test_a_repeated_renewal_renews_once_more(api, lock, value):
 
 # ---- Lists and groups ------------------------------------------------------------------------------
 
-def test_the_list_has_what_is_held(api, top, lock):
+def test_the_list_has_all_held_locks_and_no_groups(api, top, lock):
     places = [Place(api.port, f'{lock}/{name}', name) for name in ('a', 'b', 'b', 'c')]
     for place in places[:2] + places[3:]:
         place.token()
@@ -450,7 +450,7 @@ def test_a_page_of_the_list_is_cut_by_its_bytes(start):
     assert [lock['path'] for lock in page['locks']] == ['/c'] and 'next' not in page
 
 
-def test_the_list_counts_who_waits_and_nobody_else(api, top, lock):
+def test_the_list_counts_only_waiting_clients(api, top, lock):
     """It counts neither other holders, nor group members and ordinary znodes at the same path."""
     expect(api.put(f'{top}/settings', b''), 201)
     expect(api.request('POST', f'/v1/groups{top}?ttl=1h', b'member'), 200)
@@ -463,7 +463,7 @@ def test_the_list_counts_who_waits_and_nobody_else(api, top, lock):
         place.close()
 
 
-def test_a_group_lists_who_is_there(api, top):
+def test_a_group_lists_its_members_in_every_format(api, top):
     group = '/v1/groups' + top
     members = [Place(api.port, group, value) for value in
                ('10.0.0.7:8080', '{"address":"10.0.0.8","port":81,"zone":"a","weight":2,"a-b":"c","up":true}')]
@@ -484,7 +484,7 @@ def test_a_group_lists_who_is_there(api, top):
 
 
 @pytest.mark.optimised
-def test_a_group_is_looked_for_among_so_many_others_only(start):
+def test_a_group_with_too_many_other_children_is_422(start):
     """Without a limit on children that are not members, one request blocks its HTTP worker for
     seconds."""
     api = Client(start().port, timeout_s=60)
@@ -497,13 +497,13 @@ def test_a_group_is_looked_for_among_so_many_others_only(start):
     expect(api.request('GET', '/v1/groups/many'), 422, 'too-many-nodes')
 
 
-def test_nobody_is_an_empty_group(api):
+def test_a_missing_group_is_empty(api):
     assert expect(api.request('GET', '/v1/groups/nobody'), 200).json == {'path': '/nobody', 'members': []}
     assert expect(api.request('GET', '/v1/groups/nobody?view=prometheus'), 200).json == []
     assert expect(api.request('GET', '/v1/groups/nobody?raw'), 200).body == b''
 
 
-def test_the_longer_line_tells_why_a_job_did_not_run(tmp_path):
+def test_the_longer_recipe_reports_why_a_job_did_not_run(tmp_path):
     job(tmp_path, 'echo run >>log\n')
     for program in ('dash', 'bash'):
         ended = subprocess.run([program, '-c', LOCKED[1]], cwd=tmp_path, env=environment(api='http://127.0.0.1:1/v1'),

@@ -36,7 +36,7 @@ def take(proxy, value, key=None):
     return Place(None, f'/v1/locks/behind/{proxy.name}', value, 'timeout=1m&grace=0s', headers, connection)
 
 
-def test_the_next_one_holds_when_a_client_has_left(proxy):
+def test_the_next_client_gets_the_lock_when_the_holder_disconnects(proxy):
     """It gets the lock long before any timeout, even if a waiting client ahead of it has disconnected too."""
     holder = take(proxy, 'holder')
     token, began = holder.token(), time.monotonic()
@@ -49,7 +49,7 @@ def test_the_next_one_holds_when_a_client_has_left(proxy):
 
 
 @pytest.mark.parametrize('end', ['terminate', 'kill'])
-def test_a_client_whose_node_has_ended_comes_back_to_his_place(proxy, nodes, end):
+def test_a_client_whose_node_has_stopped_resumes_its_entry(proxy, nodes, end):
     """The proxy must speak HTTP/1.1 to the node: with HTTP/1.0, the default of nginx 1.22, a reply
     that breaks off looks complete."""
     key = f'{proxy.name}-{end}'
@@ -71,7 +71,7 @@ def comes_back(proxy, key):
 
 
 @pytest.mark.long(100)
-def test_a_long_wait_is_not_taken_for_silence(proxy):
+def test_a_long_wait_does_not_trigger_the_idle_timeout_of_the_proxy(proxy):
     with take(proxy, 'holder') as holder, take(proxy, 'waiter') as waiter:
         token = holder.token()
         assert waiter.waits(IDLE_S[proxy.name] + 10)

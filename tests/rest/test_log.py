@@ -78,7 +78,7 @@ class Mute:
 
 
 @pytest.mark.parametrize('sink, count', [(full_pipe, 1), (stopped_terminal, 1), (full_pipe, 3)])
-def test_a_log_that_nobody_reads_stops_no_node(tmp_path, sink, count):
+def test_a_blocked_log_stops_no_node(tmp_path, sink, count):
     mute = Mute(tmp_path, sink, count)
     try:
         for number in range(1, count + 1):

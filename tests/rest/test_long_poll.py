@@ -77,7 +77,7 @@ def test_a_limit_that_is_too_high_is_refused_before_the_wait(api, top):
     expect(api.get(top, view='children', limit=1000000, wait='100ms'), 400)
 
 
-def test_children_are_woken_by_the_list_alone(api, daemon, top):
+def test_a_poll_of_children_wakes_only_when_the_list_changes(api, daemon, top):
     poll = Poll(daemon.port, top, view='children', since=position(api, top))
     api.put(top, 'data')
     assert poll.waits()
@@ -94,7 +94,7 @@ def test_children_are_woken_by_the_list_alone(api, daemon, top):
     expect(poll.result(), 404)
 
 
-def test_what_has_changed_since_is_answered_at_once(api, top):
+def test_a_change_after_since_is_returned_immediately(api, top):
     before = position(api, top)
     api.put(top, 'x')
     assert expect(api.get(top, wait='15s', since=before), 200).json['data'] == 'x'
@@ -129,7 +129,7 @@ def test_no_since_means_from_now(api, daemon, top):
     expect(absent.result(), 200)
 
 
-def test_the_end_of_a_wait_is_204_with_the_position_to_go_on_from(api, top):
+def test_a_timeout_is_204_with_the_zxid_to_continue_from(api, top):
     before = position(api, top)
     began = time.monotonic()
     reply = expect(api.get(top, wait='250ms', since=before), 204)
@@ -151,7 +151,7 @@ def test_a_wait_that_outlives_the_history_ends_with_204(api, daemon, top):
     expect(poll.result(), 204)
 
 
-def test_the_end_of_a_wait_is_304_when_the_tag_matches(api, top):
+def test_a_timeout_is_304_when_the_etag_matches(api, top):
     tag = api.get(top).etag
     assert expect(api.get(top, {'If-None-Match': tag}, wait='10ms'), 304).etag == tag
     expect(api.get(top, {'If-None-Match': '"1"'}, wait='10ms'), 204)
@@ -159,7 +159,7 @@ def test_the_end_of_a_wait_is_304_when_the_tag_matches(api, top):
     expect(api.get(top, {'If-None-Match': children}, wait='10ms', view='children'), 304)
 
 
-def test_positions_and_parameters_that_cannot_be(api, top):
+def test_future_positions_and_invalid_parameters_are_refused(api, top):
     beyond = position(api, top) + 1000000
     expect(api.get(top, wait='10s', since=beyond), 412, 'future-position')
     expect(api.get(top, wait='10s', since=f'00000000.{position(api, top)}'), 412, 'future-position')
@@ -208,7 +208,7 @@ def test_the_connection_of_a_poll_can_be_used_again(api, top, wire):
     assert connection.response().status == 200
 
 
-def test_draining_ends_polls_at_once(start):
+def test_draining_ends_polls_immediately(start):
     daemon = start()
     Client(daemon.port).put('/a')
     polls = [Poll(daemon.port, '/a', wait='60s') for _ in range(20)]

@@ -47,12 +47,12 @@ def test_a_cluster_of_one_has_a_member(api):
 
 
 @pytest.mark.parametrize('name', ['n2', 'n0', 'n65537', 'n1x', '1', 'n', 'a.example', '%20'])
-def test_who_is_no_member_is_404(api, name):
+def test_an_unknown_member_is_404(api, name):
     for method in ('GET', 'DELETE'):
         expect(api.request(method, f'{MEMBERS}/{name}'), 404, 'no-member')
 
 
-def test_a_number_alone_is_no_name(api):
+def test_a_bare_number_is_not_a_member_name(api):
     reply = expect(api.request('DELETE', f'{MEMBERS}/1'), 404, 'no-member')
     assert 'the one with this id is n1' in reply.json['detail']
 
@@ -69,7 +69,7 @@ def test_the_last_voter_cannot_leave(api):
     assert expect(api.request('GET', f'{MEMBERS}/n1'), 200).json['wanted'] == 'as-needed'
 
 
-def test_what_is_wanted_of_a_member_is_told(api):
+def test_the_preferred_role_can_be_set_and_read(api):
     wait_until(lambda: want(api, 'as-needed').status == 200, what='that the founder is a member')
     key = {'Idempotency-Key': 'wish'}
     assert expect(want(api, 'voter', headers=key), 200).json == {'id': 1, 'wanted': 'voter'}
@@ -82,24 +82,24 @@ def test_what_is_wanted_of_a_member_is_told(api):
 
 @pytest.mark.parametrize('body', [b'', b'{}', b'{"role":""}', b'{"role":"gone"}', b'{"role":null}', b'{"role":1}', b'{"peer":"a"}',
                                   b'{"role":"vote"}', b'{"role":"voter","peer":"a"}'])
-def test_what_is_no_role_is_refused(api, body):
+def test_an_invalid_role_is_refused(api, body):
     expect(api.request('PUT', f'{MEMBERS}/n1', body), 400, 'bad-json')
 
 
-def test_a_node_that_nobody_reaches_invites_nobody(api):
+def test_a_node_without_a_peer_address_cannot_invite(api):
     reply = expect(invite(api, 'd.example'), 409, 'no-peer-address')
     assert '--peer-address' in reply.json['detail']
     assert invited(api) == {}
 
 
-def test_a_node_says_where_it_is(open_api, place):
+def test_a_node_reports_its_peer_address(open_api, place):
     itself, = expect(open_api.request('GET', MEMBERS), 200).json['members']
     assert (itself['peer'], itself['role'], itself['state']) == (place, 'voter', 'voting')
     wait_until(lambda: invite(open_api, place).status == 409, what='that it is entered')
     expect(invite(open_api, place), 409, 'member-exists')
 
 
-def test_local_reads_and_streams_of_it_are_fresh(open_api):
+def test_local_reads_of_a_reachable_single_node_are_fresh(open_api):
     expect(open_api.put('/fresh', 'x'), 201)
 
     def staleness():
@@ -109,7 +109,7 @@ def test_local_reads_and_streams_of_it_are_fresh(open_api):
     assert int(staleness()[0]) < 10000
 
 
-def test_an_invitation_is_told_with_its_end(open_api):
+def test_an_invitation_is_listed_with_its_expiry(open_api):
     reply = expect(invite(open_api, 'd.example'), 201)
     assert reply.json == {'peer': 'd.example:2190', 'valid_ms': 3600000}
     assert abs(invited(open_api)['d.example:2190'] / 1000 - 3600 - time.time()) < 120
@@ -126,7 +126,7 @@ def test_an_invitation_can_be_repeated(open_api):
 
 @pytest.mark.parametrize('body', [b'', b'{}', b'{"peer":""}', b'{"peer":7}', b'{"peer":"a b"}', b'{"peer":"a:0"}', b'{"peer":"::1"}',
                                   b'{"peer":"a","role":"voter"}', b'["a"]', json.dumps({'peer': 'a' * 255}).encode()])
-def test_what_is_no_address_is_not_invited(open_api, body):
+def test_an_invalid_address_is_not_invited(open_api, body):
     before = invited(open_api)
     expect(open_api.request('POST', MEMBERS, body), 400, 'bad-json')
     assert invited(open_api) == before

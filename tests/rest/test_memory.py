@@ -80,7 +80,7 @@ def ask_and_not_read(port, target='/v1/znodes/big?view=children&detail=data', me
 
 @pytest.mark.optimised
 @pytest.mark.parametrize('limit', [128 * MIB, 64 * MIB])
-def test_a_small_container_holds_those_who_write_and_those_who_do_not_read(container, disk, start, limit):
+def test_a_small_container_survives_writers_and_clients_that_do_not_read(container, disk, start, limit):
     # Long timeouts: with so many writers, sending a request or storing it may take longer than the defaults.
     daemon = start('--request-timeout', '10m', '--wait-default', '10m', '--wait-max', '10m', directory=disk / 'data', prefix=container(limit))
     api = Client(daemon.port)
@@ -108,7 +108,7 @@ def test_a_small_container_holds_those_who_write_and_those_who_do_not_read(conta
         time.sleep(0.05)
 
 
-def test_what_nobody_reads_is_in_the_account_and_not_in_the_kernel(start):
+def test_unread_replies_count_against_the_budget(start):
     daemon = start('--max-bodies-bytes', 100 * MIB)
     api = Client(daemon.port)
     for number in range(4):
@@ -138,7 +138,7 @@ def test_watchers_that_read_nothing_stop_no_small_write(start):
         watcher.close()
 
 
-def test_replies_to_writes_have_their_memory_before_the_write(start):
+def test_memory_for_the_reply_is_reserved_before_a_write(start):
     """Each reply is eight times as long as its request, and the request cannot be refused once it is applied."""
     api = Client(start('--max-bodies-bytes', 4 * MIB).port)
     expect(api.put('/a'), 201)
@@ -162,7 +162,7 @@ def most_memory(daemon):
     ('/v1/multi', b'{"ops":[{"op":"check","path":"/","version":[' + b'0,' * 450000 + b'0]}]}'),
     ('/v1/sessions', b'[' + b'{},' * 300000 + b'{}]'),
 ], ids=['objects', 'arrays', 'numbers', 'a-session'])
-def test_json_does_not_swell(start, target, body):
+def test_parsing_large_json_needs_little_memory(start, target, body):
     """A parser that first builds the whole tree needs 770 bytes for each {}."""
     daemon = start()
     before = most_memory(daemon)

@@ -43,7 +43,7 @@ def test_a_request_is_counted_once(api, top, op, result, request_):
     assert requests(scrape(api), op, result) == before + 1 + own
 
 
-def test_histograms_are_whole(api, top):
+def test_histogram_buckets_are_sorted_and_cumulative(api, top):
     metrics = scrape(api)
     for name, family in metrics.items():
         if family.type != 'histogram':
@@ -99,7 +99,7 @@ def test_sessions_and_ephemerals_are_counted(api, top):
     assert value(scrape(api), 'curlew_ephemerals') == value(before, 'curlew_ephemerals')
 
 
-def test_a_write_tells_where_its_time_went(api, top):
+def test_a_write_reports_its_phases_in_server_timing(api, top):
     timing = expect(api.put(top, 'x'), 200).headers['Server-Timing']
     assert [part.split(';')[0] for part in timing.split(', ')] == ['queue', 'commit', 'execute']
     assert sum(float(d) for d in re.findall(r'dur=([\d.]+)', timing)) < 20000
@@ -125,7 +125,7 @@ def test_slow_requests_are_logged_with_their_phases(start):
 
 
 @again_if_held_up
-def test_who_was_asked_to_wait_is_not_slow(start):
+def test_a_long_poll_is_not_logged_as_slow(start):
     slow_ms = leisure(200)
     daemon = start('--slow-request', f'{slow_ms:.0f}ms')
     expect(Client(daemon.port).get('/', wait=f'{1.5 * slow_ms:.0f}ms', since='0'), 204)
@@ -134,7 +134,7 @@ def test_who_was_asked_to_wait_is_not_slow(start):
         raise HeldUp(daemon.log())
 
 
-def test_log_lines_as_json(start):
+def test_log_format_json_writes_json_lines(start):
     daemon = start('--log-format', 'json')
     expect(Client(daemon.port).get('/'), 200)
     daemon.terminate()

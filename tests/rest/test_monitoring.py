@@ -64,7 +64,7 @@ def rules():
 
 
 @pytest.mark.parametrize('rule', rules(), ids=lambda rule: rule['alert'])
-def test_an_alert_looks_at_what_exists(metrics, rule):
+def test_an_alert_uses_only_existing_metrics_and_labels(metrics, rule):
     assert set(rule) <= {'alert', 'expr', 'for', 'labels', 'annotations'}
     known = check(metrics, rule['expr'])
     for label in re.findall(r'\$labels\.([a-z_]+)', rule['annotations']['summary']):
@@ -81,14 +81,14 @@ def panels():
 
 
 @pytest.mark.parametrize('panel', panels(), ids=lambda panel: panel['title'])
-def test_a_panel_shows_what_exists(metrics, panel):
+def test_a_panel_uses_only_existing_metrics_and_labels(metrics, panel):
     for target in panel['targets']:
         known = check(metrics, target['expr'])
         for label in re.findall(r'\{\{(\w+)\}\}', target['legendFormat']):
             assert label in known, label
 
 
-def test_the_page_names_what_exists(metrics):
+def test_the_readme_names_only_existing_metrics(metrics):
     text = (FOLDER / 'README.md').read_text()
     for name in re.findall(r'`(curlew_[a-z_]+)`', text):
         family_of(metrics, name)

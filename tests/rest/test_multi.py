@@ -35,7 +35,7 @@ def codes(reply):
     return [result['code'] for result in reply.json['results']]
 
 
-def test_all_at_one_zxid(api, top):
+def test_all_ops_share_one_zxid(api, top):
     api.put(top + '/old', 'x')
     before = api.get('/').zxid
     reply = expect(api.multi(check(top, 0), create(top + '/new', 'n'), put(top, 's', version=0),
@@ -52,7 +52,7 @@ def test_ops_share_one_time(api, top):
     assert api.stat(top + '/a')['ctime'] == api.stat(top + '/b')['ctime'] == api.stat(top)['mtime']
 
 
-def test_results_stand_for_their_ops(api, top):
+def test_each_op_has_its_own_result_in_order(api, top):
     ops = [check(top), create(top + '/a', 'xy'), put(top + '/a', 'xyz'), delete(top + '/a')]
     results = expect(api.multi(*ops), 200).json['results']
     assert [(r['op'], r['path']) for r in results] == [(op['op'], op['path']) for op in ops]
@@ -105,25 +105,25 @@ def test_a_failure_undoes_everything(api, top, kind, place):
     assert (api.get(top, view='tree').json, api.get('/').zxid) == before
 
 
-def test_no_number_is_burnt(api, top):
+def test_a_failed_multi_uses_up_no_sequence_number(api, top):
     expect(api.multi(create(top + '/', sequential=True), create(top + '/', sequential=True),
                      delete(top + '/missing')), 404)
     assert api.post(top + '/', sequential=True).json['path'] == top + '/0000000000'
 
 
-def test_the_second_version_0_fails(api, top):
+def test_a_second_set_with_the_same_version_fails(api, top):
     problem = expect(api.multi(create(top + '/m'), put(top + '/m', 'a', version=0),
                                put(top + '/m', 'b', version=0)), 412).json
     assert [r['code'] for r in problem['results']] == ['OK', 'OK', 'BADVERSION']
     assert api.stat(top + '/m') is None
 
 
-def test_behind_the_failure_nothing_is_tried(api, top):
+def test_ops_after_a_failure_are_not_tried(api, top):
     problem = expect(api.multi(check(top + '/x'), create(top + '/y')), 404).json
     assert [r['code'] for r in problem['results']] == ['NONODE', 'RUNTIMEINCONSISTENCY']
 
 
-def test_check_minus_one_is_existence(api, top):
+def test_check_with_version_minus_one_tests_existence(api, top):
     expect(api.multi(check(top, -1)), 200)
     expect(api.multi({'op': 'check', 'path': top}), 200)
 
@@ -134,7 +134,7 @@ def test_a_check_alone_changes_nothing(api, top):
     assert api.get(top).json == before.json
 
 
-def test_data_in_base64(api, top):
+def test_data_can_be_base64(api, top):
     expect(api.multi(create(top + '/a', '/wA=', encoding='base64'),
                      put(top, 'AA==', encoding='base64')), 200)
     assert (api.data(top + '/a'), api.data(top)) == (b'\xff\0', b'\0')
@@ -147,7 +147,7 @@ def test_bad_base64_is_refused(api, top, data):
     assert api.stat(top)['version'] == 0
 
 
-def test_escapes_in_data(api, top):
+def test_json_escapes_in_data_are_decoded(api, top):
     body = '{"ops":[{"op":"set","path":"%s","data":"\\u00e9\\ud83d\\udc26\\u0000\\n"}]}' % top
     expect(api.request('POST', '/v1/multi', body.encode()), 200)
     assert api.data(top) == 'é🐦\0\n'.encode()
@@ -202,7 +202,7 @@ def test_json_must_be_utf8(api, top, bad):
     assert api.stat(top)['version'] == 0
 
 
-def test_a_forgotten_body_is_no_multi(api):
+def test_a_multi_without_a_body_is_refused(api):
     assert api.request('POST', '/v1/multi').status in (400, 411)
 
 
@@ -241,7 +241,7 @@ def test_reads_and_writes_do_not_mix(api, top, ops):
     assert api.stat(top)['version'] == 0
 
 
-def test_a_thousand_ops(api, top):
+def test_a_multi_takes_up_to_a_thousand_ops(api, top):
     names = [f'{number:04d}' for number in range(1000)]
     reply = expect(api.multi(*(create(f'{top}/{name}') for name in names)), 200)
     assert len(reply.json['results']) == 1000
@@ -250,7 +250,7 @@ def test_a_thousand_ops(api, top):
     assert api.stat(top)['version'] == 0
 
 
-def test_the_operator_bounds_the_ops(start):
+def test_max_multi_ops_limits_the_ops(start):
     api = Client(start('--max-multi-ops', 3).port)
     expect(api.multi(*[check('/')] * 3), 200)
     assert '3' in expect(api.multi(*[check('/')] * 4), 400).json['detail']
@@ -261,7 +261,7 @@ def test_get_on_multi_is_405(api):
 
 
 @pytest.mark.parametrize('op', ['check', 'create', 'set', 'delete'])
-def test_a_path_that_no_log_can_hold_is_refused(api, top, op):
+def test_a_path_too_long_for_the_log_is_refused(api, top, op):
     """A path of more than 65,535 bytes cannot be read back from the log, and would stop every node
     that executes it."""
     path = top + '/' + '/'.join(['a' * 400] * 170)
@@ -284,7 +284,7 @@ def test_the_number_of_the_next_sequential_child_can_be_given(api, top):
         expect(api.multi(create(top + '/r', next_sequence=wrong)), 400, 'bad-json')
 
 
-def test_a_multi_has_a_limit_for_all_that_it_changes(start):
+def test_max_transaction_nodes_limits_the_whole_multi(start):
     api = Client(start('--max-transaction-nodes', 3).port)
     made = [create(f'/n{number}') for number in range(4)]
     problem = expect(api.multi(*made), 422, 'too-many-nodes').json
@@ -295,7 +295,7 @@ def test_a_multi_has_a_limit_for_all_that_it_changes(start):
 
 
 @pytest.mark.parametrize('op', [check, put, delete])
-def test_an_mzxid_tells_a_znode_from_one_that_was_made_again(api, top, op):
+def test_an_mzxid_condition_detects_a_recreated_znode(api, top, op):
     path = top + '/a'
     seen = api.put(path, 'first').json['stat']
     api.delete(path)
@@ -309,5 +309,5 @@ def test_an_mzxid_tells_a_znode_from_one_that_was_made_again(api, top, op):
 
 
 @pytest.mark.parametrize('op', [delete('/a', mzxid=-1), delete('/a', mzxid='4'), create('/a', mzxid=4), put('/a', stat={})])
-def test_an_mzxid_is_a_number_and_stands_where_it_has_a_meaning(api, op):
+def test_an_invalid_or_misplaced_mzxid_is_refused(api, op):
     expect(api.multi(op), 400, 'bad-json')

@@ -50,7 +50,7 @@ def path(web, request):
     return made
 
 
-def test_format_18_refuses_it_and_changes_nothing(start):
+def test_format_18_refuses_set_acl_and_changes_nothing(start):
     server = start()
     api = Client(server.port)
     ops = {'op': 'create', 'path': '/a'}, set_acl('/a', 'world:anyone:r')

@@ -92,7 +92,7 @@ def test_every_component_is_used():
             assert f"'#/components/{kind}/{name}'" in text, f'{kind}/{name}'
 
 
-def test_every_schema_is_one():
+def test_every_schema_is_a_valid_json_schema():
     for schema in contract.document()['components']['schemas'].values():
         jsonschema.Draft202012Validator.check_schema(schema)
 

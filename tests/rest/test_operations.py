@@ -91,7 +91,7 @@ def expect_logged(trio, *wanted):
         time.sleep(0.02)
 
 
-def test_a_cluster_is_created(trio):
+def test_cluster_creation_logs_the_documented_lines(trio):
     trio.spawn(1)
     expect_lines(trio, 'How a cluster is created', 1)
     trio.spawn(2)
@@ -99,7 +99,7 @@ def test_a_cluster_is_created(trio):
     expect_lines(trio, 'How a cluster is created')
 
 
-def test_a_lost_directory(trio):
+def test_a_node_that_lost_its_directory_rejoins(trio):
     trio.start(1, 2, 3)
     trio.stop(3)
     shutil.rmtree(trio.place(3))
@@ -109,7 +109,7 @@ def test_a_lost_directory(trio):
     wait_until(lambda: why(node) == 'ready', f'{why(node)}')
 
 
-def test_two_lost_directories_of_three(trio):
+def test_two_lost_directories_of_three_block_until_one_is_back(trio):
     trio.start(1, 2, 3)
     trio.stop(2, 3)
     shutil.move(trio.place(2), trio.place('found again'))
@@ -125,7 +125,7 @@ def test_two_lost_directories_of_three(trio):
         wait_until(lambda node=node: why(node) == 'ready', f'{why(node)}')
 
 
-def test_a_lost_majority(trio):
+def test_a_lost_majority_is_recovered_by_a_restore(trio):
     trio.start(1, 2, 3)
     expect(Client(trio.nodes[1].port).put('/a', 'x'), 201)
     wait_until(lambda: why(trio.nodes[3]) == 'ready' and Client(trio.nodes[3].port).get('/a').status == 200, 'node 3 has it')
@@ -141,7 +141,7 @@ def test_a_lost_majority(trio):
     wait_until(lambda: ask(trio.nodes[1], '/v1/cluster').json['tolerates'] == 1, 'all vote')
 
 
-def test_another_node_takes_the_place_of_a_lost_one(trio):
+def test_a_new_node_replaces_a_lost_one(trio):
     trio.start(1, 2, 3)
     trio.stop(3)
     members, place = '/v1/cluster/members', f'{trio.address}:2284'
@@ -156,7 +156,7 @@ def test_another_node_takes_the_place_of_a_lost_one(trio):
     wait_until(lambda: voters() == [1, 2, 8], f'{voters()}')
 
 
-def test_what_the_last_node_has_goes_to_a_new_cluster(trio, tmp_path, start):
+def test_the_data_of_the_last_node_can_be_moved_to_a_new_cluster(trio, tmp_path, start):
     trio.start(1, 2, 3)
     api = Client(trio.nodes[1].port)
     for number in range(1500):
@@ -184,7 +184,7 @@ def everything(port):
     return [(node['path'], node['data']) for node in page['nodes']]
 
 
-def test_an_older_copy(trio):
+def test_an_older_copy_of_a_directory_is_detected(trio):
     trio.start(1, 2, 3)
     trio.stop(3)
     shutil.copytree(trio.place(3), trio.place('copy'))
@@ -196,7 +196,7 @@ def test_an_older_copy(trio):
     expect_lines(trio, 'An older copy of a data directory')
 
 
-def test_swapped_directories(trio):
+def test_the_directory_of_another_node_is_refused(trio):
     trio.start(1, 2, 3)
     trio.stop(2, 3)
     node = trio.spawn(2, place=3)
@@ -204,7 +204,7 @@ def test_swapped_directories(trio):
     expect_quoted(trio, 'the data directory belongs to node 3, but')
 
 
-def test_an_edited_list(trio):
+def test_an_edited_peer_list_is_refused(trio):
     trio.start(1, 2, 3)
     trio.stop(3)
     node = trio.spawn(3, (1, 2, 3, 4, 5))
@@ -236,7 +236,7 @@ def why(node):
     return reply.json.get('detail', 'ready')
 
 
-def test_a_lost_quorum(trio):
+def test_a_node_without_a_quorum_says_so_and_serves_local_reads(trio):
     trio.start(1, 2, 3)
     written = ask(trio.nodes[1], '/v1/znodes/a', 'PUT', b'x', wait=60).zxid
     ask(trio.nodes[2], '/v1/znodes/a', wait=60)  # ensures that node 2 has the write too
@@ -268,7 +268,7 @@ def test_a_lost_quorum(trio):
     assert reasons[0] == reasons[2] == 'node 2 has not heard from this member since it started'
 
 
-def test_waits_of_a_follower(trio):
+def test_a_follower_serves_its_own_write_and_refuses_a_future_zxid(trio):
     trio.start(1, 2, 3)
     wait_until(lambda: ask(trio.nodes[1], '/v1/cluster').json['leader'], 'a leader')
     follower = trio.nodes[ask(trio.nodes[1], '/v1/cluster').json['leader'] % 3 + 1]

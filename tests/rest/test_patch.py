@@ -19,7 +19,7 @@ def merge(api, path, changes, headers=None, **query):
 
 # ---- Numbers -------------------------------------------------------------------------------------
 
-def test_adding_makes_and_counts(api, top):
+def test_add_creates_and_increments_a_counter(api, top):
     made = expect(patch(api, top + '/hits', add=1), 201)
     assert made.json['number'] == 1 and made.headers['Location'] == 'hits'
     assert expect(patch(api, top + '/hits', add=100), 200).json['number'] == 101
@@ -30,7 +30,7 @@ def test_adding_makes_and_counts(api, top):
     expect(patch(api, top + '/a/b', add=1, parents=True), 201)
 
 
-def test_nobody_gets_the_same_number(daemon, top):
+def test_concurrent_additions_get_distinct_numbers(daemon, top):
     def take(_):
         api = Client(daemon.port)
         numbers = [int(expect(patch(api, top + '/n', add=1, raw=True), 200).body) for _ in range(25)]
@@ -54,7 +54,7 @@ def test_a_retry_gets_the_same_number(api, top):
     expect(patch(api, top + '/n', add=6, headers=key), 422, 'key-reused')
 
 
-def test_what_is_no_number_is_not_changed(api, top):
+def test_a_value_that_is_not_a_number_is_not_changed(api, top):
     api.put(top, 'blue')
     problem = expect(patch(api, top, add=1), 422, 'wrong-value').json
     assert problem['outcome'] == 'not_applied' and top in problem['detail']
@@ -64,7 +64,7 @@ def test_what_is_no_number_is_not_changed(api, top):
     expect(patch(api, top, add=2**53), 400, 'bad-query')
 
 
-def test_conditions_of_an_addition(api, top):
+def test_an_addition_obeys_preconditions(api, top):
     etag = api.put(top, '1').etag
     expect(patch(api, top, add=1, headers={'If-Match': etag}), 200)
     expect(patch(api, top, add=1, headers={'If-Match': etag}), 412, 'precondition-failed')
@@ -109,7 +109,7 @@ def test_a_retry_of_a_merge_changes_nothing(api, top):
     assert api.data(top) == b'no JSON any more'
 
 
-def test_a_session_that_has_ended_learns_what_came_of_its_merge(api, top):
+def test_a_merge_is_replayed_after_its_session_has_ended(api, top):
     session = Session(api, 60000)
     headers = {**session.headers, 'Idempotency-Key': session.id}
     api.put(top, '{}')
@@ -126,14 +126,14 @@ def test_other_bodies_are_refused(api, top, body):
     assert api.data(top) == b'{"a":0}'
 
 
-def test_a_value_that_is_no_json_is_not_changed(api, top):
+def test_a_value_that_is_not_json_is_not_changed(api, top):
     api.put(top, 'blue')
     expect(merge(api, top, {'a': 1}), 422, 'wrong-value')
     expect(merge(api, top, {'a': 1}, raw=True), 400, 'bad-query')
     assert api.data(top) == b'blue'
 
 
-def test_conditions_of_a_merge(api, top):
+def test_a_merge_obeys_preconditions(api, top):
     etag = api.put(top, '{}').etag
     for headers in ({'If-Match': etag}, {'If-Match': '*'}):
         expect(merge(api, top, {'a': 1}, headers), 200)
@@ -148,7 +148,7 @@ def test_conditions_of_a_merge(api, top):
     expect(merge(api, top + '/y/z', {'a': 1}, parents=True), 201)
 
 
-def test_a_merge_that_would_be_too_large(start):
+def test_a_merge_whose_result_is_too_large_is_413(start):
     api = Client(start('--max-body-bytes', '1024').port)
     expect(merge(api, '/a', {'a': 'x' * 600}), 201)
     expect(merge(api, '/a', {'b': 'x' * 600}), 413, 'body-too-large')

@@ -9,20 +9,20 @@ VIEWS = {'data': {}, 'raw': {'raw': True}, 'stat': {'view': 'stat'}}
 
 @pytest.mark.parametrize('view', VIEWS)
 @pytest.mark.parametrize('form', ['{0}', '"1", {0}', '{0} , "1"'])
-def test_put_with_the_tag_that_was_read(api, top, view, form):
+def test_put_with_the_tag_that_was_read_succeeds_once(api, top, view, form):
     tag = api.get(top, **VIEWS[view]).etag
     expect(api.put(top, 'x', headers={'If-Match': form.format(tag)}), 200)
     expect(api.put(top, 'y', headers={'If-Match': form.format(tag)}), 412, 'precondition-failed')
     assert api.data(top) == b'x'
 
 
-def test_a_child_does_not_spoil_the_tag_of_the_value(api, top):
+def test_a_new_child_does_not_invalidate_the_tag_of_the_value(api, top):
     tag = api.get(top).etag
     api.put(top + '/child')
     expect(api.put(top, 'x', headers={'If-Match': tag}), 200)
 
 
-def test_a_failed_precondition_tells_what_is_there(api, top):
+def test_a_failed_precondition_reports_the_current_version_and_tag(api, top):
     api.put(top, 'x')
     stat = api.stat(top)
     for reply in (api.put(top, 'y', version=9), api.delete(top, version=9),
@@ -34,7 +34,7 @@ def test_a_failed_precondition_tells_what_is_there(api, top):
     assert api.stat(top) == stat
 
 
-def test_current_etag_can_be_used_at_once(api, top):
+def test_the_current_etag_of_a_412_can_be_used_for_a_retry(api, top):
     current = expect(api.put(top, 'y', version=9), 412).json['current']
     expect(api.put(top, 'y', headers={'If-Match': current['etag']}), 200)
 
@@ -67,12 +67,12 @@ def test_if_none_match_star_needs_absence(api, top):
 
 
 @pytest.mark.parametrize('query', [{'version': 0}, {'version': -1}])
-def test_delete_with_the_version(api, top, query):
+def test_delete_with_a_matching_version_succeeds(api, top, query):
     expect(api.delete(top, **query), 204)
     assert api.stat(top) is None
 
 
-def test_delete_with_the_tag(api, top):
+def test_delete_needs_a_matching_tag(api, top):
     expect(api.delete(top, headers={'If-Match': '"3"'}), 412, 'precondition-failed')
     expect(api.delete(top, headers={'If-Match': api.get(top).etag}), 204)
 
@@ -85,7 +85,7 @@ def test_version_and_tag_must_both_hold(api, top):
     expect(api.put(top, 'x', version=0, headers={'If-Match': tag}), 200)
 
 
-def test_recursive_delete_with_a_precondition(api, top):
+def test_recursive_delete_obeys_a_precondition(api, top):
     api.put(top + '/a/b', parents=True)
     expect(api.delete(top, recursive=True, version=5), 412)
     assert api.stat(top + '/a/b') is not None
@@ -112,7 +112,7 @@ def test_the_tag_that_apache_makes_of_a_compressed_reply_matches(api, top):
         expect(api.put(top, 'x', headers={'If-Match': tag}), 200)
 
 
-def test_many_tags_are_taken_or_refused_but_never_forgotten(api, top):
+def test_a_long_list_of_tags_is_accepted_or_refused_but_never_ignored(api, top):
     tag = api.get(top, raw=True).etag
     others = ', '.join(f'"{number}"' for number in range(100000, 100100))
     reply = api.put(top, 'x', headers={'If-Match': f'{others}, {tag}'})
@@ -125,7 +125,7 @@ def test_a_tag_of_another_znode_does_not_match(api, top):
     expect(api.put(top, 'x', headers={'If-Match': f'"{other}"'}), 412, 'precondition-failed')
 
 
-def test_a_children_tag_is_no_tag_of_a_value(api, top):
+def test_a_children_tag_does_not_match_the_value(api, top):
     api.put(top + '/child')
     tag = api.get(top, view='children').etag
     assert api.put(top, 'x', headers={'If-Match': tag}).status in (400, 412)

@@ -122,7 +122,7 @@ def test_a_rolling_restart_shows_no_error(nodes, tmp_path, make, repeats):
 
 
 @pytest.mark.parametrize('make', [proxies.nginx, proxies.haproxy, proxies.caddy])
-def test_a_default_node_lets_no_proxy_in_until_somebody_decides(tmp_path, start, make):
+def test_a_default_node_refuses_proxied_requests_until_access_is_set(tmp_path, start, make):
     """Also checks that the proxy passes a large value."""
     host = loopback_address()
     node = start(directory=tmp_path / 'data', listen=f'{host}:2181', host=host)
@@ -144,7 +144,7 @@ def test_a_default_node_lets_no_proxy_in_until_somebody_decides(tmp_path, start,
         proxy.stop()
 
 
-def test_all_works_under_a_prefix(nodes, tmp_path):
+def test_the_api_and_the_console_work_under_a_path_prefix(nodes, tmp_path):
     proxy = proxies.nginx(tmp_path, nodes)
     try:
         api = Client(proxy.port, host=proxy.host, check=False)

@@ -18,7 +18,7 @@ def usage(api, path):
     return quota['nodes'], quota['bytes']
 
 
-def test_a_quota_is_made_told_changed_and_lifted(api, top):
+def test_a_quota_can_be_created_read_changed_and_deleted(api, top):
     expect(api.put(top + '/a', 'abc'), 201)
     quota = {'path': top, 'max_nodes': 3, 'max_bytes': None, 'nodes': 2, 'bytes': 3, 'counting': False}
     assert expect(limit(api, top, max_nodes=3), 201).json == quota
@@ -63,7 +63,7 @@ def test_quotas_are_listed_in_pages(api, top):
         expect(api.request('GET', '/v1/quotas?' + query), 400, 'bad-query')
 
 
-def test_quotas_are_listed_to_who_may_read_their_paths(start):
+def test_a_user_sees_only_the_quotas_of_readable_paths(start):
     node = Closed(start('--access', 'closed'))
     for path in '/a', '/b', '/c':
         expect(node.root.put(path), 201)
@@ -77,7 +77,7 @@ def test_quotas_are_listed_to_who_may_read_their_paths(start):
     node.check_log()
 
 
-def test_what_is_wrong_with_a_quota(api, top):
+def test_invalid_quotas_are_refused(api, top):
     for body in b'', b'[]', b'{}', b'{"max_nodes":-1}', b'{"max_nodes":"5"}', b'{"nodes":5}', b'{"max_bytes":1.5}':
         expect(api.request('PUT', '/v1/quotas' + top, body), 400, 'bad-json')
     expect(limit(api, '/zookeeper', max_nodes=5), 400, 'bad-arguments')
@@ -88,7 +88,7 @@ def test_what_is_wrong_with_a_quota(api, top):
     expect(limit(api, top, max_nodes=5), 400, 'bad-arguments')
 
 
-def test_what_ends_by_itself_is_counted(api, top):
+def test_an_ephemeral_counts_until_its_session_expires(api, top):
     expect(limit(api, top, max_nodes=2), 201)
 
     def fill(session):
@@ -127,7 +127,7 @@ def full(start):
     api.close()
 
 
-def test_format_18_judges_each_operation_and_19_the_end(full):
+def test_format_18_checks_each_operation_and_19_only_the_result(full):
     server, api = full
     replace = {'op': 'create', 'path': '/q/new', 'data': 'xyz'}, {'op': 'delete', 'path': '/q/old'}
     refused = expect(api.multi(*replace), 403, 'quota-exceeded').json

@@ -41,13 +41,13 @@ def copy_dev(directory, address):
 
 @pytest.mark.parametrize('listen, url', [('*:2181', '127.0.0.1:2181'), (':2181', '127.0.0.1:2181'), ('[::]:2181', '127.0.0.1:2181'),
                                          ('[::1]:80', '[::1]:80'), ('10.0.0.1:2181', '10.0.0.1:2181')])
-def test_dev_run_tells_a_url_that_can_be_pasted(shell, listen, url):
+def test_dev_run_prints_a_url_that_can_be_pasted(shell, listen, url):
     tell = re.search(r'^tell_where\(\) \{.*?^\}', (SOURCE / 'dev').read_text(encoding='utf-8'), re.M | re.S)[0]
     for line in (f'level=info msg="listening" address={listen}', f'{{"level":"info","msg":"listening","address":"{listen}"}}'):
         assert f'Curlew answers at http://{url} until' in shell.run(f"{tell}\n(tell_where <<<'{line}')")
 
 
-def test_who_finds_the_port_taken_is_told_of_a_node_beside_it(start, shell):
+def test_dev_suggests_a_second_node_if_the_port_is_taken(start, shell):
     node = start()
     check = re.search(r'^require_ports\(\) \{.*?^\}', (SOURCE / 'dev').read_text(encoding='utf-8'), re.M | re.S)[0]
     told = shell.run(f'{check}\nnode_address={ADDRESS} cluster_dir=none\n(require_ports {node.port} 2>&1)')
@@ -55,7 +55,7 @@ def test_who_finds_the_port_taken_is_told_of_a_node_beside_it(start, shell):
     assert '--data-dir' in re.search(r"'\./dev run (--listen .*?)'", told)[1], 'the first node has the usual directory'
 
 
-def test_the_readme_tells_the_truth_about_a_cluster(shell, tmp_path):
+def test_the_cluster_example_of_the_readme_works(shell, tmp_path):
     found = examples(section(readme(), CLUSTER))
     assert any('kill -9' in command for command, _ in found)
     address = loopback_address()

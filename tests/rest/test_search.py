@@ -163,7 +163,7 @@ def test_an_export_as_lines_is_not_searched(api, top):
     assert 'contains' in expect(reply, 400, 'bad-query').json['detail']
 
 
-def test_a_search_below_nothing_is_404(api, top):
+def test_a_search_below_a_missing_znode_is_404(api, top):
     expect(api.get(top + '/missing', view='tree', contains='a'), 404)
 
 

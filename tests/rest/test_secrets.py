@@ -125,7 +125,7 @@ def test_no_output_has_a_secret(run):
             assert secret not in shown, f'{what} has the secret "{name}": {shown[:2000]}'
 
 
-def test_the_disk_has_hashes_alone(run):
+def test_the_disk_has_only_hashes_of_secrets(run):
     """The exceptions are znode values, idempotency keys, and the root token, which has its own file."""
     run.server.stop()
     files = [file for file in run.server.directory.rglob('*') if file.is_file() and file.name != 'root-token'

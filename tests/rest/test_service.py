@@ -11,7 +11,7 @@ from client import Client, expect
 from pace import patience
 
 
-def test_the_root_says_what_this_is_and_where_to_go(api):
+def test_the_root_names_the_service_and_links_to_its_resources(api):
     page = expect(api.request('GET', '/'), 200).json
     assert page['name'] == 'curlew'
     for link in ('/v1/znodes', '/openapi.yaml', '/v1/cluster'):
@@ -30,7 +30,7 @@ def test_the_examples_of_the_root_can_be_pasted(start, tmp_path):
 BROWSER = {'Accept': 'text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8'}
 
 
-def test_a_browser_gets_a_page_that_can_do_nothing(start):
+def test_a_browser_gets_a_static_page_with_a_strict_policy(start):
     """The node serves this page when the console is off."""
     daemon = start('--console', 'off')
     api = Client(daemon.port)
@@ -51,7 +51,7 @@ def test_a_browser_gets_a_page_that_can_do_nothing(start):
 
 
 @pytest.mark.parametrize('host', ['<script>alert(1)</script>', 'a"b', "a'b", 'a$(id)', 'a;id', 'a`id`', 'a&b'])
-def test_nothing_of_a_strange_host_is_in_the_root(start, host):
+def test_a_malicious_host_header_is_not_echoed_in_the_root(start, host):
     node = start('--console', 'off', '--access', 'closed')  # any name is accepted
     for headers in ({}, BROWSER):
         reply = Client(node.port).request('GET', '/', headers={**headers, 'Host': host})
@@ -87,7 +87,7 @@ def test_a_cluster_of_one_leads_itself(api, top):
 
 
 @pytest.mark.parametrize('everywhere', ['*:0', ':0', '0.0.0.0:0'])
-def test_a_node_on_all_addresses_names_none(start, everywhere):
+def test_a_node_on_all_addresses_reports_no_client_url(start, everywhere):
     """The URL is null, because a guessed address could lead the console's users to another server."""
     node = start('--access', 'open', listen=everywhere)
     member, = Client(node.port).request('GET', '/v1/cluster').json['members']
@@ -136,7 +136,7 @@ def test_request_ids_differ_between_runs(start):
     assert not first & {Client(daemon.port).get('/').headers['X-Request-Id'] for _ in range(5)}
 
 
-def test_positions_never_go_back(daemon, top):
+def test_zxids_never_decrease(daemon, top):
     clients = [Client(daemon.port) for _ in range(3)]
     last = 0
     for turn in range(30):
@@ -147,7 +147,7 @@ def test_positions_never_go_back(daemon, top):
         last = written
 
 
-def test_errors_carry_the_position_too(api, top):
+def test_errors_carry_the_zxid_too(api, top):
     zxid = api.put(top, 'x').zxid
     assert api.get(top + '/missing').zxid >= zxid
     assert expect(api.put(top, 'y', version=9), 412).json['zxid'] >= zxid
@@ -164,7 +164,7 @@ def test_no_reply_names_the_library(api):
 
 
 @pytest.mark.parametrize('url', URLS)
-def test_json_is_not_guessed_by_browsers(api, url):
+def test_resources_are_not_served_as_html(api, url):
     reply = api.request('GET', url)
     assert 'html' not in reply.headers['Content-Type']
 

@@ -25,7 +25,7 @@ def session(api):
 
 # ---- Opening, showing, closing -------------------------------------------------------------------
 
-def test_opening_answers_id_and_credential(api):
+def test_opening_returns_id_and_credential(api):
     reply = expect(open_raw(api, 10000), 201)
     answer = reply.json
     assert answer['timeout_ms'] == 10000
@@ -67,7 +67,7 @@ def test_a_session_is_not_opened_with_a_key(api):
     assert ids_of_sessions(api) <= before  # other sessions may have expired
 
 
-def test_the_holder_sees_what_it_owns(session, top):
+def test_the_holder_sees_its_ephemerals(session, top):
     first = expect(session.ephemeral(top + '/b'), 201).json['path']
     second = expect(session.ephemeral(top + '/a-', sequential=True), 201).json['path']
     shown = expect(session.show(), 200).json
@@ -77,7 +77,7 @@ def test_the_holder_sees_what_it_owns(session, top):
 
 
 @pytest.mark.parametrize('method', ['GET', 'PUT', 'DELETE'])
-def test_others_are_denied(api, session, method):
+def test_a_wrong_credential_is_denied(api, session, method):
     wrong = session.credential[:-1] + ('0' if session.credential[-1] != '0' else '1')
     other = Session(api, 60000)
     for headers in ({'Curlew-Session': wrong}, other.headers):
@@ -92,7 +92,7 @@ def test_only_the_holder_renews(api, session):
 
 # ---- Operators -------------------------------------------------------------------------------------
 
-def test_a_session_tells_who_opened_it(api):
+def test_a_session_shows_its_name_and_client_address(api):
     body = json.dumps({'timeout_ms': 60000, 'name': 'etl-7 \u00e4'}).encode()
     opened = expect(api.request('POST', '/v1/sessions', body), 201).json
     url = f'/v1/sessions/{opened["id"]}'
@@ -109,12 +109,12 @@ def test_a_session_needs_no_name(api, session):
 
 
 @pytest.mark.parametrize('name', ['', 'x' * 129, 'a\nb', '\x1b[31m', '\u009b31m', '\0', 7, None])
-def test_other_names_are_refused(api, name):
+def test_invalid_session_names_are_refused(api, name):
     body = json.dumps({'timeout_ms': 60000, 'name': name}).encode()
     expect(api.request('POST', '/v1/sessions', body), 400, 'bad-json')
 
 
-def test_an_operator_frees_what_a_session_holds(api, session, top):
+def test_an_operator_can_end_a_session_without_its_credential(api, session, top):
     expect(session.ephemeral(top + '/lock'), 201)
     with Stream(api.port, url=session.url + '/stream', schema='SessionEvent', headers=session.headers) as stream:
         assert stream.next().kind == 'bound'
@@ -170,7 +170,7 @@ def owned_pages(session, limit):
         cursor = '&cursor=' + page['next']
 
 
-def test_what_a_session_owns_comes_in_pages(session, top):
+def test_the_ephemerals_of_a_session_come_in_pages(session, top):
     paths = [f'{top}/{9 - i}' for i in range(5)]
     for path in paths:
         expect(session.ephemeral(path), 201)
@@ -184,7 +184,7 @@ def test_what_a_session_owns_comes_in_pages(session, top):
     assert expect(rest, 200).json['paths'] == paths[3:]
 
 
-def test_a_page_of_what_a_session_owns_is_bounded_in_bytes(start):
+def test_a_page_of_ephemerals_is_bounded_in_bytes(start):
     session = Session(Client(start('--max-page-bytes', '65536').port), 60000)
     paths = ['/' + 'x' * 400 + f'-{i:03}' for i in range(300)]
     ops = [{'op': 'create', 'path': path, 'ephemeral': True} for path in paths]
@@ -213,7 +213,7 @@ def test_closing_with_a_key_is_done_once(session):
 
 
 @pytest.mark.parametrize('name', ['0x', '0x0', '0x01', '1', '0xA', '0x1g', '0x11111111111111111', '%30x1'])
-def test_other_names_are_no_sessions(api, session, name):
+def test_a_malformed_session_id_is_404(api, session, name):
     reply = session.request('GET', f'/v1/sessions/{name}')
     expect(reply, 404, 'not-found')
 
@@ -221,12 +221,12 @@ def test_other_names_are_no_sessions(api, session, name):
 @pytest.mark.parametrize('credential', ['', 'x', '0x1', '0x1.', '0x1.' + 'a' * 31, '0x1.' + 'a' * 33,
                                         '0x1.' + 'A' * 32, '0x0.' + 'a' * 32, '1.' + 'a' * 32,
                                         '0x1.' + 'a' * 32 + ' x', '0x1f.secret', '"0x1.' + 'a' * 32 + '"'])
-def test_a_malformed_credential_is_refused_and_not_repeated(api, top, credential):
+def test_a_malformed_credential_is_refused_and_not_echoed(api, top, credential):
     reply = expect(api.get(top, {'Curlew-Session': credential}), 400, 'bad-header')
     assert 'a' * 20 not in reply.json['detail'] and 'secret' not in reply.json['detail']
 
 
-def test_a_credential_comes_once(wire, session):
+def test_two_session_headers_are_refused(wire, session):
     line = f'Curlew-Session: {session.credential}\r\n'
     connection = wire(f'GET /livez HTTP/1.1\r\nHost: localhost\r\n{line}{line}\r\n'.encode())
     assert connection.response().status == 400
@@ -266,7 +266,7 @@ def test_put_makes_no_ephemeral_and_says_so(session, top):
     assert 'POST' in expect(reply, 400, 'bad-query').json['detail']
 
 
-def test_a_multi_creates_what_ends(api, session, top):
+def test_a_multi_creates_ephemerals_containers_and_ttl_znodes(api, session, top):
     ops = [{'op': 'create', 'path': top + '/e', 'ephemeral': True},
            {'op': 'create', 'path': top + '/s-', 'ephemeral': True, 'sequential': True},
            {'op': 'create', 'path': top + '/c', 'container': True},
@@ -301,7 +301,7 @@ def test_flags_that_are_off_make_persistent_znodes(api, session, top):
     assert api.children(top) == ['x']
 
 
-def test_who_has_lost_its_session_writes_and_reads_nothing(api, top):
+def test_requests_with_an_ended_session_are_410_except_local_reads(api, top):
     session = Session(api, 60000)
     expect(session.close(), 204)
     expect(session.ephemeral(top + '/e'), 410, 'session-expired')
@@ -314,7 +314,7 @@ def test_who_has_lost_its_session_writes_and_reads_nothing(api, top):
     assert api.children(top) == []
 
 
-def test_a_wrong_secret_does_nothing(api, session, top):
+def test_requests_with_a_wrong_secret_are_denied(api, session, top):
     wrong = {'Curlew-Session': session.id + '.' + '0' * 32}
     expect(api.post(top + '/e', headers=wrong, ephemeral=True), 403, 'session-denied')
     expect(api.put(top + '/e', headers=wrong), 403, 'session-denied')
@@ -354,7 +354,7 @@ def test_no_secret_is_stored(start):
     assert not [path for path in files if secret in path.read_bytes()]
 
 
-def test_an_ephemeral_in_the_way_tells_its_owner(api, top, session):
+def test_a_conflict_with_an_ephemeral_names_its_owner(api, top, session):
     """A restarted client can then recognize its own earlier znode."""
     stat = expect(session.ephemeral(top + '/lock'), 201).json['stat']
     current = {'version': 0, 'etag': f'"{stat["mzxid"]}"', 'ephemeralOwner': session.id}
@@ -367,7 +367,7 @@ def test_an_ephemeral_in_the_way_tells_its_owner(api, top, session):
 
 # ---- Time ----------------------------------------------------------------------------------------
 
-def test_silence_ends_a_session_after_its_timeout_and_soon(api, top):
+def test_a_silent_session_expires_soon_after_its_timeout(api, top):
     """As in ZooKeeper (rule N11): not before the timeout, and not much later."""
     def begin(session):
         expect(session.ephemeral(top + '/a'), 201)
@@ -440,7 +440,7 @@ def test_a_wrong_secret_does_not_renew(api, top):
     assert time.monotonic() - began < session.timeout_s + LATE_S
 
 
-def test_a_stopped_server_ends_nobody_early(start):
+def test_a_suspended_server_ends_no_session_early(start):
     """A session whose client keeps renewing survives, however long the server was stopped."""
     server = start()
     api = Client(server.port)
@@ -462,7 +462,7 @@ def test_a_stopped_server_ends_nobody_early(start):
 
 
 @pytest.mark.parametrize('end', ['terminate', 'kill'])
-def test_a_restart_gives_the_full_time_again(start, end):
+def test_a_restart_gives_sessions_their_full_timeout_again(start, end):
     """ZooKeeper does the same (rule N14)."""
     server = start()
     api = Client(server.port)
@@ -483,7 +483,7 @@ def test_a_restart_gives_the_full_time_again(start, end):
 
 @pytest.mark.optimised
 @again_if_held_up
-def test_sessions_that_end_together_hold_nobody_up(start):
+def test_sessions_that_expire_together_do_not_delay_writes(start):
     """2,000 sessions expire at about the same time, while another client writes."""
     server = start()
     count, stop = 2000, threading.Event()
@@ -519,7 +519,7 @@ def test_sessions_that_end_together_hold_nobody_up(start):
     api.close()
 
 
-def test_a_znode_with_a_time_to_live_goes(api, top):
+def test_a_znode_with_a_ttl_expires(api, top):
     began = time.monotonic()
     expect(api.post(top + '/t', ttl='700ms'), 201)
     wait_gone(api, top + '/t')
@@ -527,7 +527,7 @@ def test_a_znode_with_a_time_to_live_goes(api, top):
 
 
 @pytest.mark.optimised
-def test_many_times_to_live_end_together(api, top):
+def test_many_ttl_znodes_expire_together(api, top):
     """Otherwise expired znodes would pile up when a client creates thousands per second."""
     for first in range(0, 20000, 1000):
         expect(api.multi(*({'op': 'create', 'path': f'{top}/{number}', 'ttl_ms': 100}
@@ -562,7 +562,7 @@ def test_children_keep_a_znode_with_a_time_to_live(api, top):
     wait_gone(api, path)
 
 
-def test_a_container_goes_after_its_last_child(api, top):
+def test_a_container_is_deleted_after_its_last_child(api, top):
     expect(api.post(top + '/c', container=True), 201)
     expect(api.post(top + '/never', container=True), 201)
     expect(api.put(top + '/c/child'), 201)
@@ -585,7 +585,7 @@ def test_times_to_live_survive_a_restart(start):
     api.close()
 
 
-def test_a_session_owns_no_more_than_can_end_at_once(start):
+def test_a_session_owns_no_more_znodes_than_one_transaction_can_delete(start):
     api = Client(start('--max-transaction-nodes', 3).port)
     session = Session(api, 60000)
     for number in range(3):

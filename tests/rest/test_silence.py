@@ -13,7 +13,7 @@ from pace import patience
 from test_deep_paths import processor_s
 
 
-def test_who_says_nothing_is_closed_and_makes_room(start):
+def test_a_silent_connection_is_closed_and_frees_its_slot(start):
     daemon = start('--max-connections', 10, '--idle-timeout', '1s')
     began = time.monotonic()
     silent = [Wire(daemon.port) for _ in range(8)]
@@ -28,7 +28,7 @@ def test_who_says_nothing_is_closed_and_makes_room(start):
         client.close()
 
 
-def test_the_silent_cost_no_time_and_keep_no_node_from_its_end(start):
+def test_silent_connections_use_no_cpu_and_do_not_delay_shutdown(start):
     daemon = start()
     silent = [Wire(daemon.port) for _ in range(500)]
     expect(Client(daemon.port).get('/'), 200)  # ensures that the node has accepted them
@@ -43,7 +43,7 @@ def test_the_silent_cost_no_time_and_keep_no_node_from_its_end(start):
         wire.socket.close()
 
 
-def test_what_came_while_a_node_stood_still_is_not_too_late(start):
+def test_data_that_arrives_while_a_node_is_stopped_does_not_time_out(start):
     daemon = start('--request-timeout', '1s')
     head = b'PUT /v1/znodes/late HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\nx'
     wires = [Wire(daemon.port, head) for _ in range(300)]

@@ -41,7 +41,7 @@ def why(node):
     return Client(node.port).request('GET', '/readyz?verbose')
 
 
-def test_the_founding_is_told(spawn, tmp_path):
+def test_a_node_reports_which_nodes_it_awaits_to_create_the_cluster(spawn, tmp_path):
     address = loopback_address()
     peers = ','.join(f'{n}={address}:{2280 + n}' for n in (1, 2, 3))
 
@@ -75,7 +75,7 @@ def test_the_founding_is_told(spawn, tmp_path):
     expect(api.put('/a', 'x'), 201)  # with the client from before the cluster existed
 
 
-def test_what_comes_before_the_founding_is_answered_after_it(spawn, tmp_path):
+def test_requests_wait_until_the_cluster_is_created(spawn, tmp_path):
     address = loopback_address()
     peers = f'1={address}:2281,2={address}:2282'
     first = spawn(tmp_path / '1', '--id', 1, '--peers', peers, '--wait-default', f'{patience(10):.0f}s',
@@ -102,7 +102,7 @@ def test_what_comes_before_the_founding_is_answered_after_it(spawn, tmp_path):
         expect(poll.result(), 200)
 
 
-def test_a_start_that_ends_early_lets_go_of_who_waits(spawn, tmp_path):
+def test_shutdown_during_startup_answers_waiting_requests(spawn, tmp_path):
     node = spawn(tmp_path / '1', '--id', 1, '--peers', f'1={loopback_address()}:2281,2={loopback_address()}:2282')
     with Stream(node.port, '/') as stream, ThreadPoolExecutor(2) as clients:
         assert stream.status == 200
@@ -115,7 +115,7 @@ def test_a_start_that_ends_early_lets_go_of_who_waits(spawn, tmp_path):
         assert stream.rest() == []
 
 
-def test_a_replay_is_told(spawn, start):
+def test_a_node_reports_that_it_reads_its_journal(spawn, start):
     daemon = start()
     daemon.terminate()
     (daemon.directory / 'checkpoint').mkdir(exist_ok=True)

@@ -34,7 +34,7 @@ def test_help_lists_every_option():
         assert option in result.stdout, option
 
 
-def test_version():
+def test_version_is_printed():
     result = run('--version')
     assert result.returncode == 0 and 'curlew' in result.stdout and result.stderr == ''
 
@@ -78,7 +78,7 @@ def test_an_option_without_its_value_is_refused(tmp_path):
     assert '--id' in run('--data-dir', tmp_path / 'd', '--id').stderr
 
 
-def test_an_argument_that_is_no_option_is_refused(tmp_path):
+def test_a_positional_argument_is_refused(tmp_path):
     result = run('--data-dir', tmp_path / 'd', 'serve')
     assert result.returncode != 0 and 'serve' in result.stderr
 
@@ -90,7 +90,7 @@ def test_the_environment_gives_options(start):
     assert api.get('/').headers['X-Node'] == '5'
 
 
-def test_the_command_line_precedes_the_environment(start):
+def test_the_command_line_overrides_the_environment(start):
     daemon = start('--max-body-bytes', 3000, environ={'CURLEW_MAX_BODY_BYTES': '2000'})
     expect(Client(daemon.port).put('/a', b'x' * 3000), 201)
 
@@ -100,12 +100,12 @@ def test_a_wrong_value_in_the_environment_is_refused(tmp_path):
     assert result.returncode != 0 and 'CURLEW_MAX_BODY_BYTES' in result.stderr
 
 
-def test_an_empty_variable_is_none(start):
+def test_an_empty_variable_counts_as_unset(start):
     daemon = start(environ={'CURLEW_MAX_BODY_BYTES': '', 'CURLEW_ID': '', 'CURLEW_PEERS': ''})
     expect(Client(daemon.port).put('/a', b'x' * 3000), 201)
 
 
-def test_who_gave_which_option_is_logged(start):
+def test_the_source_of_each_option_is_logged(start):
     daemon = start('--wait-max', '7s', '--wait-max=8s',
                    environ={'CURLEW_ID': '5', 'CURLEW_WAIT_MAX': '9s', 'CURLEW_PEER': 'a,b', 'CURLEW_LONG': '1',
                             'CURLEW_PORT': 'tcp://10.0.0.1:2181', 'CURLEW_SERVICE_HOST': '10.0.0.1'})
@@ -141,7 +141,7 @@ def test_a_directory_of_another_node_is_refused(start):
 
 @pytest.mark.parametrize('options', [('--peers', '1=a.invalid,2=b.invalid', '--id', '2'),
                                      ('--peers', f'1=a.invalid,2={socket.gethostname()}')])
-def test_who_started_before_he_was_configured_is_told_to_begin_blank(start, options):
+def test_a_former_single_node_cannot_start_as_another_member(start, options):
     daemon = start()
     daemon.terminate()
     result = run('--data-dir', daemon.directory, '--listen', '127.0.0.1:0', *options)
@@ -167,7 +167,7 @@ def test_a_port_in_use_is_named(tmp_path):
     assert 'another process has this port' in result.stderr and 'ss -ltnp' in result.stderr
 
 
-def test_the_port_of_clients_is_not_for_nodes(tmp_path):
+def test_the_client_port_cannot_be_a_peer_address(tmp_path):
     with socket.socket() as free:
         free.bind((loopback_address(), 0))
         address = '%s:%d' % free.getsockname()
@@ -175,7 +175,7 @@ def test_the_port_of_clients_is_not_for_nodes(tmp_path):
     assert result.returncode != 0 and 'that of --listen is for clients alone' in result.stderr
 
 
-def test_a_secret_that_everybody_can_read_is_refused(tmp_path):
+def test_a_world_readable_secret_is_refused(tmp_path):
     secret = tmp_path / 'secret'
     secret.write_text('hush, it is the secret')
     secret.chmod(0o644)
@@ -232,7 +232,7 @@ def test_a_damaged_journal_is_refused_and_named(start):
 
 
 @pytest.mark.parametrize('number', [signal.SIGTERM, signal.SIGINT])
-def test_a_signal_ends_it_in_order(tmp_path, number):
+def test_a_signal_causes_a_clean_shutdown(tmp_path, number):
     daemon = Daemon(tmp_path / 'data').start()
     expect(Client(daemon.port).put('/a', 'x'), 201)
     daemon.process.send_signal(number)
@@ -242,7 +242,7 @@ def test_a_signal_ends_it_in_order(tmp_path, number):
     daemon.stop()
 
 
-def test_it_ends_although_connections_are_open(tmp_path):
+def test_open_connections_do_not_block_shutdown(tmp_path):
     daemon = Daemon(tmp_path / 'data').start()
     idle = [Wire(daemon.port) for _ in range(5)]
     half = Wire(daemon.port, f'PUT {target("/a")} HTTP/1.1\r\nHost: localhost\r\n'
@@ -317,7 +317,7 @@ def test_a_signal_ends_a_start_that_takes_long(tmp_path, number):
     daemon.stop()
 
 
-def test_a_node_that_others_may_join_keeps_descriptors_for_them(tmp_path):
+def test_a_node_with_a_peer_address_reserves_descriptors_for_peers(tmp_path):
     few = ('sh', '-c', 'ulimit -n 400; exec "$@"', 'sh')
     for option in ('--peer-address', '--peers'):
         daemon = Daemon(tmp_path / option, '--id', 1, option, f'{loopback_address()}:2190', prefix=few).start()
@@ -355,7 +355,7 @@ def test_clients_leave_descriptors_for_the_journal(tmp_path):
 
 @pytest.mark.parametrize('limit, named', [
     ('ulimit -n 64', 'LimitNOFILE'), pytest.param('ulimit -v 4000000', '--map-size', marks=pytest.mark.optimised)])
-def test_a_limit_that_no_node_can_live_with_is_named(tmp_path, limit, named):
+def test_a_resource_limit_that_is_too_low_is_named(tmp_path, limit, named):
     daemon = Daemon(tmp_path / 'data', prefix=('sh', '-c', f'{limit}; exec "$@"', 'sh'))
     daemon.spawn()
     assert daemon.finish() == 64

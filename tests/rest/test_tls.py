@@ -88,7 +88,7 @@ def test_the_cluster_names_the_url_that_clients_should_use(secure):
 # ---- Protocols -----------------------------------------------------------------------------------
 
 @pytest.mark.parametrize('version', [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
-def test_both_versions_and_clear_requests_share_the_port(daemon, files, api, top, version):
+def test_both_tls_versions_and_plain_http_share_the_port(daemon, files, api, top, version):
     context = ssl.create_default_context(cafile=files / 'authority.pem')
     context.set_alpn_protocols(['h2', 'http/1.1'])
     context.minimum_version = context.maximum_version = version
@@ -111,7 +111,7 @@ def own_address():
         return probe.getsockname()[0]
 
 
-def test_from_another_machine_only_probes_are_answered_in_clear(files, start):
+def test_other_machines_need_tls_except_for_probes(files, start):
     """The certificate is for another address, which does not matter here."""
     address = own_address()
     node = start(*options(files), '--access', 'open', listen='0.0.0.0:0')
@@ -127,7 +127,7 @@ def test_from_another_machine_only_probes_are_answered_in_clear(files, start):
     assert Client(node.port).data('/a') == b'blue'  # loopback clients need no TLS
 
 
-def test_who_does_not_trust_the_certificate_is_logged(daemon):
+def test_a_client_that_rejects_the_certificate_is_logged(daemon):
     """The client retries: on a busy machine, the node notices the closed connection first in about 1 of 100
     attempts."""
     def is_logged():
@@ -168,7 +168,7 @@ def test_a_value_in_chunks_arrives_whole(secure, top):
     assert secure.data(f'{top}/a') == LARGE
 
 
-def test_a_slow_reader_gets_everything_and_holds_up_nobody(daemon, tls, secure, top):
+def test_a_slow_reader_gets_everything_and_delays_no_other_client(daemon, tls, secure, top):
     expect(secure.put(f'{top}/a', LARGE), 201)
     with connect(daemon.port, tls, receive_buffer=4096) as slow:
         slow.sendall(GET.format(f'/v1/znodes{top}/a?raw').encode())
@@ -178,7 +178,7 @@ def test_a_slow_reader_gets_everything_and_holds_up_nobody(daemon, tls, secure, 
         assert read_all(slow).endswith(b'\r\n\r\n' + LARGE)
 
 
-def test_who_has_sent_everything_may_say_so(daemon, tls, secure, top):
+def test_a_client_may_half_close_after_its_request(daemon, tls, secure, top):
     expect(secure.put(f'{top}/a', 'blue'), 201)
     with connect(daemon.port, tls) as connection:
         connection.sendall(GET.format(f'/v1/znodes{top}/a?raw').encode())
@@ -205,7 +205,7 @@ def context_with(files, certificate=None):
     return context
 
 
-def test_clients_may_show_a_certificate_of_their_authority(files, people, start):
+def test_clients_may_present_a_certificate_of_their_authority(files, people, start):
     node = start(*options(files), '--tls-authority', people / 'authority.pem')
     for certificate in None, people / 'web.pem':
         client = Client(node.port, tls=context_with(files, certificate))
@@ -253,7 +253,7 @@ def test_a_page_of_another_site_cannot_use_the_certificate(files, people, start)
     expect(browser.request('GET', '/console/', headers={'Sec-Fetch-Site': 'cross-site'}), 200)
 
 
-def test_who_shows_no_certificate_shortens_his_next_handshake(daemon, files, people, start):
+def test_tls_sessions_are_resumed_only_without_a_client_authority(daemon, files, people, start):
     """A session ticket could replace a client certificate that has since expired."""
     with_authority = start(*options(files), '--tls-authority', people / 'authority.pem')
     for node, shortened in ((daemon, True), (with_authority, False)):
@@ -267,7 +267,7 @@ def test_who_shows_no_certificate_shortens_his_next_handshake(daemon, files, peo
         assert reused == shortened
 
 
-def test_the_authority_of_the_nodes_is_none_for_clients(tmp_path, files, people):
+def test_the_peer_authority_is_refused_as_the_client_authority(tmp_path, files, people):
     """Otherwise every client could impersonate a node."""
     node = Daemon(tmp_path / 'data', *options(files), '--tls-authority', files / 'authority.pem', '--peer-certificate',
                   files / 'node.pem', '--peer-key', files / 'node.key', '--peer-authority', files / 'authority.pem')
@@ -278,7 +278,7 @@ def test_the_authority_of_the_nodes_is_none_for_clients(tmp_path, files, people)
 
 # ---- Polls and streams ---------------------------------------------------------------------------
 
-def test_polls_and_streams_hear_of_changes(daemon, tls, api, secure, top):
+def test_polls_and_streams_report_changes(daemon, tls, api, secure, top):
     expect(api.put(f'{top}/a', 'one'), 201)
     with Stream(daemon.port, f'{top}/a', tls=tls) as stream, concurrent.futures.ThreadPoolExecutor() as pool:
         stream.until_bookmark()
@@ -306,7 +306,7 @@ def test_a_bound_session_ends_with_its_connection(daemon, tls, api, leave):
     wait_until(lambda: session.show().status == 410, 5, 'the end of the session')
 
 
-def test_a_backup_that_was_broken_off_counts_as_none(files, tls, start):
+def test_an_aborted_backup_does_not_count_as_a_success(files, tls, start):
     """With TLS no write fails when the client leaves, so the node has to check the client's own
     socket."""
     daemon = start(*options(files))
@@ -323,7 +323,7 @@ def test_a_backup_that_was_broken_off_counts_as_none(files, tls, start):
 
 # ---- Slow and silent clients ---------------------------------------------------------------------
 
-def test_silent_handshakes_end_and_hold_up_nobody(daemon, api, secure, top):
+def test_silent_handshakes_time_out_and_delay_no_other_client(daemon, api, secure, top):
     silent = [Wire(daemon.port, b'\x16\x03\x01\x02\x00\x01') for _ in range(200)]
     began = time.monotonic()
     for number in range(50):
@@ -351,7 +351,7 @@ def test_handshakes_count_as_connections_until_they_end(files, start):
         wire.socket.close()
 
 
-def test_who_begins_late_is_still_understood(daemon, tls):
+def test_a_client_that_starts_late_is_still_served(daemon, tls):
     plain = socket.create_connection((HOST, daemon.port), timeout=patience(20))
     clear = Wire(daemon.port)
     time.sleep(0.6)  # both connections are silent at first
@@ -416,14 +416,14 @@ def test_certificates_are_replaced_under_load(tmp_path, files, tls, start):
     (('--tls-certificate', 'missing.pem'), 64, '--tls-key'),
     (('--tls-certificate', 'missing.pem', '--tls-key', 'missing.key'), 78, 'missing.pem'),
 ])
-def test_files_that_cannot_be_used_end_the_start(tmp_path, given, status, said):
+def test_unusable_tls_files_stop_the_start(tmp_path, given, status, said):
     daemon = Daemon(tmp_path / 'data', *given)
     daemon.spawn()
     assert daemon.finish() == status
     assert said in daemon.log()
 
 
-def test_a_node_that_stops_ends_what_it_has_begun(tmp_path, files, tls, start):
+def test_a_stopping_node_finishes_its_replies(tmp_path, files, tls, start):
     daemon = start(*options(files))
     client = Client(daemon.port, tls=tls)
     expect(client.put('/a', LARGE), 201)

@@ -111,7 +111,7 @@ def test_an_ended_lock_does_not_come_back(api):
 
 
 @both_formats
-def test_time_names_the_moment(api):
+def test_time_selects_the_moment_to_restore(api):
     for path, value in (('/earlier', ''), ('/a', 'a'), ('/a', 'b'), ('/a', 'c')):
         written = api.put(path, value).json['stat']['mtime']
         wait_until(lambda: api.put('/clock').json['stat']['mtime'] > written, what='the next millisecond')
@@ -199,7 +199,7 @@ def test_a_large_undo_goes_in_parts(api):
 
 
 @both_formats
-def test_the_whole_tree_and_its_sequence_numbers(api):
+def test_undo_at_the_root_restores_sequence_numbers(api):
     api.put('/queue')
     first = api.post('/queue/job-', sequential=True).json['path']
     api.delete('/queue', recursive=True)
@@ -209,12 +209,12 @@ def test_the_whole_tree_and_its_sequence_numbers(api):
 
 
 @pytest.mark.parametrize('query', ['', 'dry', 'at=1&last', 'time=1&at=1', 'last=0', 'last&limit=5', 'time=-1', 'at=1&seen=x'])
-def test_one_moment_must_be_named(daemon, query):
+def test_undo_needs_exactly_one_valid_moment(daemon, query):
     expect(undo(Client(daemon.port), '/a', query), 400, 'bad-query')
 
 
 @format_18
-def test_format_18_says_what_it_does_not_know(node, api):
+def test_format_18_reports_missing_values_and_ttls(node, api):
     api.put('/old', 'written long ago')
     fill_history_of_watchers(api)
     api.put('/old', 'bad')
@@ -257,7 +257,7 @@ def test_format_19_keeps_old_and_large_values_and_ttls(node, api):
 
 
 @both_formats
-def test_choosing_a_history_hides_nothing(api):
+def test_starting_a_kept_history_hides_no_earlier_changes(api):
     good = api.put('/app', 'good').zxid
     bad = api.put('/app', 'bad').zxid
     began = expect(api.request('PUT', '/v1/history/app'), 201).json['from']
@@ -280,7 +280,7 @@ def test_an_erased_value_cannot_come_back(api, url):
 
 
 @pytest.mark.parametrize('number', [18, 19])
-def test_a_user_gets_back_nothing_that_was_closed_to_it(start, number):
+def test_a_user_cannot_restore_values_that_were_hidden_from_it(start, number):
     closed = Closed(start('--access', 'closed'))
     root = closed.root
     expect(root.request('PUT', '/v1/cluster/format', b'{"format":%d}' % number), 200)

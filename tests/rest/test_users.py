@@ -43,7 +43,7 @@ def test_a_user_is_made_changed_and_deleted(closed):
     expect(web.get('/t/web'), 401)
 
 
-def test_preconditions_of_users(closed):
+def test_changes_of_users_obey_preconditions(closed):
     url = '/v1/users/conditional'
     etag = expect(closed.root.request('PUT', url, b'{}', {'If-None-Match': '*'}), 201).etag
     expect(closed.root.request('PUT', url, b'{}', {'If-None-Match': '*'}), 412, 'precondition-failed')
@@ -61,7 +61,7 @@ def test_preconditions_of_users(closed):
     ('x', {'grants': {'/a/': 'read'}}), ('x', {'grants': ['/a']}), ('x', {'grants': {'/a': 1}}), ('x', {'grant': {}}),
     ('x', {'token': 'short'}), ('x', {'token': 'a' * 40}), ('x', {'token': 'ä' * 20}),
     ('x', {'grants': {f'/{i}': 'read' for i in range(65)}}), ('anonymous', {'token': CHOSEN})])
-def test_what_makes_no_user(closed, name, body):
+def test_an_invalid_user_is_refused(closed, name, body):
     reply = closed.root.request('PUT', f'/v1/users/{name}', json.dumps(body).encode())
     assert reply.status == 400 and reply.json['outcome'] == 'not_applied', reply
     expect(closed.root.request('GET', f'/v1/users/{name}'), 404)
@@ -79,7 +79,7 @@ def test_users_are_listed_in_pages(closed):
     assert seen == sorted(seen) and set(names) <= set(seen)
 
 
-def test_everybody_may_read_what_anonymous_may(closed):
+def test_clients_without_a_token_get_the_grants_of_anonymous(closed):
     stranger = closed.asker()
     expect(stranger.get('/t/a'), 401)
     closed.user('anonymous', {'/t/a': 'read'})
@@ -92,7 +92,7 @@ def test_everybody_may_read_what_anonymous_may(closed):
 
 # ---- Tokens ------------------------------------------------------------------------------------------
 
-def test_who_has_less_makes_tokens_that_can_do_less_and_end(closed):
+def test_a_non_admin_creates_only_weaker_tokens_that_expire(closed):
     maker = closed.user('maker', {'/t': 'write'})
     expect(maker.request('POST', '/v1/tokens', b'{}'), 400, 'bad-json')
     made = closed.token(maker, ttl_ms=60000, label='build', grants={'/t/a': 'read', '/': 'admin'})
@@ -110,14 +110,14 @@ def test_who_has_less_makes_tokens_that_can_do_less_and_end(closed):
         expect(asker.get('/t/a'), 401, 'unauthenticated')
 
 
-def test_a_token_ends_by_itself(closed):
+def test_a_token_expires(closed):
     maker = closed.user('brief', {'/t': 'read'})
     brief = closed.asker(closed.token(maker, ttl_ms=100)['token'])
     wait_until(lambda: brief.get('/t/a').status == 401, what='the end of the token')
     expect(maker.get('/t/a'), 200)
 
 
-def test_a_text_of_ones_own_may_be_repeated(closed):
+def test_setting_a_chosen_token_is_idempotent(closed):
     body = json.dumps({'grants': {'/t': 'read'}, 'token': CHOSEN}).encode()
     for status in (201, 200, 200):
         assert 'token' not in expect(closed.root.request('PUT', '/v1/users/chosen', body), status).json
@@ -131,7 +131,7 @@ def test_a_text_of_ones_own_may_be_repeated(closed):
     assert closed.root.request('POST', '/v1/tokens', taken).status == 409
 
 
-def test_a_token_that_is_there_is_told_as_it_is(closed):
+def test_an_existing_token_is_returned_with_its_actual_grants(closed):
     """The reply must not echo the request: a client that asks for fewer rights must see that the token has more."""
     closed.user('repeated', {'/t': 'write'})
     for status, grants in ((201, {'/t': 'write'}), (200, {'/t': 'read'})):
@@ -146,7 +146,7 @@ def test_secrets_take_no_idempotency_key(closed):
     expect(closed.root.request('POST', '/v1/tokens', b'{"user":"web"}', key), 400, 'bad-header')
 
 
-def test_who_am_i(closed):
+def test_whoami_reports_the_user_and_its_rights(closed):
     asker = closed.user('who', {'/t': 'read', '/t/secret': 'none'})
     told = expect(asker.request('GET', '/v1/whoami?path=/t/secret/deep'), 200).json
     assert (told['user'], told['access'], told['may'], told['because']) == ('who', 'closed', 'none', '/t/secret')
@@ -158,7 +158,7 @@ def test_who_am_i(closed):
 
 # ---- Requests ----------------------------------------------------------------------------------------
 
-def test_lists_show_what_is_denied(closed):
+def test_listings_mark_denied_znodes(closed):
     reader = closed.user('reader', {'/t': 'read', '/t/secret': 'none', '/t/secret/deep': 'read'})
     denied = {'path': '/t/secret', 'denied': True}
     children = expect(reader.get('/t', view='children', detail='data'), 200).json
@@ -193,7 +193,7 @@ def test_a_multi_is_refused_as_a_whole(closed):
     expect(asker.multi({'op': 'get', 'path': '/t/a'}, {'op': 'get', 'path': '/hidden'}), 403, 'no-auth')
 
 
-def test_a_subtree_is_deleted_only_by_who_may_write_all_of_it(closed):
+def test_recursive_delete_needs_write_access_to_the_whole_subtree(closed):
     for path in ('/t/tree', '/t/tree/kept'):
         expect(closed.root.put(path), 201)
     asker = closed.user('sweeper', {'/t': 'write', '/t/tree/kept': 'read'})
@@ -210,19 +210,19 @@ def test_each_parent_that_is_made_needs_write(closed):
     expect(asker.put('/p/q/r', parents=True), 201)
 
 
-def test_a_body_is_not_read_of_who_may_not(closed):
+def test_an_unauthenticated_request_is_refused_before_its_body(closed):
     with Wire(closed.server.port, b'PUT /v1/znodes/t HTTP/1.1\r\nHost: a\r\nContent-Length: 900000\r\n'
                                   b'Expect: 100-continue\r\n\r\n') as wire:
         assert wire.response().status == 401
 
 
-def test_two_credentials_are_none(closed):
+def test_two_authorization_headers_are_refused(closed):
     with Wire(closed.server.port, b'GET /v1/whoami HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer a\r\n'
                                   b'Authorization: Bearer b\r\n\r\n') as wire:
         expect(wire.response(), 400, 'bad-header')
 
 
-def test_the_next_request_of_a_connection_is_somebody_else(closed):
+def test_each_request_on_a_connection_is_authenticated_separately(closed):
     asker = closed.asker()
     reader = closed.user('keeper', {'/t': 'read'})
     for headers, status in (({}, 401), ({'Authorization': reader.authorization}, 200), ({}, 401),
@@ -230,7 +230,7 @@ def test_the_next_request_of_a_connection_is_somebody_else(closed):
         expect(asker.get('/t/a', headers), status)
 
 
-def test_a_key_is_its_users_own(closed):
+def test_idempotency_keys_are_separate_for_each_user(closed):
     """A user who guesses another user's key neither sees that user's result nor blocks the key."""
     key = {'Idempotency-Key': 'mine'}
     first, second = closed.user('first', {'/t': 'write'}), closed.user('second', {'/t': 'write'})
@@ -241,7 +241,7 @@ def test_a_key_is_its_users_own(closed):
     expect(first.put('/t/key', 'y', key), 422, 'key-reused')
 
 
-def test_who_may_no_longer_take_a_lock_does_not_come_back_to_it(closed):
+def test_a_user_that_lost_its_grant_cannot_resume_its_lock(closed):
     """This holds even on a connection on which the user was accepted before."""
     locker, key = closed.user('locker', {'/t': 'write'}), {'Idempotency-Key': 'back'}
     with Place(closed.server.port, '/v1/locks/t/back', headers={'Authorization': locker.authorization, **key}) as place:
@@ -268,7 +268,7 @@ def test_a_lock_whose_connection_the_node_cuts_stays_held(closed):
         assert waiting.token() > token
 
 
-def test_a_new_token_costs_nobody_his_session(closed):
+def test_a_session_survives_token_rotation(closed):
     holder = closed.user('holder', {'/t': 'write'})
     opened = expect(holder.request('POST', '/v1/sessions', b'{"timeout_ms":60000}'), 201).json
     session = {'Curlew-Session': opened['credential']}
@@ -283,7 +283,7 @@ def test_a_new_token_costs_nobody_his_session(closed):
 
 # ---- Connected clients ---------------------------------------------------------------------------
 
-def test_nobody_keeps_the_session_of_another_user_alive(closed):
+def test_a_user_cannot_keep_the_session_of_another_user_alive(closed):
     """Otherwise a user with a stolen credential could hold the lock of a dead client for ever."""
     owner, thief = closed.who_may({'/t': 'write'}), closed.user('thief', {'/t': 'write'})
     session, _ = session_in_time(owner, 500, lambda session: expect(session.ephemeral('/t/held'), 201))
@@ -297,7 +297,7 @@ def test_nobody_keeps_the_session_of_another_user_alive(closed):
 
 
 @pytest.mark.parametrize('method, url', [('GET', '/livez'), ('GET', '/v1/locks/t/'), ('POST', '/v1/locks/t/?ttl=1s')])
-def test_who_is_deleted_keeps_no_session_alive(closed, method, url):
+def test_a_deleted_user_cannot_keep_its_session_alive(closed, method, url):
     """The user tries a connection on which it was accepted before, and requests that are answered without reading
     the state."""
     gone = closed.user(f'gone{len(url)}', {'/t': 'write'})
@@ -316,7 +316,7 @@ def test_who_is_deleted_keeps_no_session_alive(closed, method, url):
     wait_until(lambda: ask(method, url, **held).status and closed.root.get('/t/mine').status == 404)
 
 
-def test_nobody_keeps_the_lock_of_another_line(tmp_path):
+def test_a_lock_cannot_be_renewed_through_another_path(tmp_path):
     """A lock token is a small number that is easy to guess. Otherwise any user with some write access could hold the
     locks of dead clients for ever."""
     server = Daemon(tmp_path / 'data', '--access', 'closed').start()
@@ -337,7 +337,7 @@ def test_nobody_keeps_the_lock_of_another_line(tmp_path):
     server.stop()
 
 
-def test_who_is_heard_is_looked_at_all_the_same(closed):
+def test_grants_are_checked_again_after_a_session_renewal(closed):
     """The request first renews the session, which looks up the user. That must not skip the check of the user's
     current grants."""
     asker = closed.user('lowered', {'/t': 'write'})
@@ -348,7 +348,7 @@ def test_who_is_heard_is_looked_at_all_the_same(closed):
         expect(asker.request('GET', '/v1/znodes/t/a', headers=held), status)
 
 
-def test_a_group_tells_no_value_that_is_hidden(closed):
+def test_a_group_reveals_no_hidden_value(closed):
     reader = closed.user('grouped', {'/t/group': 'read', '/t/group/secret': 'none'})
     session = Session(closed.root, 60000)
     for name in 'secret', 'shown':
@@ -359,7 +359,7 @@ def test_a_group_tells_no_value_that_is_hidden(closed):
     expect(session.close(), 204)
 
 
-def test_a_lock_tells_no_value_that_is_hidden(closed):
+def test_a_lock_reveals_no_hidden_value(closed):
     reader = closed.user('waits', {'/t/line': 'read', '/t/line/lock-0000000000': 'none'})
     session = Session(closed.root, 60000)
     for name, value in ('lock-0000000000', 'secret'), ('lock-0000000001', 'shown'):
@@ -370,7 +370,7 @@ def test_a_lock_tells_no_value_that_is_hidden(closed):
     expect(session.close(), 204)
 
 
-def test_who_may_write_nowhere_takes_no_room_for_outcomes(closed):
+def test_keys_of_users_without_write_access_are_not_stored(closed):
     """The table of keys is limited. Otherwise such users could fill it, and the writes of others would be refused."""
     body = b'{"ops":[{"op":"check","path":"/zookeeper"}]}'
     for key, grants, replayed in (('none', {}, False), ('reads', {'/t': 'read'}, False), ('writes', {'/t': 'write'}, True)):
@@ -380,7 +380,7 @@ def test_who_may_write_nowhere_takes_no_room_for_outcomes(closed):
             assert ('Idempotency-Replayed' in reply.headers) == (replayed and again), reply
 
 
-def test_a_stream_tells_only_what_he_may_see(closed):
+def test_a_stream_reports_only_znodes_that_the_user_may_read(closed):
     watcher = closed.user('watcher', {'/t': 'read', '/t/secret': 'none'})
     with Stream(closed.server.port, '/t', recursive=True, initial=True,
                 headers={'Authorization': watcher.authorization}) as stream:
@@ -405,7 +405,7 @@ def test_a_stream_tells_only_what_he_may_see(closed):
         assert event.kind == 'problem' and event.data['type'].endswith('unauthenticated')
 
 
-def test_whoever_may_see_more_than_when_he_left_begins_anew(closed):
+def test_a_resumed_stream_resets_if_the_grants_have_changed(closed):
     """Otherwise the client would never learn of existing znodes that have become visible."""
     follower = closed.user('follower', {'/t': 'read', '/t/secret': 'none'})
 
@@ -433,7 +433,7 @@ def test_whoever_may_see_more_than_when_he_left_begins_anew(closed):
         assert stream.next().data['reason'] == 'access'
 
 
-def test_a_poll_looks_again_at_who_asks(closed):
+def test_a_poll_checks_its_user_again_before_it_replies(closed):
     poller = closed.user('poller', {'/t': 'read'})
     replies = []
     thread = threading.Thread(target=lambda: replies.append(poller.get('/t/z', wait='60s')))
@@ -448,7 +448,7 @@ def test_a_poll_looks_again_at_who_asks(closed):
 
 # ---- Open nodes --------------------------------------------------------------------------------------
 
-def test_an_open_node_asks_only_for_users_and_tokens(start):
+def test_an_open_node_needs_a_token_only_for_users_and_tokens(start):
     node = Closed(start())
     stranger = node.asker()
     expect(stranger.put('/a', 'x'), 201)
@@ -464,7 +464,7 @@ def test_an_open_node_asks_only_for_users_and_tokens(start):
 
 
 @pytest.mark.parametrize('header', ['Forwarded', 'X-Forwarded-For', 'Via'])
-def test_what_a_proxy_forwards_is_not_local(start, header):
+def test_a_forwarded_request_does_not_count_as_local(start, header):
     forwarded = {header: 'for=10.0.0.1'}
     node = Closed(start())
     refused = expect(node.asker().get('/', forwarded), 401, 'unauthenticated')
@@ -474,7 +474,7 @@ def test_what_a_proxy_forwards_is_not_local(start, header):
     expect(Closed(start('--access', 'open')).asker().get('/', forwarded), 200)
 
 
-def test_what_would_change_is_told_by_the_grants_of_now(closed):
+def test_a_dry_restore_uses_the_current_grants(closed):
     """This holds even on a connection that was just served with other grants."""
     root = closed.root
     expect(root.put('/back', ''), 201)
@@ -487,7 +487,7 @@ def test_what_would_change_is_told_by_the_grants_of_now(closed):
     expect(dry(), 403, 'no-auth')
 
 
-def test_who_asks_too_much_has_to_wait(closed):
+def test_a_user_over_its_rate_limit_gets_429(closed):
     body = {'grants': {'/t': 'write'}, 'requests_per_s': 1}
     made = expect(closed.root.request('PUT', '/v1/users/busy', json.dumps(body).encode()), 201).json
     assert made['requests_per_s'] == 1
@@ -520,7 +520,7 @@ def browser(closed):
     return closed.asker(), {'Cookie': f'theme=dark; {cookie.partition(";")[0]}; x=y'}
 
 
-def test_a_browser_keeps_the_token(closed, browser):
+def test_a_browser_keeps_the_token_in_a_cookie(closed, browser):
     page, cookie = browser
     own = {**cookie, 'Origin': f'http://127.0.0.1:{closed.server.port}'}
     expect(page.get('/t/a', cookie), 200)
@@ -531,7 +531,7 @@ def test_a_browser_keeps_the_token(closed, browser):
     assert 'Max-Age=0' in forgotten
 
 
-def test_other_pages_cannot_use_it(browser):
+def test_other_sites_cannot_use_the_login_cookie(browser):
     page, cookie = browser
     expect(page.put('/t/page', 'x', cookie), 403, 'cross-origin')
     expect(page.put('/t/page', 'x', {**cookie, 'Origin': 'http://evil.example'}), 403, 'cross-origin')
@@ -541,7 +541,7 @@ def test_other_pages_cannot_use_it(browser):
     assert taken.headers['X-Content-Type-Options'] == 'nosniff'
 
 
-def test_a_cookie_that_is_no_longer_good_is_deleted(closed, browser):
+def test_an_invalid_cookie_is_deleted(closed, browser):
     page, cookie = browser
     name, _, token = cookie['Cookie'].split('; ')[1].partition('=')
     refused = expect(page.get('/t/a', {'Cookie': f'{name}={token[:-4]}0000'}), 401)

@@ -33,7 +33,7 @@ def tags(events):
 
 # ---- Format --------------------------------------------------------------------------------------
 
-def test_the_head_of_a_stream(watch, top):
+def test_a_stream_starts_with_its_headers_and_a_bookmark(watch, top):
     stream = watch(top)
     assert stream.status == 200
     assert stream.headers['Content-Type'] == 'text/event-stream'
@@ -77,7 +77,7 @@ def test_bookmarks_come_while_nothing_happens(watch, top):
     assert second.kind == 'bookmark' and second.zxid >= first.zxid
 
 
-def test_a_bookmark_that_was_due_comes_behind_the_events(start):
+def test_a_bookmark_that_is_due_follows_the_pending_events(start):
     """Busy streams need bookmarks too: after 10 s without one, a client must assume that its copy is stale. The
     reader pauses until a bookmark is due."""
     port = start().port
@@ -99,7 +99,7 @@ def test_a_bookmark_that_was_due_comes_behind_the_events(start):
     api.close()
 
 
-def test_other_methods_and_wrong_targets(api, top):
+def test_head_works_and_invalid_requests_are_refused(api, top):
     assert expect(api.head(top), 200)
     reply = expect(api.request('HEAD', '/v1/watch' + top), 200)
     assert reply.headers['Content-Type'] == 'text/event-stream'
@@ -147,7 +147,7 @@ def test_a_recursive_watch_sees_all_below_and_no_children_events(api, watch, top
     assert events[3].zxid == events[4].zxid and events[3].id is None and events[4].id
 
 
-def test_the_node_comes_before_its_parent(api, watch, top):
+def test_the_event_of_a_znode_precedes_that_of_its_parent(api, watch, top):
     stream = watch(top, top + '/a', top + '/b')
     api.put(top + '/a')
     api.delete(top + '/a')
@@ -173,7 +173,7 @@ def test_the_root_can_be_watched(api, watch, top):
     assert tags([alone.change()]) == [('children', '/')]
 
 
-def test_a_multi_is_one_piece_with_one_id(api, watch, top):
+def test_the_events_of_a_multi_share_one_zxid_and_one_id(api, watch, top):
     stream = watch(top, recursive=True, data=True)
     api.put(top + '/x', '0')
     reply = expect(api.multi({'op': 'create', 'path': top + '/a', 'data': '1'},
@@ -189,7 +189,7 @@ def test_a_multi_is_one_piece_with_one_id(api, watch, top):
     assert [bool(event.id) for event in events] == [True, False, False, True, True]
 
 
-def test_order_is_that_of_zxids_under_load(daemon, watch, top):
+def test_events_come_in_zxid_order_under_load(daemon, watch, top):
     stream = watch(top, recursive=True, data=True)
     stream.next()
 
@@ -212,7 +212,7 @@ def test_order_is_that_of_zxids_under_load(daemon, watch, top):
         assert values == [str(n) for n in range(100)]
 
 
-def test_a_large_value_is_that_of_its_transaction_or_said_to_be_left_out(api, watch, top):
+def test_a_large_value_that_was_overwritten_is_marked_as_omitted(api, watch, top):
     large = 'x' * 200000
     before = api.put(top, large).zxid - 1
     assert watch(top, data=True, since=before).change().data['data'] == large
@@ -318,7 +318,7 @@ def test_a_path_that_does_not_exist_waits_for_created(api, watch, top):
     assert tags([stream.change()]) == [('created', top + '/a')]
 
 
-def test_what_comes_behind_a_snapshot_is_told_at_once(api, watch, top):
+def test_a_change_after_a_snapshot_is_sent_immediately(api, watch, top):
     """It must not wait for the next bookmark, which would take 2.5 s on average."""
     api.put(top + '/a')
     waited = 0
@@ -334,7 +334,7 @@ def test_what_comes_behind_a_snapshot_is_told_at_once(api, watch, top):
     assert waited < 10
 
 
-def test_a_snapshot_of_many_pages_while_writers_write(daemon, api, watch, top):
+def test_a_long_snapshot_with_concurrent_writes_gives_an_exact_copy(daemon, api, watch, top):
     """2,000 znodes of 1 KB take about 50 pages. After the snapshot and the later events, the client's copy must
     equal the tree."""
     chance = random.Random(1)
@@ -371,7 +371,7 @@ def test_a_snapshot_of_many_pages_while_writers_write(daemon, api, watch, top):
 # ---- Resuming ------------------------------------------------------------------------------------
 
 @pytest.mark.parametrize('lines', [False, True])
-def test_resuming_at_every_id_gives_exactly_what_came_behind_it(api, watch, top, lines):
+def test_resuming_at_any_id_gives_exactly_the_later_events(api, watch, top, lines):
     stream = watch(top, recursive=True, lines=lines)
     start = stream.next()
     for i in range(5):
@@ -391,7 +391,7 @@ def test_resuming_at_every_id_gives_exactly_what_came_behind_it(api, watch, top,
             again.close()
 
 
-def test_many_changes_of_others_are_passed_in_several_turns(api, watch, top):
+def test_many_unrelated_changes_are_skipped_in_several_steps(api, watch, top):
     """Skipping them all in one step would block the other clients of the HTTP worker, and the
     expiry of all sessions."""
     expect(api.put(top + '/other'), 201)
@@ -404,14 +404,14 @@ def test_many_changes_of_others_are_passed_in_several_turns(api, watch, top):
     assert stream.comments > 0, 'nothing was sent in between'
 
 
-def test_last_event_id_comes_before_since_and_initial(api, watch, top):
+def test_last_event_id_overrides_since_and_initial(api, watch, top):
     id_ = watch(top).next().id
     api.put(top, 'x')
     stream = watch(top, since=0, initial=True, headers={'Last-Event-ID': id_})
     assert [stream.next().kind for _ in range(2)] == ['bookmark', 'changed']
 
 
-def test_a_position_that_cannot_be_is_a_reset_and_a_snapshot(api, watch, top):
+def test_an_impossible_position_gives_a_reset_and_a_snapshot(api, watch, top):
     own = watch(top).next().id
     other = f'{int(own[:8], 16) ^ 1:08x}{own[8:]}'
     cases = [({'headers': {'Last-Event-ID': 'nonsense'}}, 'cluster'), ({'since': other}, 'cluster'),
@@ -426,7 +426,7 @@ def test_a_position_that_cannot_be_is_a_reset_and_a_snapshot(api, watch, top):
         assert stream.change().kind == 'changed'
 
 
-def test_resuming_across_a_restart(start):
+def test_a_stream_resumes_across_a_restart(start):
     daemon = start()
     api = Client(daemon.port)
     api.put('/a', '0')
@@ -447,7 +447,7 @@ def test_resuming_across_a_restart(start):
 
 # ---- Feeds for people: `since` as a duration, and `sample` ---------------------------------------
 
-def test_a_stream_goes_back_by_time(start):
+def test_since_can_be_a_duration(start):
     daemon = start()
     api = Client(daemon.port)
     api.put('/a', '1')
@@ -559,7 +559,7 @@ def resident_kib(daemon):
         return int(next(line for line in status if line.startswith('VmRSS')).split()[1])
 
 
-def test_a_transaction_larger_than_a_piece_has_one_id_at_its_end(api, watch, top):
+def test_a_large_transaction_has_one_id_at_its_end(api, watch, top):
     stream = watch(top, recursive=True, data=True)
     reply = expect(api.multi(*({'op': 'create', 'path': f'{top}/{i:03}', 'data': 'x' * 1500}
                                for i in range(300))), 200)
@@ -587,7 +587,7 @@ def test_a_wrong_credential_is_not_ignored(api, watch, top):
 
 # ---- Many streams, disconnects and shutdown ------------------------------------------------------
 
-def test_a_thousand_streams_all_hear_of_a_change(daemon, api, top):
+def test_a_thousand_streams_all_get_a_change(daemon, api, top):
     request = f'GET /v1/watch{top} HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode()
     wires = [Wire(daemon.port, request) for _ in range(1000)]
 
@@ -632,7 +632,7 @@ def served(daemon, count):
     return all(reply is not None and reply.status == 200 for reply in replies)
 
 
-def test_draining_closes_streams_so_that_browsers_come_back(start):
+def test_draining_closes_streams_so_that_browsers_reconnect(start):
     daemon = start()
     Client(daemon.port).put('/a')
     streams = [Stream(daemon.port, '/a') for _ in range(30)]
@@ -645,7 +645,7 @@ def test_draining_closes_streams_so_that_browsers_come_back(start):
         stream.close()
 
 
-def test_a_stream_that_does_not_read_does_not_keep_the_daemon(start):
+def test_a_client_that_does_not_read_does_not_block_shutdown(start):
     daemon = start()
     api = Client(daemon.port)
     api.put('/a')
@@ -658,7 +658,7 @@ def test_a_stream_that_does_not_read_does_not_keep_the_daemon(start):
     stream.close()
 
 
-def test_a_stream_on_a_used_connection(wire, top):
+def test_a_stream_can_start_on_a_used_connection(wire, top):
     connection = wire(b'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n')
     assert connection.response().status == 200
     connection.send(f'GET /v1/watch{top} HTTP/1.1\r\nHost: localhost\r\n\r\n'.encode())
@@ -675,7 +675,7 @@ def test_http_1_0_streams_end_with_the_connection(daemon, api, wire, top):
     assert json.loads(body.splitlines()[0])['event'] == 'bookmark'
 
 
-def test_a_request_line_that_comes_in_pieces(wire, top):
+def test_a_request_line_may_arrive_in_pieces(wire, top):
     connection = wire(b'GET /v1/wat')
     for piece in (b'ch', top.encode(), b' HTTP/1.1\r\nHost: loc', b'alhost\r\n\r\n'):
         connection.send(piece)

@@ -244,7 +244,7 @@ class Streams:
 
 
 @pytest.mark.parametrize('row', rows(), ids=lambda row: row['change'].replace(' ', '-'))
-def test_what_wakes_whom(daemon, api, top, row):
+def test_each_change_wakes_exactly_the_watches_in_the_table(daemon, api, top, row):
     stage = Stage(api, top)
     mark = top + '-mark'
     before, change = CHANGES[row['change']]

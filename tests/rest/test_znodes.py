@@ -110,7 +110,7 @@ def test_head_has_the_headers_of_get_and_no_body(api, top, query):
         assert head.headers['Content-Length'] == got.headers['Content-Length']
 
 
-def test_head_tells_the_stat(api, top):
+def test_head_returns_the_stat_in_a_header(api, top):
     api.put(top + '/a', 'hello')
     told = dictionary(api.head(top + '/a').headers['Curlew-Stat'])
     stat = api.stat(top + '/a')
@@ -120,7 +120,7 @@ def test_head_tells_the_stat(api, top):
     assert set(told) <= {key.lower() for key in STAT_KEYS}
 
 
-def test_raw_tells_the_stat(api, top):
+def test_raw_returns_the_stat_in_a_header(api, top):
     reply = api.get(top, raw=True)
     assert dictionary(reply.headers['Curlew-Stat'])['czxid'] == str(api.stat(top)['czxid'])
 
@@ -170,7 +170,7 @@ def test_encoding_must_be_known(api, top):
     expect(api.get(top, encoding='latin1'), 400, 'bad-query')
 
 
-def test_null_data_stays_apart_from_empty_data_c6(api, top):
+def test_null_data_differs_from_empty_data(api, top):
     expect(api.multi({'op': 'create', 'path': top + '/null', 'data': None},
                      {'op': 'create', 'path': top + '/empty', 'data': ''}), 200)
     null, empty = api.get(top + '/null').json, api.get(top + '/empty').json
@@ -179,7 +179,7 @@ def test_null_data_stays_apart_from_empty_data_c6(api, top):
     assert api.data(top + '/null') == b''
 
 
-def test_the_content_type_of_a_value_means_nothing(api, top):
+def test_the_content_type_of_a_value_is_ignored(api, top):
     for media in ('application/x-www-form-urlencoded', 'application/json', 'multipart/mixed'):
         expect(api.put(top, 'a=b&c=%41', headers={'Content-Type': media}), 200)
         assert api.data(top) == b'a=b&c=%41'
@@ -197,7 +197,7 @@ def test_an_empty_chunked_body_is_an_empty_value(api, top):
 
 
 @pytest.mark.parametrize('size', [4095, 4096, 65536, 1000000])
-def test_values_of_every_size(api, top, size):
+def test_values_of_various_sizes_are_stored_intact(api, top, size):
     data = bytes(i * 31 % 251 for i in range(size))
     expect(api.put(top, data), 200)
     assert api.data(top) == data
@@ -266,7 +266,7 @@ def test_a_plus_in_a_path_is_a_plus(api, top):
     assert api.children(top) == ['a+b']
 
 
-def test_names_are_not_normalised_p15(api, top):
+def test_names_are_not_normalised(api, top):
     for name in ('é', 'e\u0301', 'E', 'e'):
         expect(api.post(f'{top}/{name}'), 201)
     assert api.children(top) == sorted(['é', 'e\u0301', 'E', 'e'], key=str.encode)
@@ -315,7 +315,7 @@ def test_if_none_match_of_a_missing_znode_is_404(api, top):
     ('data', {'set', 'create'}), ('raw', {'set'}), ('stat', {'set', 'create'}),
     ('children', {'create'})])
 @pytest.mark.parametrize('change', ['set', 'create', 'set child'])
-def test_a_tag_changes_with_what_it_stands_for(api, top, view, changed_by, change):
+def test_a_tag_changes_exactly_when_its_view_changes(api, top, view, changed_by, change):
     api.put(top + '/child', 'x')
     tag = api.get(top, **VIEWS[view]).etag
     path = {'set': top, 'create': top + '/new', 'set child': top + '/child'}[change]
@@ -324,7 +324,7 @@ def test_a_tag_changes_with_what_it_stands_for(api, top, view, changed_by, chang
 
 
 @pytest.mark.parametrize('view', VIEWS)
-def test_a_tag_never_comes_back(api, top, view):
+def test_a_recreated_znode_has_a_new_tag(api, top, view):
     api.put(top + '/a', 'x')
     tag = api.get(top + '/a', **VIEWS[view]).etag
     api.delete(top + '/a')
@@ -353,7 +353,7 @@ def test_parents_makes_the_ancestors_in_one_change(api, top, method):
 
 @pytest.mark.parametrize('method', ['PUT', 'POST'])
 @pytest.mark.parametrize('query', [{}, {'parents': '0'}, {'parents': 'false'}])
-def test_without_parents_a_missing_parent_is_404_c5(api, top, method, query):
+def test_without_parents_a_missing_parent_is_404(api, top, method, query):
     url = target(top + '/a/b', query)
     assert expect(api.request(method, url, b'x'), 404, 'no-node').json['code'] == 'NONODE'
     assert api.children(top) == []
@@ -377,12 +377,12 @@ def test_parents_with_a_bad_path_makes_nothing(api, top):
 
 
 @pytest.mark.parametrize('value', ['1', 'true', 'TRUE', 'True', ''])
-def test_a_flag_is_on(api, top, value):
+def test_1_true_or_no_value_turns_a_flag_on(api, top, value):
     expect(api.request('PUT', target(top + '/a/b') + f'?parents={value}', b''), 201)
 
 
 @pytest.mark.parametrize('value', ['0', 'false', 'FALSE'])
-def test_a_flag_is_off(api, top, value):
+def test_0_or_false_turns_a_flag_off(api, top, value):
     expect(api.request('PUT', target(top + '/a/b') + f'?parents={value}', b''), 404)
 
 
@@ -400,20 +400,20 @@ def test_sequential_numbers_the_children(api, top):
         assert reply.headers['Location'] == f'job-{number:010d}'
 
 
-def test_sequential_below_a_trailing_slash_has_a_bare_number_p13(api, top):
+def test_sequential_below_a_trailing_slash_has_a_bare_number(api, top):
     reply = expect(api.post(top + '/', 'x', sequential=True), 201)
     assert reply.json['path'] == top + '/0000000000'
     assert api.children(top) == ['0000000000']
 
 
-def test_sequential_below_the_root(api):
+def test_sequential_works_below_the_root(api):
     reply = expect(api.post('/', 'x', sequential=True), 201)
     path = reply.json['path']
     assert path[1:].isdigit() and len(path) == 11
     expect(api.delete(path), 204)
 
 
-def test_sequential_with_parents(api, top):
+def test_sequential_works_with_parents(api, top):
     reply = expect(api.post(top + '/queue/job-', 'x', sequential=True, parents=True), 201)
     assert reply.json['path'] == top + '/queue/job-0000000000'
 
@@ -432,7 +432,7 @@ def test_a_trailing_slash_is_an_error(api, top, method):
 
 # ---- Consistency and zxids -----------------------------------------------------------------------
 
-def test_local_reads_tell_their_age(api, top):
+def test_local_reads_report_their_staleness(api, top):
     reply = expect(api.get(top, consistency='local'), 200)
     assert int(reply.headers['X-Staleness-Ms']) >= 0
     assert 'X-Staleness-Ms' not in api.get(top, consistency='linearizable').headers
@@ -448,19 +448,19 @@ def test_min_zxid_that_was_reached_is_answered(api, top):
     expect(api.get(top, min_zxid=zxid, consistency='local'), 200)
 
 
-def test_min_zxid_beyond_everything_is_412(api, top):
+def test_min_zxid_in_the_future_is_412(api, top):
     zxid = api.put(top, 'x').zxid
     headers = {'Prefer': 'wait=0'}
     expect(api.get(top, min_zxid=zxid + 1000000, headers=headers), 412, 'future-position')
 
 
-def test_a_read_tells_the_zxid_of_its_state(api, top):
+def test_a_read_reports_the_zxid_of_its_state(api, top):
     write = api.put(top, 'x')
     assert api.get(top).zxid >= write.zxid
     assert api.get(top).zxid == api.get(top, view='stat').zxid
 
 
-def test_a_write_tells_its_own_zxid(api, top):
+def test_a_write_reports_its_own_zxid(api, top):
     first, second = api.put(top, 'x'), api.put(top, 'y')
     assert second.zxid == first.zxid + 1
     assert expect(api.delete(top), 204).zxid == second.zxid + 1
@@ -472,14 +472,14 @@ def test_a_failed_write_takes_no_zxid(api, top):
     assert api.put(top, 'z').zxid == first.zxid + 1
 
 
-def test_caching_headers(api, top):
+def test_replies_have_cache_control_and_vary(api, top):
     for reply in (api.get(top), api.head(top), api.put(top, 'x'), api.get(top + '/missing')):
         assert reply.headers['Cache-Control'] == 'no-cache'
         vary = {name.strip().lower() for name in reply.headers['Vary'].split(',')}
         assert {'accept', 'authorization', 'origin'} <= vary
 
 
-def test_a_sequential_name_that_exists_is_passed_over(api, top):
+def test_a_sequential_name_that_exists_is_skipped(api, top):
     expect(api.put(top + '/n-0000000001'), 201)
     expect(api.put(top + '/n-0000000002'), 201)
     for number in (3, 4):

@@ -63,14 +63,14 @@ def test_multi_refuses_an_illegal_path(api, top, rule):
 
 
 @pytest.mark.parametrize('rule', LEGAL)
-def test_legal_names(api, top, rule):
+def test_unusual_but_legal_names_are_accepted(api, top, rule):
     expect(api.post(top + LEGAL[rule], 'x'), 201)
     assert api.children(top) == [LEGAL[rule][1:]]
     assert api.data(top + LEGAL[rule]) == b'x'
     expect(api.delete(top + LEGAL[rule]), 204)
 
 
-def test_sequential_names_count_with_their_digits(api, top):
+def test_the_name_limit_includes_the_digits_of_a_sequential_name(api, top):
     expect(api.post(top + '/' + 'x' * 490, sequential=True), 201)
     expect(api.post(top + '/' + 'x' * 491, sequential=True), 400, 'bad-path')
 
@@ -96,16 +96,16 @@ def test_reading_an_illegal_path_finds_nothing(api, top, path):
 
 
 @pytest.mark.parametrize('path', ['/a/.', '/a/..', '/\x7f', '/\U0001f600'])
-def test_1_2_deleting_an_illegal_path_finds_nothing(api, top, path):
+def test_deleting_an_illegal_path_finds_nothing(api, top, path):
     api.put(top + '/a')
     expect(api.delete(top + path), 404, 'no-node')
 
 
-def test_1_2_a_missing_parent_precedes_an_illegal_name(api, top):
+def test_a_missing_parent_precedes_an_illegal_name(api, top):
     expect(api.post(top + '/missing/x\x1e'), 404, 'no-node')
 
 
-def test_depth_is_free(api, top):
+def test_a_path_may_have_hundreds_of_levels(api, top):
     path = top + '/d' * 300
     expect(api.put(path, 'deep', parents=True), 201)
     assert api.data(path) == b'deep'
@@ -144,7 +144,7 @@ def test_the_root_exists(api):
     assert expect(api.post('/'), 409, 'node-exists').json['code'] == 'NODEEXISTS'
 
 
-def test_the_first_state(start):
+def test_a_new_tree_has_the_initial_stats_of_zookeeper(start):
     from client import Client
     api = Client(start().port)
     root, zookeeper = api.stat('/'), api.stat('/zookeeper')
@@ -162,7 +162,7 @@ def changed(before, after):
     return {key for key in before if before[key] != after[key]}
 
 
-def test_s_create_sets_every_field(api, top):
+def test_create_sets_every_field_of_the_stat(api, top):
     reply = api.post(top + '/a', 'xyz')
     stat = api.stat(top + '/a')
     assert stat['czxid'] == stat['mzxid'] == stat['pzxid'] == reply.zxid
@@ -171,7 +171,7 @@ def test_s_create_sets_every_field(api, top):
     assert stat['dataLength'] == 3
 
 
-def test_s_create_changes_of_the_parent_only_what_it_must(api, top):
+def test_create_changes_only_the_child_fields_of_the_parent(api, top):
     before = api.stat(top)
     reply = api.post(top + '/a')
     after = api.stat(top)
@@ -179,7 +179,7 @@ def test_s_create_changes_of_the_parent_only_what_it_must(api, top):
     assert (after['pzxid'], after['cversion'], after['numChildren']) == (reply.zxid, 1, 1)
 
 
-def test_s_delete_changes_of_the_parent_only_what_it_must(api, top):
+def test_delete_changes_only_the_child_fields_of_the_parent(api, top):
     api.post(top + '/a')
     before = api.stat(top)
     reply = api.delete(top + '/a')
@@ -188,7 +188,7 @@ def test_s_delete_changes_of_the_parent_only_what_it_must(api, top):
     assert (after['pzxid'], after['cversion'], after['numChildren']) == (reply.zxid, 2, 0)
 
 
-def test_s_set_changes_only_what_it_must(api, top):
+def test_set_changes_only_the_data_fields_of_the_stat(api, top):
     before, parent = api.stat(top), api.stat('/')
     reply = api.put(top, 'abc')
     after = api.stat(top)
@@ -205,7 +205,7 @@ def test_grandchildren_do_not_touch_grandparents(api, top):
     assert api.stat(top) == before
 
 
-def test_setting_the_same_bytes_counts(api, top):
+def test_setting_the_same_bytes_counts_as_a_change(api, top):
     api.put(top, 'same')
     before = api.stat(top)
     api.put(top, 'same')
@@ -237,7 +237,7 @@ def test_failed_writes_change_nothing(api, top):
 
 # ---- Sequence numbers ----------------------------------------------------------------------------
 
-def test_numbers_go_on_after_a_delete(api, top):
+def test_sequence_numbers_continue_after_a_delete(api, top):
     api.post(top + '/a')
     api.post(top + '/b')
     api.delete(top + '/a')
@@ -246,7 +246,7 @@ def test_numbers_go_on_after_a_delete(api, top):
     assert (stat['cversion'], stat['numChildren']) == (4, 2)
 
 
-def test_a_failed_create_burns_no_number(api, top):
+def test_a_failed_create_uses_up_no_sequence_number(api, top):
     api.post(top + '/x')
     expect(api.post(top + '/x'), 409)
     assert api.post(top + '/', sequential=True).json['path'] == top + '/0000000001'
@@ -260,7 +260,7 @@ def test_every_create_counts_whatever_its_prefix(api, top):
     assert api.post(top + '/a-', sequential=True).json['path'].endswith('/a-0000000003')
 
 
-def test_a_parent_made_again_starts_at_zero(api, top):
+def test_a_recreated_parent_starts_at_zero(api, top):
     api.post(top + '/p')
     api.post(top + '/p/', sequential=True)
     expect(api.delete(top + '/p', recursive=True), 204)
@@ -288,23 +288,23 @@ def test_a_wrong_version_precedes_children(api, top):
     assert expect(api.delete(top, version=0), 409, 'not-empty').json['code'] == 'NOTEMPTY'
 
 
-def test_4_1_a_missing_znode_precedes_the_version(api, top):
+def test_a_missing_znode_precedes_the_version(api, top):
     expect(api.put(top + '/missing', 'x', version=3), 404, 'no-node')
     expect(api.delete(top + '/missing', version=3), 404, 'no-node')
 
 
-def test_4_1_a_version_of_minus_one_needs_the_znode(api, top):
+def test_a_version_of_minus_one_needs_the_znode(api, top):
     expect(api.put(top + '/missing', 'x', version=-1), 404, 'no-node')
 
 
-def test_4_1_a_missing_parent_precedes_everything_of_a_create(api, top):
+def test_creating_below_a_missing_parent_is_404(api, top):
     expect(api.post(top + '/missing/child'), 404, 'no-node')
     expect(api.post(top + '/missing/', sequential=True), 404, 'no-node')
 
 
-def test_4_1_deleting_below_a_missing_parent(api, top):
+def test_deleting_below_a_missing_parent_is_404(api, top):
     expect(api.delete(top + '/missing/child', version=4), 404, 'no-node')
 
 
-def test_4_1_a_bad_path_precedes_a_missing_parent_of_a_set(api, top):
+def test_a_bad_path_precedes_a_missing_parent_of_a_set(api, top):
     expect(api.put(top + '/missing//x', 'x'), 400, 'bad-path')

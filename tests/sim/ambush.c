@@ -78,7 +78,7 @@ static enum passage spring(struct world *world, enum ambush_action action, struc
 {
     uint64_t until_ns = draw_until(world);
 
-    world_log(world, node, "ambush: %s", ambush_name(action));
+    world_log(world, node, "trigger: %s", ambush_name(action));
     world_count(world, COUNT_SPRUNG);
     switch (action) {
     case AMBUSH_LOSE:

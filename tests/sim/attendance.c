@@ -130,8 +130,8 @@ static void check_silence(struct node *node, uint64_t id)
     if (!again && session_of(node, id, &info) == ERROR_OK &&
         now_ns - since_ns < (uint64_t)info.timeout_ms * MILLISECOND_NS)
         world_fail(node->world, SIM_CORRECTNESS, "silence",
-                   "node %u ends session %" PRIu64 " of %u ms, of which it heard %" PRIu64
-                   " ms ago",
+                   "node %u ends session %" PRIu64
+                   " with a timeout of %u ms, but heard from it %" PRIu64 " ms ago",
                    node->id, id, info.timeout_ms, (now_ns - since_ns) / MILLISECOND_NS);
 }
 

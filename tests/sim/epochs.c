@@ -90,7 +90,8 @@ static void check_departed(struct world *world, node_set voters)
 {
     for (size_t i = 0; i < world->swarm.nodes; i++) {
         if ((voters >> i & 1) != 0 && world->nodes[i].wiped)
-            world_fail(world, SIM_CORRECTNESS, "wiped", "node %zu is to vote, but has left", i + 1);
+            world_fail(world, SIM_CORRECTNESS, "wiped",
+                       "node %zu becomes a voter, but has left the cluster", i + 1);
     }
 }
 
@@ -206,7 +207,7 @@ void epochs_check(const struct node *node)
 
     if (set_of(members) != epochs_voters(node->world, members->epoch))
         world_fail(node->world, SIM_CORRECTNESS, "epoch",
-                   "node %u takes %x for the voters of epoch %" PRIu64 ", which are %x", node->id,
+                   "node %u has %x as the voters of epoch %" PRIu64 ", but they are %x", node->id,
                    set_of(members), members->epoch, epochs_voters(node->world, members->epoch));
 }
 

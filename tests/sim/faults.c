@@ -544,7 +544,7 @@ void faults_end(struct world *world, bool in_part)
     choose_core(world);
     world->whole_core = !in_part || choose(&world->choices, 2) == 0;
     world->only_reads = !world->whole_core && choose(&world->choices, 8) == 7;
-    world_log(world, NULL, "healing: core=%x", world->core);
+    world_log(world, NULL, "healing: nodes=%x", world->core);
     heal_links(world);
     for (size_t i = 0; i < world->swarm.nodes; i++) {
         if ((world->core >> i & 1) != 0)

@@ -62,7 +62,7 @@ static enum error write_group(struct node *node, struct shadow *shadow)
     for (size_t i = 0; i < group->count; i++) {
         if (!shadow_record(shadow, &group->records[i]))
             world_fail(node->world, SIM_CORRECTNESS, "records",
-                       "node %u: a record of type %u does not follow", node->id,
+                       "node %u: a record of type %u does not fit the records before it", node->id,
                        group->records[i].type);
     }
     return journal_append(node->journal, group->records, group->count, &group->scalars);

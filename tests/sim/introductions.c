@@ -32,7 +32,7 @@ bool introduction_passes(struct node *receiver, const struct node_met *who, bool
 
     if (error == ERROR_OK && outcast && !receiver->outcast)
         world_fail(world, SIM_CORRECTNESS, "introductions",
-                   "node %u takes in node %u, whose disk was exchanged", receiver->id, who->node);
+                   "node %u accepts node %u, whose disk was replaced", receiver->id, who->node);
     if (error == ERROR_FOREIGN && !outcast && !receiver->outcast)
         world_fail(world, SIM_CORRECTNESS, "introductions", "node %u refuses node %u: %s",
                    receiver->id, who->node, failure.text);

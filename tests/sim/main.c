@@ -146,8 +146,8 @@ static int check_effects(void)
         if (effects[type] > 0)
             continue;
         printf(
-            "FAIL oracle=complete reason=\"no client asks for operation %d of "
-            "storage/state/op_table.h\"\n",
+            "FAIL oracle=complete reason=\"operation %d of storage/state/op_table.h never had an "
+            "effect\"\n",
             type);
         status = SIM_CORRECTNESS;
     }
@@ -160,9 +160,9 @@ static int usage(void)
         "Usage: sim [--seed N] [--count M] [--seconds S] [--mode safety|liveness|power|quiet]\n"
         "           [--nodes N] [--strain] [--members] [--log full]\n"
         "           [--shrink SECONDS] [--choices FILE]\n"
-        "--strain gives every seed full links or slow disks, which else few have;\n"
-        "--members lets every seed have others vote from time to time, which half of them have;\n"
-        "--shrink makes a failing seed's choices few and writes them to ./" SHRUNK_FILE
+        "--strain gives every seed saturated links or slow disks, instead of a few seeds;\n"
+        "--members changes the voters in every seed, instead of half of them;\n"
+        "--shrink reduces a failing seed to few choices and writes them to ./" SHRUNK_FILE
         ";\n"
         "--choices replays them (with the same --mode, --seed, --nodes, --strain and --members).\n",
         stderr);

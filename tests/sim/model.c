@@ -183,7 +183,7 @@ static void check_number(struct model *model, const struct op_result *done)
     memcpy(digits, done->path + done->path_length - SEQUENCE_DIGITS, SEQUENCE_DIGITS);
     uint64_t number = strtoull(digits, NULL, 10);
     if (number < parent->next)
-        DIFFERS(model, "%.*s was created at zxid %" PRIu64 ", behind number %" PRIu64,
+        DIFFERS(model, "%.*s was created at zxid %" PRIu64 ", after number %" PRIu64,
                 (int)done->path_length, done->path, model->zxid, parent->next - 1);
     // At the counter's maximum, format 18 repeats the number; format 19 skips existing children.
     for (size_t i = 0; number >= INT32_MAX && i < model->node_count; i++) {
@@ -256,7 +256,7 @@ static void add(const struct model *model, struct model_node *node, const struct
     node->sum += added;
     if (done->number != node->sum)
         DIFFERS(model,
-                "%s became %" PRId64 " at zxid %" PRIu64 ", but all that was added is %" PRId64,
+                "%s became %" PRId64 " at zxid %" PRIu64 ", but its increments total %" PRId64,
                 node->path, done->number, model->zxid, node->sum);
 }
 
@@ -266,7 +266,7 @@ static void put(struct model *model, const struct op *op, const struct op_result
 
     if (exists == ((done->flags & RESULT_CREATED) != 0))
         DIFFERS(model, "a put at zxid %" PRIu64 " %s", model->zxid,
-                exists ? "created what existed" : "found what did not exist");
+                exists ? "created a znode that existed" : "changed a znode that did not exist");
     if (exists)
         set(model, node_of(model, op->path, op->path_length));
     else
@@ -398,7 +398,7 @@ static void extend(struct model *model, const struct op *op, const struct op_res
         session != NULL && session->lives && same_binding(&op->session.binding, &session->binding);
 
     if (same == ((done->flags & RESULT_NO_EFFECT) != 0))
-        DIFFERS(model, "another timeout of session %" PRIu64 " %s", op->session.id,
+        DIFFERS(model, "extending session %" PRIu64 " %s", op->session.id,
                 same ? "had no effect" : "should have had no effect");
     if (!same)
         return;
@@ -506,7 +506,7 @@ static void check_fence(const struct model *model, const struct entry *entry,
         all = all && lives(model, command->fence[i]);
     if (all ? result->error == ERROR_LOCK_LOST : result->error != ERROR_LOCK_LOST)
         world_fail(model->world, SIM_CORRECTNESS, "fence",
-                   "a write of slot %" PRIu64 " was %s although a place of it %s", entry->slot,
+                   "a write of slot %" PRIu64 " was %s although its lock entry %s", entry->slot,
                    all ? "refused" : "executed", all ? "exists" : "has ended");
 }
 
@@ -603,7 +603,7 @@ static bool compare_row(void *context, const struct change *row)
         memcmp(expected->path, row->path, row->path_length) != 0 ||
         row->last != (rows->at + 1 == model->change_count || expected[1].zxid != row->zxid))
         world_fail(model->world, SIM_CORRECTNESS, "history",
-                   "%.*s at zxid %" PRIu64 " is not what changed then", (int)row->path_length,
+                   "%.*s at zxid %" PRIu64 " differs from the model", (int)row->path_length,
                    row->path, row->zxid);
     rows->at++;
     return true;
@@ -622,8 +622,8 @@ static void compare_history(struct model *model, struct view *view, size_t from)
         return;
     if (view_changes(view, model->changes[rows.at].zxid - 1, compare_row, &rows) != ERROR_OK ||
         rows.at != model->change_count)
-        world_fail(model->world, SIM_CORRECTNESS, "history", "the changes of zxid %" PRIu64 " miss",
-                   model->changes[rows.at].zxid);
+        world_fail(model->world, SIM_CORRECTNESS, "history",
+                   "the changes of zxid %" PRIu64 " are missing", model->changes[rows.at].zxid);
 }
 
 struct past_rows {
@@ -665,7 +665,7 @@ static bool compare_past_row(void *context, const struct past_change *row)
         expected->kind != row->kind || strlen(expected->path) != row->path_length ||
         memcmp(expected->path, row->path, row->path_length) != 0 ||
         (row->kind != CHANGE_CREATED && row->before.stat.mzxid != zxid_before(model, rows->at)))
-        DIFFERS(model, "the history of %s has another change of %.*s at zxid %" PRIu64,
+        DIFFERS(model, "the history of %s has a wrong change of %.*s at zxid %" PRIu64,
                 rows->top->path, (int)row->path_length, row->path, row->zxid);
     rows->at++;
     pass_others(rows, 0);
@@ -739,7 +739,7 @@ static bool count_session(void *context, const struct session_info *info)
     const struct model_session *session = session_of(counted->model, info->id);
 
     if (session == NULL || !session->lives || session->generation != info->generation)
-        DIFFERS(counted->model, "session %" PRIu64 " exists as it should not", info->id);
+        DIFFERS(counted->model, "session %" PRIu64 " differs from the model", info->id);
     counted->count++;
     counted->owned += info->ephemeral_count;
     return true;

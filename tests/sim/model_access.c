@@ -267,8 +267,10 @@ static void expire_perhaps(struct access_model *model, const struct entry *entry
     bool ends = token->ended == 0 && token->due_us != 0 && token->due_us <= entry->log_time_us;
 
     if (ends == ((done->flags & RESULT_NO_EFFECT) != 0))
-        DIFFERS(model, "the time of token %" PRIu64 " is %s at slot %" PRIu64, token->id,
-                ends ? "over" : "not over", entry->slot);
+        DIFFERS(model,
+                "the lifetime of token %" PRIu64 " is %s at slot %" PRIu64
+                ", but the result says otherwise",
+                token->id, ends ? "over" : "not over", entry->slot);
     if (ends)
         end_token(model, token->id, zxid);
 }

@@ -606,8 +606,8 @@ static void check_error(const struct trial *trial, const struct result *result, 
     if (result->failed_op != number || (number != UINT32_MAX && result->error != error))
         DIFFERS(trial->model,
                 "a command of slot %" PRIu64
-                " up to operation %u on %.*s"
-                " is answered with %s (of number %d) instead of %s (of number %d)",
+                " up to operation %u on %.*s is answered with %s (at index %d) instead of %s (at "
+                "index %d)",
                 trial->entry->slot, trial->op->type, (int)trial->op->path_length, trial->op->path,
                 error_entry((enum error)result->error)->slug, (int)result->failed_op,
                 error_entry(error)->slug, (int)number);
@@ -687,10 +687,10 @@ static void compare_znode(const struct tenant_model *model, struct view *view, s
     if (found.stat.version != expected->version || found.stat.mzxid != expected->mzxid ||
         found.stat.aversion != expected->list_version ||
         found.stat.data_length != expected->bytes || found.kind != expected->kind)
-        DIFFERS(model, "%s has another version, length or kind than it should", path);
+        DIFFERS(model, "%s has the wrong version, length or kind", path);
     if (found.acl.length != expected->list_length ||
         (found.acl.length > 0 && memcmp(found.acl.data, expected->list, found.acl.length) != 0))
-        DIFFERS(model, "%s has another access list than it was given", path);
+        DIFFERS(model, "%s has the wrong access list", path);
 }
 
 struct quotas {

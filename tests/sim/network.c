@@ -322,13 +322,13 @@ static void tell_up(struct world *world, uint16_t who, uint16_t about)
 }
 
 void network_end(struct world *world, uint16_t from, uint16_t to, enum peer_channel channel,
-                 bool told)
+                 bool notified)
 {
     world->network->connections[from][to][channel]++;
     uplink_drop(world, from, to, channel);
     if (channel != PEER_CONTROL)
         return;
-    if (told) {
+    if (notified) {
         tell_down(world, from, to);
         tell_down(world, to, from);
     }
@@ -343,14 +343,14 @@ void network_reset(struct world *world, uint16_t a, uint16_t b)
     }
 }
 
-void network_node_down(struct world *world, uint16_t index, bool told)
+void network_node_down(struct world *world, uint16_t index, bool notified)
 {
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         for (int channel = 0; channel < PEER_CHANNELS; channel++) {
             uplink_drop(world, index, i, (enum peer_channel)channel);
             uplink_drop(world, i, index, (enum peer_channel)channel);
         }
-        if (i != index && told && !is_cut(world->network, index, i, PEER_CONTROL))
+        if (i != index && notified && !is_cut(world->network, index, i, PEER_CONTROL))
             tell_down(world, i, index);
     }
 }

@@ -39,12 +39,12 @@ void network_repeat(struct world *world, uint16_t from, uint16_t to, uint64_t at
 // `notified` it was reset or closed, so if it is the control connection, both ends consider the
 // peer down.
 void network_end(struct world *world, uint16_t from, uint16_t to, enum peer_channel channel,
-                 bool told);
+                 bool notified);
 // Resets all connections between two nodes.
 void network_reset(struct world *world, uint16_t a, uint16_t b);
 // Call when the node's process ends. With `notified`, its machine closes the connections, so the
 // peers notice.
-void network_node_down(struct world *world, uint16_t index, bool told);
+void network_node_down(struct world *world, uint16_t index, bool notified);
 // Delivers some packets again that this node received recently.
 void network_replay(struct world *world, uint16_t index);
 void network_deliver(struct world *world, struct event *event);

@@ -188,10 +188,10 @@ static void port_fault(void *context, enum paxos_fault fault)
 {
     struct node *node = context;
 
-    static const char *const faults[] = {[PAXOS_DECIDED_MISSING] = "something decided is missing",
-                                         [PAXOS_HISTORY_DIFFERS] = "another history in one ballot",
-                                         [PAXOS_OTHERS_FORGOT] =
-                                             "others have forgotten what is decided here"};
+    static const char *const faults[] = {
+        [PAXOS_DECIDED_MISSING] = "a decided entry is missing",
+        [PAXOS_HISTORY_DIFFERS] = "two different logs in one ballot",
+        [PAXOS_OTHERS_FORGOT] = "other nodes have lost entries that are decided here"};
 
     world_fail(node->world, SIM_CORRECTNESS, "fault", "node %u: %s", node->id, faults[fault]);
 }

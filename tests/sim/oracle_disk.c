@@ -20,8 +20,8 @@ void oracle_recovered(struct node *node)
     bool torn = node->has_torn && shadow_equal(&found, &node->torn);
     if (!same && !torn)
         world_fail(world, SIM_CORRECTNESS, "amnesia",
-                   "node %u comes back with promised %" PRIu64 ".%u log %" PRIu64
-                   ".%u last %" PRIu64 ", its disk had %" PRIu64 ".%u, %" PRIu64 ".%u, %" PRIu64,
+                   "node %u restarts with promised %" PRIu64 ".%u log %" PRIu64 ".%u last %" PRIu64
+                   ", its disk had %" PRIu64 ".%u, %" PRIu64 ".%u, %" PRIu64,
                    node->id, found.promised.round, found.promised.node, found.log_ballot.round,
                    found.log_ballot.node, found.last, node->shadow.promised.round,
                    node->shadow.promised.node, node->shadow.log_ballot.round,
@@ -95,7 +95,7 @@ static void check_own_ballot(struct node *node, const struct paxos_message *mess
     if (ballot_compare(node->shadow.promised, message->ballot) < 0)
         vote_fails(node, message, "the own promise is not durable");
     if (!epochs_votes(node->world, message->epoch, node->id))
-        vote_fails(node, message, "a spare has no ballot");
+        vote_fails(node, message, "the sender is not a voter");
 }
 
 void oracle_sent(struct node *node, const struct paxos_message *message)

@@ -111,7 +111,7 @@ static void check_adopted(struct node *node, paxos_slot own_last)
                    ".%u up to slot %" PRIu64 ", %s of the claims of %x, itself included",
                    node->id, node->status.ballot.round, node->status.ballot.node,
                    chosen.log_ballot.round, chosen.log_ballot.node, chosen.last,
-                   named ? "which is not the best" : "which is none", below);
+                   named ? "which is not the best" : "which is not one", below);
 }
 
 // ---- Leaders -----------------------------------------------------------------------------------
@@ -194,7 +194,7 @@ void oracle_skipped(struct node *node, paxos_slot slot)
 {
     if (node->world->oracle->slots[slot - 1].quiet)
         world_fail(node->world, SIM_CORRECTNESS, "quiet",
-                   "slot %" PRIu64 " holds what stands in the log already", slot);
+                   "slot %" PRIu64 " repeats a command that is already in the log", slot);
 }
 
 void oracle_stepped(struct node *node)
@@ -211,7 +211,7 @@ void oracle_stepped(struct node *node)
         return;
     if (known != NULL || status->ballot.node != node->id)
         world_fail(node->world, SIM_CORRECTNESS, "one-leader",
-                   "node %u leads in ballot %" PRIu64 ".%u, which is not its own to lead in",
+                   "node %u leads in ballot %" PRIu64 ".%u, which belongs to another node or run",
                    node->id, status->ballot.round, status->ballot.node);
     check_elected(node);
     check_adopted(node, node->candidate_last);
@@ -226,5 +226,5 @@ void oracle_stepped(struct node *node)
     world_count(node->world, COUNT_LEADERS);
     if (oracle_is_quiet(node->world))
         world_fail(node->world, SIM_CORRECTNESS, "quiet",
-                   "node %u leads although nothing happened to the leader before", node->id);
+                   "node %u became leader although the previous leader had no fault", node->id);
 }

@@ -81,7 +81,7 @@ static size_t find_operation(const struct replay *replay, uint64_t hash)
     if (oracle_was_proposed(replay->world, hash))
         return replay->history->count;
     world_fail(replay->world, SIM_CORRECTNESS, "validity",
-               "a command that nobody sent was decided");
+               "a command was decided that no client or node sent");
 }
 
 static const struct history *sort_history;
@@ -132,8 +132,8 @@ static void list_commands(struct replay *replay, const struct entry *entry)
     if (entry->type != ENTRY_BATCH)
         return;
     if (batch_open(entry->value->data, entry->value->length, &parts) != ERROR_OK)
-        world_fail(replay->world, SIM_CORRECTNESS, "validity", "slot %" PRIu64 " is no batch",
-                   entry->slot);
+        world_fail(replay->world, SIM_CORRECTNESS, "validity",
+                   "slot %" PRIu64 " is not a valid batch", entry->slot);
     model_enter(replay->model, entry);
     while (batch_next_part(&parts, &part) == ERROR_OK) {
         while (batch_next_command(&part, &command, &length) == ERROR_OK)
@@ -209,7 +209,7 @@ static void check_reads(struct replay *replay, paxos_slot slot)
             operation->content != content_of(view, operation))
             world_fail(replay->world, SIM_CORRECTNESS, "read-content",
                        "a read of /k%u, session %" PRIu64 ", at slot %" PRIu64
-                       " saw something else than is there",
+                       " saw data that differs from the state",
                        operation->key, operation->session, operation->slot);
     }
     view_close(view);
@@ -256,7 +256,7 @@ static void check_voters(const struct replay *replay)
     for (size_t i = 0; i < voters.count && members.count > 0; i++) {
         if (members_find(&members, voters.node[i]) == NULL)
             world_fail(replay->world, SIM_CORRECTNESS, "steward",
-                       "node %u votes in epoch %" PRIu64 " and is no member", voters.node[i],
+                       "node %u votes in epoch %" PRIu64 " but is not a member", voters.node[i],
                        voters.epoch);
     }
 }
@@ -276,7 +276,7 @@ static void execute_slot(struct replay *replay, paxos_slot slot)
     struct hash128 expected = oracle_digest(replay->world, slot, &known);
     if (known && !hash128_equal(digest, expected))
         world_fail(replay->world, SIM_CORRECTNESS, "digest",
-                   "executing the log again gives another state at slot %" PRIu64, slot);
+                   "executing the log again gives a different state at slot %" PRIu64, slot);
     compare(replay, model_compare);
     if (entry->type == ENTRY_MEMBERS)
         check_voters(replay);
@@ -292,8 +292,8 @@ static void operation_fails(const struct replay *replay, size_t index, const cha
 
     world_fail(replay->world, SIM_CORRECTNESS, oracle,
                "write %zu (%s, zxid %" PRIu64
-               ", asked %u times without an answer) was executed %u "
-               "times, %u times as it was answered",
+               ", %u attempts with unknown outcome) was executed %u times, %u times with the "
+               "result of its reply",
                index, error_entry(operation->error)->slug, operation->zxid,
                operation->unknown_attempts, replay->effects[index].executed,
                replay->effects[index].matched);

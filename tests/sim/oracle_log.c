@@ -66,8 +66,8 @@ static void check_durable(struct node *node, const struct entry *entry)
     }
     if (!is_quorum(holders, voters))
         world_fail(world, SIM_CORRECTNESS, "durability",
-                   "node %u takes slot %" PRIu64
-                   " for decided, which the disks %x hold%s; the voters are %x",
+                   "node %u considers slot %" PRIu64
+                   " decided, which the disks %x hold%s; the voters are %x",
                    node->id, entry->slot, holders, leads ? " in its ballot" : "", voters);
 }
 
@@ -100,7 +100,7 @@ void oracle_executing(struct node *node, const struct entry *entry)
     if (entry->slot > world->oracle->count ||
         !hash128_equal(slot_of(world, entry->slot)->entry.hash, entry->hash))
         world_fail(world, SIM_CORRECTNESS, "agreement",
-                   "node %u executes slot %" PRIu64 ", which was not decided so", node->id,
+                   "node %u executes slot %" PRIu64 " with a value that was not decided", node->id,
                    entry->slot);
     if (ballot_compare(node->shadow.promised, slot_of(world, entry->slot)->ballot) < 0)
         world_fail(world, SIM_CORRECTNESS, "promise",
@@ -116,15 +116,15 @@ void oracle_decided(struct node *node, const struct entry *entry)
     check_durable(node, entry);
     if (entry->slot > world->oracle->count + 1)
         world_fail(world, SIM_CORRECTNESS, "agreement",
-                   "node %u takes slot %" PRIu64 " for decided, but not the one before", node->id,
-                   entry->slot);
+                   "node %u considers slot %" PRIu64 " decided, but the slot before is not",
+                   node->id, entry->slot);
     if (entry->slot == world->oracle->count + 1)
         add(world, entry);
     struct decided_slot *known = slot_of(world, entry->slot);
     if (!hash128_equal(known->entry.hash, entry->hash))
         world_fail(world, SIM_CORRECTNESS, "agreement",
-                   "node %u takes slot %" PRIu64 " for decided with the value of ballot %" PRIu64
-                   ".%u, decided was that of %" PRIu64 ".%u",
+                   "node %u considers slot %" PRIu64 " decided with the value of ballot %" PRIu64
+                   ".%u, but the value of %" PRIu64 ".%u was decided",
                    node->id, entry->slot, entry->origin.round, entry->origin.node,
                    known->entry.origin.round, known->entry.origin.node);
     check_promised(node, known);
@@ -155,13 +155,16 @@ void oracle_executed(struct node *node, paxos_slot slot, const struct state_posi
     }
     if (!hash128_equal(decided->digest, position->digest))
         world_fail(node->world, SIM_CORRECTNESS, "digest",
-                   "node %u has another state than others after slot %" PRIu64, node->id, slot);
+                   "the state of node %u differs from other nodes after slot %" PRIu64, node->id,
+                   slot);
     if (decided->position != hash)
         world_fail(node->world, SIM_CORRECTNESS, "position",
-                   "node %u counts otherwise than others after slot %" PRIu64, node->id, slot);
+                   "the counters of node %u differ from other nodes after slot %" PRIu64, node->id,
+                   slot);
     if (decided->results != results)
         world_fail(node->world, SIM_CORRECTNESS, "results",
-                   "node %u computed other results than others in slot %" PRIu64, node->id, slot);
+                   "the results of node %u differ from other nodes in slot %" PRIu64, node->id,
+                   slot);
 }
 
 void oracle_position(struct node *node, const struct state_position *position)
@@ -178,16 +181,16 @@ void oracle_position(struct node *node, const struct state_position *position)
     check_promised(node, decided);
     if (!hash128_equal(decided->entry.hash, position->hash))
         world_fail(world, SIM_CORRECTNESS, "agreement",
-                   "node %u recovered another slot %" PRIu64 " than was decided", node->id,
+                   "node %u recovered slot %" PRIu64 " with a value that was not decided", node->id,
                    position->applied);
     if (decided->executed && !hash128_equal(decided->digest, position->digest))
         world_fail(world, SIM_CORRECTNESS, "digest",
-                   "node %u recovered another state than others at slot %" PRIu64, node->id,
-                   position->applied);
+                   "the recovered state of node %u differs from other nodes at slot %" PRIu64,
+                   node->id, position->applied);
     if (decided->executed && decided->position != position_hash(position))
         world_fail(world, SIM_CORRECTNESS, "position",
-                   "node %u counts otherwise than others at slot %" PRIu64, node->id,
-                   position->applied);
+                   "the recovered counters of node %u differ from other nodes at slot %" PRIu64,
+                   node->id, position->applied);
 }
 
 paxos_slot oracle_last(const struct world *world)

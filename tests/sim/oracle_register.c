@@ -173,7 +173,7 @@ void oracle_check_registers(struct world *world)
         search.gave_up = false;
         if (!find_order(&search, (struct stand){0}))
             world_fail(world, SIM_CORRECTNESS, "register",
-                       "no order of the %zu operations on /k%u explains what they were told",
+                       "no order of the %zu operations on /k%u explains their replies",
                        events.known_count, key);
     }
     free(events.known);

@@ -63,7 +63,7 @@ void oracle_expired(struct world *world, uint64_t session, uint32_t timeout_ms, 
         if (at_ns < operation->invoked_ns + least_ns)
             world_fail(world, SIM_CORRECTNESS, "early-expiry",
                        "session %" PRIu64 " of %u ms expired at %" PRIu64 " ms (slot %" PRIu64
-                       "), but was told that it lives when it asked at %" PRIu64 " ms",
+                       "), but a request sent at %" PRIu64 " ms had renewed it",
                        session, timeout_ms, at_ns / MILLISECOND_NS, slot,
                        operation->invoked_ns / MILLISECOND_NS);
     }

@@ -118,11 +118,12 @@ static size_t expect_change(const struct checking *checking, const struct model_
     size_t at = from;
 
     if (node && (at == to || !is_node_event(&told->events[at++], change)))
-        FAILS(checking, "reliable", "was not told of %s at zxid %" PRIu64 ", where it should have",
-              change->path, change->zxid);
+        FAILS(checking, "reliable", "missed the change of %s at zxid %" PRIu64, change->path,
+              change->zxid);
     if (child && (at == to || !is_children_event(&told->events[at++], change)))
-        FAILS(checking, "reliable", "was not told of the children when %s changed at zxid %" PRIu64,
-              change->path, change->zxid);
+        FAILS(checking, "reliable",
+              "missed the children event for the change of %s at zxid %" PRIu64, change->path,
+              change->zxid);
     return at;
 }
 
@@ -137,14 +138,15 @@ static void check_changes(struct checking *checking, size_t from, size_t to)
     if (access_model_has_changed(checking->access, &checking->who, checking->rights,
                                  checking->as_of))
         FAILS(checking, "access",
-              "goes on at zxid %" PRIu64 " as if he could see what he saw at %" PRIu64, last->zxid,
-              checking->rights);
+              "continues at zxid %" PRIu64 " although its permissions changed after %" PRIu64,
+              last->zxid, checking->rights);
 
     while (checking->at < checking->change_count &&
            checking->changes[checking->at].zxid <= last->zxid)
         from = expect_change(checking, &checking->changes[checking->at++], from, end);
     if (from != end)
-        FAILS(checking, "unique", "was told of %s at zxid %" PRIu64 " again, or without a cause",
+        FAILS(checking, "unique",
+              "received an event for %s at zxid %" PRIu64 " twice, or without a change",
               checking->told.events[from].path, checking->told.events[from].zxid);
 }
 
@@ -216,14 +218,15 @@ static void compare_pictures(const struct checking *checking, const struct pictu
         if (seen == NULL || seen->mzxid != real->all[i].mzxid)
             FAILS(checking, "snapshot",
                   "%s was changed at zxid %" PRIu64 ", not at %" PRIu64
-                  " as told in the snapshot of %" PRIu64,
+                  " as reported in the snapshot of %" PRIu64,
                   real->all[i].path, real->all[i].mzxid, seen != NULL ? seen->mzxid : 0, zxid);
     }
     for (size_t i = 0; i < told->count; i++)
         count += !is_initial(told->all[i].path);
     if (count != real->count)
-        FAILS(checking, "snapshot", "%zu znodes are told of at zxid %" PRIu64 ", which has %zu",
-              count, zxid, real->count);
+        FAILS(checking, "snapshot",
+              "the snapshot has %zu znodes at zxid %" PRIu64 ", but the state has %zu", count, zxid,
+              real->count);
 }
 
 static void check_snapshot(struct checking *checking, size_t from, size_t to)
@@ -261,7 +264,8 @@ static void check_reset(const struct checking *checking, const struct told_event
         access_model_was_said(checking->access, &reset->who, checking->position, reset->zxid);
 
     if (reset->zxid > checking->last_zxid || checking->starts[reset->zxid] == UINT64_MAX)
-        FAILS(checking, "resumable", "zxid %" PRIu64 " of a reset is none of a state", reset->zxid);
+        FAILS(checking, "resumable", "a reset has zxid %" PRIu64 ", which no state had",
+              reset->zxid);
     if (reset->of_access ? !other : checking->starts[reset->zxid] <= checking->position)
         FAILS(checking, "resumable",
               "was reset at zxid %" PRIu64 ", where the history reaches back to %" PRIu64
@@ -277,7 +281,7 @@ static void check_secrets(const struct checking *checking, const struct told_eve
         !access_model_may_read(checking->access, &event->who, event->as_of, event->path,
                                strlen(event->path)))
         FAILS(checking, "secret",
-              "was told of %s at zxid %" PRIu64 ", which user %" PRIu64
+              "received an event for %s at zxid %" PRIu64 ", which user %" PRIu64
               " could not read at zxid %" PRIu64,
               event->path, event->zxid, event->who.user, event->as_of);
 }
@@ -301,7 +305,7 @@ static void check_group(struct checking *checking, size_t from, size_t to)
             check_reset(checking, &events[i]);
         if (events[i].zxid < checking->position ||
             (i > from && events[i].zxid < events[i - 1].zxid))
-            FAILS(checking, "ordered", "zxid %" PRIu64 " comes behind %" PRIu64, events[i].zxid,
+            FAILS(checking, "ordered", "zxid %" PRIu64 " comes after %" PRIu64, events[i].zxid,
                   i > from ? events[i - 1].zxid : checking->position);
     }
     if (snapshot)
@@ -319,7 +323,7 @@ static void check_group(struct checking *checking, size_t from, size_t to)
 static void check_end(struct checking *checking)
 {
     if (checking->told.count == 0)
-        FAILS(checking, "reliable", "was told of %s", "nothing");
+        FAILS(checking, "reliable", "received %s", "nothing");
     for (; checking->at < checking->change_count; checking->at++)
         expect_change(checking, &checking->changes[checking->at], 0, 0);
 }

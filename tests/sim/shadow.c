@@ -201,8 +201,8 @@ static enum error read_record(void *context, const struct paxos_record *record,
     if (shadow_record(shadow, record))
         return ERROR_OK;
     return failure_set(failure, ERROR_CORRUPT,
-                       "record type %u slot %lu entry slot %lu does not follow", record->type,
-                       record->slot, record->entry.slot);
+                       "record type %u slot %lu entry slot %lu does not fit the records before it",
+                       record->type, record->slot, record->entry.slot);
 }
 
 static enum error read_group_end(void *context, paxos_slot decided, struct failure *failure)

@@ -72,7 +72,7 @@ static void wish(struct node *node, uint16_t about, enum member_wish wish)
     submission->command = blob_copy(encoded.data, encoded.length);
     submission->complete = forget;
     buffer_deinit(&encoded);
-    world_log(node->world, node, "wish %d for n%u", (int)wish, about);
+    world_log(node->world, node, "preferred role %d for n%u", (int)wish, about);
     port_submit(node, submission);
 }
 
@@ -157,7 +157,8 @@ static void check_next(struct node *node, const struct paxos_members *next)
         fit += is_fit(node, &node->world->nodes[next->node[i] - 1]);
     if (2 * fit <= next->count)
         world_fail(node->world, SIM_CORRECTNESS, "steward",
-                   "node %u lets %u nodes vote, of whom %zu can", node->id, next->count, fit);
+                   "node %u proposes %u voters, but only %zu of them can vote", node->id,
+                   next->count, fit);
 }
 
 static bool change(struct node *node, const struct paxos_members *next,

@@ -221,7 +221,7 @@ static void told(struct taker *taker)
         (struct held){.token = taker->token, .told_ns = world->now_ns};
     taker->held = takers->held_count;
     world_count(world, COUNT_HELD);
-    world_log(world, taker->node, "taker %u holds %" PRIu64, taker->index, taker->token);
+    world_log(world, taker->node, "lock client %u holds %" PRIu64, taker->index, taker->token);
     taker->done = world->healing;
     bool stays = !world->healing && choose(&world->choices, 3) == 2;
     taker->leave_ns =
@@ -379,12 +379,14 @@ static void check_one(struct world *world, const struct held *held)
 {
     if (held->ended_ns != 0 && held->told_ns >= held->ended_ns)
         world_fail(world, SIM_CORRECTNESS, "held",
-                   "place %" PRIu64 " was told at %" PRIu64 " us, but had ended at %" PRIu64,
+                   "lock entry %" PRIu64 " was granted at %" PRIu64
+                   " us, but had ended at %" PRIu64,
                    held->token, held->told_ns / MICROSECOND_NS, held->ended_ns / MICROSECOND_NS);
     if (held->silent && !held->stood_still &&
         (held->over_ns == 0 || held->over_ns > held->ended_ns))
         world_fail(world, SIM_CORRECTNESS, "cut",
-                   "place %" PRIu64 " ended at %" PRIu64 " us, and its connection only at %" PRIu64,
+                   "lock entry %" PRIu64 " ended at %" PRIu64
+                   " us, and its connection only at %" PRIu64,
                    held->token, held->ended_ns / MICROSECOND_NS, held->over_ns / MICROSECOND_NS);
 }
 
@@ -398,11 +400,12 @@ void takers_check(struct world *world)
         if (i == 0)
             continue;
         if (held[-1].token >= held->token)
-            world_fail(world, SIM_CORRECTNESS, "order", "token %" PRIu64 " comes behind %" PRIu64,
+            world_fail(world, SIM_CORRECTNESS, "order", "token %" PRIu64 " comes after %" PRIu64,
                        held->token, held[-1].token);
         if (held[-1].ended_ns == 0 || held[-1].ended_ns > held->told_ns)
             world_fail(world, SIM_CORRECTNESS, "exclusion",
-                       "place %" PRIu64 " was told at %" PRIu64 " us, while %" PRIu64 " existed",
+                       "lock entry %" PRIu64 " was granted at %" PRIu64 " us, while %" PRIu64
+                       " existed",
                        held->token, held->told_ns / MICROSECOND_NS, held[-1].token);
     }
 }

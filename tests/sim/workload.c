@@ -218,8 +218,8 @@ static void told(struct world *world, struct operation *operation)
 
     if (operation->zxid < least)
         world_fail(world, SIM_CORRECTNESS, "real-time",
-                   "a %s was answered with zxid %" PRIu64 ", but %" PRIu64
-                   " had been told before it was asked for",
+                   "a %s was answered with zxid %" PRIu64
+                   ", but a reply before it was sent already had %" PRIu64,
                    operation->read ? "read" : "write", operation->zxid, operation->floor_zxid);
     if (operation->zxid > history->told_zxid)
         history->told_zxid = operation->zxid;
@@ -231,7 +231,7 @@ static void finish(struct world *world, struct client *client, enum operation_st
     struct operation *operation = operation_of(world, client);
 
     if (status == OPERATION_UNKNOWN && world->mode == MODE_QUIET)
-        world_fail(world, SIM_CORRECTNESS, "quiet", "an answer is unknown: %s",
+        world_fail(world, SIM_CORRECTNESS, "quiet", "an outcome is unknown: %s",
                    error_entry(error)->slug);
     if (status == OPERATION_UNKNOWN)
         world_count(world, COUNT_WRITES_UNKNOWN);

@@ -201,7 +201,7 @@ static void dispatch(struct world *world)
     world->second = event.at_ns / SECOND_NS;
     world->now_ns = event.at_ns;
     if (world->instant_events > INSTANT_EVENTS || ++world->second_events > SECOND_EVENTS)
-        world_fail(world, SIM_LIVENESS, "spins", "%s of node %d, among others, over and over",
+        world_fail(world, SIM_LIVENESS, "spins", "endless loop of events, including %s of node %d",
                    event_names[event.kind], event.node == NOBODY ? 0 : event.node + 1);
     if (belongs_to_the_dead(world, &event)) {
         free(event.data);
@@ -253,22 +253,22 @@ static const char *pending(const struct world *world)
         if ((world->core & 1u << i) == 0)
             continue;
         if (!node->up)
-            return "a node of the core is down";
+            return "a healed node is down";
         sessions |= has_sessions(node);
         if (node->status.applied < oracle_last(world))
-            return "a node of the core has not executed everything";
+            return "a healed node has not executed everything";
         if (replica_outstanding(node->replica) > 0)
             return "a submission is not answered";
     }
     if (world->core != 0 && !served)
-        return "nobody leads";
+        return "there is no leader";
     if (sessions && world->swarm.outlasts)
-        return "a session that nobody renews has not expired";
+        return "an abandoned session has not expired";
     if (workload_busy(world))
-        return "a client waits";
+        return "a client waits for a reply";
     if (!takers_settled(world))
-        return "somebody waits for a lock";
-    return watchers_settled(world) ? NULL : "a watcher was not told everything";
+        return "a client waits for a lock";
+    return watchers_settled(world) ? NULL : "a watcher has not received all events";
 }
 
 // A leader that reaches only some healed nodes may prevent the election of one that reaches all,
@@ -325,7 +325,7 @@ static void catch_up(struct world *world)
         while (node->status.applied < last && world->now_ns < until_ns)
             run_until(world, world->now_ns + LOOK_NS);
         if (world->now_ns >= until_ns)
-            world_fail(world, SIM_LIVENESS, "returns", "node %u is not level", node->id);
+            world_fail(world, SIM_LIVENESS, "returns", "node %u has not caught up", node->id);
         if (world->now_ns <= level_until_ns)
             world->away = 0;
     }

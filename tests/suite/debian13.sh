@@ -11,7 +11,7 @@ copy=/curlew
 # `./dev` installs the other packages itself. ZooKeeper is included, because `./dev check` would skip the tests that
 # need it.
 make_system() {
-    echo "./dev: making a Debian 13 system in $root; with its packages it takes about 4 GB"
+    echo "./dev: creating a Debian 13 system in $root; with its packages it takes about 4 GB"
     rm -rf "$root.new"
     timeout 1800 mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io \
         --include=git,default-jre-headless,zookeeper,zookeeper-bin trixie "$root.new" </dev/null
@@ -46,7 +46,7 @@ enter() {
 
 mkdir -p build-debian13
 exec 9>"$root.lock"
-flock -n 9 || { echo './dev debian13: another run uses the system; wait for its end' >&2; exit 75; }
+flock -n 9 || { echo './dev debian13: another run is using the system; wait until it ends' >&2; exit 75; }
 [ -d "$root" ] || make_system
 update_copy "$1"
 unset TMPDIR CURLEWD CCACHE_DIR # these name paths outside the system

@@ -23,7 +23,7 @@ result_of() { echo "$results/${1//[^A-Za-z0-9]/-}"; }
 # run_stage NAME COMMAND...: runs a stage and saves its result. If COMMAND is a function, it must return the failures of
 # its steps itself, because `set -e` has no effect in it.
 run_stage() {
-    local file status=0 TIMEFORMAT='%0R s, processors %0U s and %0S s in the kernel'
+    local file status=0 TIMEFORMAT='%0R s; CPU: %0U s user, %0S s system'
     file=$(result_of "$1")
     echo "$1" >>"$results/stages"
     shift
@@ -45,7 +45,7 @@ add_counts() {
 await_stage() {
     until [ -f "$1.status" ]; do
         if [ -z "$(jobs -rp)" ] && [ ! -f "$1.status" ]; then
-            echo 'the stage did not run to its end' >>"$1.log"
+            echo 'the stage did not finish' >>"$1.log"
             echo 'not known' >"$1.seconds"
             echo 1 >"$1.status"
         fi
@@ -121,7 +121,7 @@ slowest_tests() {
 
 summary() {
     [ ${#failed_stages[@]} -eq 0 ] || printf 'failed: %s\n' "${failed_stages[@]}"
-    [ "$unsteady" -eq 0 ] || echo "UNSTEADY: $unsteady passed only when they were tried again; see above, and mend them"
+    [ "$unsteady" -eq 0 ] || echo "UNSTEADY: $unsteady passed only on a retry; see above, and fix them"
     echo "$passed passed, $failed failed, $skipped skipped"
     [ "$failed" -eq 0 ] && [ ${#failed_stages[@]} -eq 0 ]
 }
@@ -131,7 +131,7 @@ summary() {
 measure_machine() {
     TESTS_SLOWNESS=$("$python" tests/lib/pace.py)
     export TESTS_SLOWNESS
-    echo "$1 on a quiet machine with two cores; this one is $TESTS_SLOWNESS times slower at the moment"
+    echo "$1 on an idle machine with two cores; this one is $TESTS_SLOWNESS times slower at the moment"
 }
 
 # ---- Style ---------------------------------------------------------------------------------------
@@ -303,7 +303,7 @@ simulate_mode() {
     local status=0
     build/tests/sim/sim --mode "$1" --seed "$(commit_seed)" --seconds "$2" || status=$?
     [ $status -eq $only_stood_still ] || return $status
-    echo "REPORTED: a simulated cluster stood still in mode $1; the line with FAIL has the command that repeats it"
+    echo "REPORTED: a simulated cluster made no progress in mode $1; the line with FAIL has the command that repeats it"
 }
 
 # simulate SECONDS: runs all four modes, two at a time.
@@ -349,7 +349,7 @@ check_choice() {
     local found
     found=$("$python" -m pytest --collect-only -q -o addopts= "$@" 2>&1) || {
         tail -n 5 <<<"$found"
-        echo './dev check: there is no such test; it leaves out those with the marks long and optimised' >&2
+        echo './dev check: no test matches; tests marked long or optimised are left out' >&2
         exit 64
     }
 }
@@ -411,7 +411,7 @@ run_test() {
     in_background cluster_stages
     stage 'gcc: console' pytest_with build '' tests/console
     stage 'gcc: crash, upgrades, the suite itself' pytest_with build '' tests/crash tests/upgrades tests/suite
-    stage 'gcc: figures of REST, command, ZooKeeper' pytest_with build optimised tests/rest tests/cli tests/zookeeper
+    stage 'gcc: measurements of REST, command, ZooKeeper' pytest_with build optimised tests/rest tests/cli tests/zookeeper
     stage 'gcc: old tests that have changed' old_tests
     report_stage 'ASan, UBSan: build'
     stage 'ASan, UBSan: unit tests' sanitized unit_tests build-asan UNIT_TESTS

@@ -47,7 +47,7 @@ def test_a_test_that_passes_the_second_time_is_unsteady(judge):
     assert passes and re.search(r'^UNSTEADY: \S*test_sample.py::test_it', printed, re.M) and '1 passed, 0 failed' in printed
 
 
-def test_the_second_time_only_the_failed_test_of_a_group_runs(judge, tmp_path):
+def test_retry_runs_only_the_failed_test_of_a_group(judge, tmp_path):
     passes, printed = judge('second_chance', f"""
 import pytest
 pytestmark = pytest.mark.xdist_group('one at a time')
@@ -60,12 +60,12 @@ def test_other():
 
 
 @pytest.mark.parametrize('kind, test', [('second_chance', NEVER), ('second_chance', PROMISE), ('only_promises', PROMISE)])
-def test_what_fails_the_run(judge, kind, test):
+def test_repeated_failure_or_broken_promise_fails_the_run(judge, kind, test):
     passes, printed = judge(kind, test)
     assert not passes and '0 passed, 1 failed' in printed and 'failed: sample' in printed
 
 
-def test_a_promise_that_a_test_only_names_is_none(judge):
+def test_mentioning_broken_promise_does_not_fail_the_run(judge):
     passes, printed = judge('only_promises', PROMISE.partition('@promised')[0] + '''
 import pytest
 from promise import BrokenPromise
@@ -76,7 +76,7 @@ def test_it():
     assert passes and 'DID NOT RAISE' in printed
 
 
-def test_a_long_test_is_only_reported(judge):
+def test_failure_of_a_long_test_is_only_reported(judge):
     passes, printed = judge('only_promises', NEVER)
     assert passes and re.search(r"^REPORTED: CURLEW_SEED=7 /usr/bin/python3 -m pytest -m '' '\S*test_sample.py::test_it\[two words\]'", printed, re.M)
 

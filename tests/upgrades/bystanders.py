@@ -122,7 +122,7 @@ class Kazoo(threading.Thread):
     def check(self, node):
         """Asserts that the watch reports a change made through `node`, and that the ephemeral znode still exists."""
         version = node.ask('PUT', znode(self.bell), b'ring').json['stat']['version']
-        self.cluster.wait(lambda: self.heard[-1] == version, f'the watch of kazoo tells of version {version}')
+        self.cluster.wait(lambda: self.heard[-1] == version, f'the watch of kazoo reports version {version}')
         found = node.ask('GET', znode(self.ephemeral))
         assert found.status == 200 and found.json['stat']['czxid'] == self.made, f'the ephemeral znode of kazoo has ended: {found}'
 

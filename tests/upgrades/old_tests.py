@@ -6,7 +6,7 @@ A test has changed if no test in today's file has its code, or if something that
 constant of the same file, a file beside it, an example in a document. The test's name, comments, docstrings and the marks `long`
 and `optimised` do not count. Nor do modules that many tests share, because they say how to ask and not what has to come back.
 
-Two kinds of tests are left out: those that are long today, and those that start no program of Curlew, because they only compare
+Two kinds of tests are left out: those that are or were long, and those that start no program of Curlew, because they only compare
 old files with each other.
 
 As a program it unpacks the old tests and prints the selected ones as arguments of pytest. corrections.patch corrects faults of
@@ -51,14 +51,14 @@ def read_code(statement, folder, files):
         if isinstance(part, ast.Constant) and isinstance(part.value, str):
             contents += file_named(part.value, folder)
         if isinstance(part, (ast.FunctionDef, ast.ClassDef)):
-            marks += [mark for mark in part.decorator_list if re.match(r'pytest\.mark\.(long|optimised)\b', ast.unparse(mark))]
+            marks += [mark for mark in part.decorator_list if re.match(r'pytest\.mark\.(long\b|optimised\b|skipif.*CURLEW_LONG)', ast.unparse(mark))]
             part.decorator_list = [mark for mark in part.decorator_list if mark not in marks]
             if ast.get_docstring(part) is not None:
                 del part.body[0]
             if part.name.startswith('test_'):
                 part.name = 'test'
     return Code(ast.dump(statement) + str(contents), {(file, name) for file in files for name in names},
-                any('long' in ast.unparse(mark) for mark in marks))
+                any('long' in ast.unparse(mark).lower() for mark in marks))
 
 
 def names_of(statement):
@@ -94,7 +94,7 @@ def select(old, today):
     changed = {(file, name) for (file, name), code in before.items()
                if pathlib.Path(file).name.startswith('test_') and (file, code.text) not in kept}
     chosen = with_users(changed, before) & with_users({PROGRAM}, before)
-    long = {(file, known) for (file, name), code in now.items() if code.long for known in (name, code.text)}
+    long = {(file, known) for (file, name), code in [*before.items(), *now.items()] if code.long for known in (name, code.text)}
     return sorted(f'{file}::{name}' for file, name in chosen
                   if name.startswith('test_') and long.isdisjoint({(file, name), (file, before[file, name].text)}))
 

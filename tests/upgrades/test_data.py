@@ -99,7 +99,7 @@ def test_a_directory_keeps_its_data_through_the_switch(directory):
     node.stop()
 
 
-def test_a_backup_is_whole_and_holds_the_same(release):
+def test_an_old_backup_passes_the_check_and_exports_the_same_znodes(release):
     backup = unpacked(release / 'backup.xz')
     run(binary(), 'check', '-', stdin=backup)
     old, new = unpacked(release / 'export.xz'), run(binary(), 'export', '-', stdin=backup)

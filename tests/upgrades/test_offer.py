@@ -30,7 +30,7 @@ def unexpected(lines, accepted):
         [f'accepted, but not there: {part}' for part in accepted if not any(part in line for line in lines)]
 
 
-def test_all_that_releases_offered_is_there(tmp_path):
+def test_everything_that_a_release_offered_still_exists(tmp_path):
     offer.write(tmp_path, pathlib.Path(binary()).parent)
     released = sorted(HERE.glob('*/offer'))
     lines = [f'{directory.parent.name}: {line}' for directory in released for line in differences(directory, tmp_path)]
@@ -206,16 +206,16 @@ def changed(tmp_path, old, new):
 
 
 @pytest.mark.parametrize('old, new, line', BREAKS, ids=[line for _, _, line in BREAKS])
-def test_what_breaks_clients_is_a_difference(tmp_path, old, new, line):
+def test_incompatible_changes_are_reported(tmp_path, old, new, line):
     assert changed(tmp_path, old, new) == [line]
 
 
 @pytest.mark.parametrize('old, new', HARMLESS)
-def test_growth_is_no_difference(tmp_path, old, new):
+def test_compatible_changes_are_not_reported(tmp_path, old, new):
     assert not changed(tmp_path, old, new)
 
 
-def test_accepted_differences_have_to_be_there():
+def test_an_accepted_difference_must_occur():
     accepted = {'limit: is gone': 'Nobody could use it.'}
     assert not unexpected(['18: query limit: is gone'], accepted)
     assert unexpected(['18: query view: is gone'], accepted) == ['18: query view: is gone', 'accepted, but not there: limit: is gone']

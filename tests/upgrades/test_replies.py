@@ -14,7 +14,7 @@ def differences(old, new):
     yield from (f'member {path} is gone' for path in missing(old['members'], new['members']))
 
 
-def test_replies_have_all_that_they_had(release, tmp_path):
+def test_replies_keep_all_their_headers_and_members(release, tmp_path):
     node = Daemon(tmp_path / 'data', '--access', 'open').start()
     today = ask(node)
     node.stop()
@@ -22,7 +22,7 @@ def test_replies_have_all_that_they_had(release, tmp_path):
     assert [f'{request}: {line}' for request, reply in old.items() for line in differences(reply, today[request])] == []
 
 
-def test_each_kind_of_difference_shows():
+def test_each_kind_of_difference_is_reported():
     old = {'status': 200, 'headers': ['etag', 'x-zxid'], 'members': {'stat': {'version': {}}, 'path': {}}}
     new = {'status': 201, 'headers': ['x-zxid', 'x-new'], 'members': {'stat': {'revision': {}}, 'path': {}}}
     assert list(differences(old, new)) == ['status was 200, is 201', 'header etag is gone', 'member stat.version is gone']

@@ -68,7 +68,7 @@ def switch(cluster, end):
 
 
 @pytest.mark.parametrize('end', [Node.terminate, Node.kill], ids=['stopped', 'killed'])
-def test_no_client_notices_an_upgrade_going_back_and_the_switch(cluster, tmp_path, end):
+def test_no_client_notices_an_upgrade_a_downgrade_or_the_switch(cluster, tmp_path, end):
     crowd, urls = persistent_crowd(cluster), [mixed.url(node) for node in cluster]
     curlews = [Curlew(*urls, home=tmp_path, program=program) for program in (released.build() / 'curlew', command())]
     short = [ShortCommands(cluster, curlew, tmp_path) for curlew in curlews]

@@ -172,7 +172,7 @@ def test_a_node_that_was_away_comes_back_with_the_new_release(start, far):
     cluster.wait(lambda: json.loads(away.ask('GET', '/commands/monitor').body).get('snap_count') == int(far), 'the count of checkpoints', 30)
 
 
-def test_an_old_node_that_receives_the_switch_ends_and_loses_nothing(start):
+def test_an_old_node_that_receives_the_switch_drops_out_and_loses_nothing(start):
     cluster = start(new(), new(), old())
     late = cluster[3]
     late.pause()
@@ -258,7 +258,7 @@ def test_an_empty_cluster_switches_immediately(start, size):
         wait_upgrade(node, 'finished')
 
 
-def test_the_cluster_switches_when_all_nodes_have_run_for_their_time(start, tmp_path):
+def test_the_cluster_switches_when_way_back_has_passed_on_every_node(start, tmp_path):
     cluster = start(old(), old(), old())
     for node, way_back in zip(cluster, ('1s', '1s', '72h')):
         node.environ = {'CURLEW_WAY_BACK': way_back}
@@ -280,7 +280,7 @@ def test_the_cluster_switches_when_all_nodes_have_run_for_their_time(start, tmp_
         has_switched(node)
 
 
-def test_a_preview_becomes_active_only_on_request(start):
+def test_a_preview_format_becomes_active_only_on_request(start):
     cluster = start(next_release(), new(), next_release(), options=['--way-back', '1ms'])
     wait_upgrade(cluster[1], 'held', 'node 2 holds the switch back')
     wait_upgrade(cluster[2], 'held', 'it is a preview')

@@ -51,7 +51,7 @@ public class CuratorRecipes {
         while (!condition.call()) Thread.sleep(10);
     }
 
-    /** Both programs do it TIMES, at the same time. */
+    /** Both clients run the work TIMES times, concurrently. */
     static void both(Work work) throws Exception {
         List<Future<Object>> futures = List.of(first, second).stream().map(client -> threads.submit(() -> {
             for (int i = 0; i < TIMES; i++) work.run(client);
@@ -60,7 +60,7 @@ public class CuratorRecipes {
         for (Future<Object> future : futures) future.get();
     }
 
-    /** At most so many at a time are between these two. */
+    /** Checks that at most `size` threads are in visit() at the same time. */
     static class Room {
         final Semaphore places;
         Room(int size) { places = new Semaphore(size); }
@@ -139,7 +139,7 @@ public class CuratorRecipes {
         more.get();
     }
 
-    /** No number is given twice. A lost connection may skip some. */
+    /** No number is returned twice. A lost connection may skip some. */
     static void atomicLong() throws Exception {
         Set<Long> given = ConcurrentHashMap.newKeySet();
         both(client -> {
@@ -170,7 +170,7 @@ public class CuratorRecipes {
             .collect(Collectors.toMap(ChildData::getPath, child -> new String(child.getData()), (a, b) -> b, TreeMap::new));
     }
 
-    /** All caches come to have what the other program has written. */
+    /** All caches eventually contain what the other client has written. */
     static void caches() throws Exception {
         first.create().forPath("/cached");
         try (PathChildrenCache path = new PathChildrenCache(first, "/cached", true); TreeCache tree = new TreeCache(first, "/cached");

@@ -35,7 +35,7 @@ def credential(asker, name):
     return f'{name}:{asker.token}'
 
 
-def test_user_may_do_what_his_grants_say(closed, connect):
+def test_user_is_limited_to_its_grants(closed, connect):
     web = closed.user('web', {'/web': 'write', '/shared': 'read'})
     client = connect(auth_data=[('digest', credential(web, 'web'))])
     client.create('/web/a', b'1', ephemeral=True)
@@ -46,7 +46,7 @@ def test_user_may_do_what_his_grants_say(closed, connect):
             refused()
 
 
-def test_stranger_has_a_session_and_nothing_more(daemon, closed):
+def test_unauthenticated_client_gets_only_a_session(daemon, closed):
     stranger = Raw(daemon.port)
     assert stranger.hello() == 10000
     for kind, body in ((GET, watch('/shared')), (EXISTS, watch('/no')), (CHILDREN, watch('/')),
@@ -61,7 +61,7 @@ def test_stranger_has_a_session_and_nothing_more(daemon, closed):
     wait_until(lambda: name not in sessions(), what='the end of what a guest has opened')
 
 
-def test_strangers_leave_no_sessions(daemon, closed):
+def test_unauthenticated_clients_leave_no_sessions(daemon, closed):
     """Covers clients that are refused, and clients that disconnect before the handshake reply."""
     sessions = lambda: {item['id'] for item in expect(closed.root.request('GET', '/v1/sessions'), 200).json['sessions']}  # noqa: E731
     before = sessions()
@@ -75,7 +75,7 @@ def test_strangers_leave_no_sessions(daemon, closed):
     wait_until(lambda: sessions() <= before, what='the end of what strangers have opened')
 
 
-def test_strangers_are_not_told_who_is_connected(closed, connect):
+def test_session_list_hides_sessions_of_other_users(closed, connect):
     web = closed.user('seen', {'/web': 'write'})
     client = connect(auth_data=[('digest', credential(web, 'seen'))])
     client.create('/web/seen', b'', ephemeral=True)
@@ -92,7 +92,7 @@ def written(asker):
     return float(re.search(r'^curlew_journal_written_bytes_total (\S+)', text, re.MULTILINE)[1])
 
 
-def test_nothing_of_a_stranger_is_replicated(daemon, closed):
+def test_writes_of_unauthenticated_clients_are_not_replicated(daemon, closed):
     stranger = Raw(daemon.port)
     stranger.hello()
     before = written(closed.root)
@@ -108,7 +108,7 @@ def test_root_may_do_everything(closed, connect):
     assert client.get('/secret')[0] == b'x'
 
 
-def test_events_of_hidden_znodes_are_not_told(daemon, closed):
+def test_events_of_hidden_znodes_are_not_sent(daemon, closed):
     reader = closed.user('reader', {'/shared': 'read'})
     client = Raw(daemon.port)
     client.hello()
@@ -119,7 +119,7 @@ def test_events_of_hidden_znodes_are_not_told(daemon, closed):
     assert client.reply().event == (3, '/shared')
 
 
-def test_what_is_closed_is_not_counted(daemon, closed):
+def test_hidden_znodes_are_not_counted(daemon, closed):
     for path in '/many', '/many/open', '/many/closed', '/many/closed/a':
         expect(closed.root.put(path), 201)
     counts = []
@@ -133,7 +133,7 @@ def test_what_is_closed_is_not_counted(daemon, closed):
     assert counts == [integer(3), integer(1)]
 
 
-def test_watches_do_not_tell_what_exists(daemon, closed):
+def test_watches_do_not_reveal_whether_a_hidden_znode_exists(daemon, closed):
     """setWatches normally keeps an exists watch for a missing znode and fires it for an existing one. For hidden
     znodes, that would leak their existence."""
     wanted = bytes(8) + texts([]) + texts(['/secret', '/secret/no']) + texts([])
@@ -148,7 +148,7 @@ def test_watches_do_not_tell_what_exists(daemon, closed):
         assert [client.ask(17, text(path) + integer(2)).error for path in ('/secret', '/secret/no')] == [-121, -121]
 
 
-def test_who_is_deleted_is_cut_off(daemon, closed):
+def test_deleted_user_is_disconnected(daemon, closed):
     gone = closed.user('gone', {'/web': 'write'})
     client = Raw(daemon.port)
     client.hello()
@@ -161,7 +161,7 @@ def test_who_is_deleted_is_cut_off(daemon, closed):
             time.sleep(0.01)
 
 
-def test_who_is_deleted_cannot_keep_his_locks_by_coming_back(daemon, closed):
+def test_deleted_user_cannot_keep_locks_by_reconnecting(daemon, closed):
     sessions = {}
     for name in 'thief', 'anonymous':
         user = closed.user(name, {'/web': 'write'})
@@ -189,7 +189,7 @@ def test_who_is_deleted_cannot_keep_his_locks_by_coming_back(daemon, closed):
     wait_until(freed, what='the end of their locks')
 
 
-def test_anonymous_may_read_and_then_say_who_he_is(daemon, closed, connect):
+def test_anonymous_client_may_read_and_authenticate_later(daemon, closed, connect):
     closed.user('anonymous', {'/shared': 'read'})
     web = closed.user('other', {'/web': 'write'})
     client = connect()
@@ -201,7 +201,7 @@ def test_anonymous_may_read_and_then_say_who_he_is(daemon, closed, connect):
     expect(closed.root.request('DELETE', '/v1/users/anonymous'), 204)
 
 
-def test_strangers_keep_nobody_out(daemon, closed):
+def test_unauthenticated_clients_cannot_lock_others_out(daemon, closed):
     """The session is opened before the credential is sent, so every client starts out unauthenticated."""
     web = closed.user('comes', {'/web': 'write'})
     strangers = []
@@ -217,7 +217,7 @@ def test_strangers_keep_nobody_out(daemon, closed):
         stranger.close()
 
 
-def test_who_asks_too_much_is_told_so(daemon, closed):
+def test_requests_over_the_rate_limit_are_throttled(daemon, closed):
     body = {'grants': {'/web': 'write'}, 'requests_per_s': 1}
     token = expect(closed.root.request('PUT', '/v1/users/busy', json.dumps(body).encode()), 201).json['token']
     client = Raw(daemon.port)

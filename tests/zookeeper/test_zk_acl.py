@@ -22,7 +22,7 @@ def entries(acls):
     return [(acl.id.scheme, acl.id.id, acl.perms) for acl in acls]
 
 
-def test_a_creator_keeps_his_znode(zk, owner, top, api):
+def test_creator_all_acl_keeps_other_clients_out(zk, owner, top, api):
     path = owner.create(f'{top}/a', b'1', acl=CREATOR_ALL_ACL)
     mine = make_digest_acl('me', 'secret', all=True)
     acls, stat = owner.get_acls(path)
@@ -39,7 +39,7 @@ def test_a_creator_keeps_his_znode(zk, owner, top, api):
     zk.delete(path)  # the parent's list decides this
 
 
-def test_what_clients_are_told_in_which_order(zk, top):
+def test_acl_errors_are_checked_in_zookeepers_order(zk, top):
     for acl in [], [make_acl('world', 'somebody', all=True)], [make_acl('digest', 'me', all=True)], CREATOR_ALL_ACL, \
             [make_acl('super', '', all=True)]:
         with pytest.raises(exceptions.InvalidACLError):
@@ -58,7 +58,7 @@ def test_what_clients_are_told_in_which_order(zk, top):
     assert entries(zk.get_acls('/zookeeper')[0]) == [('world', 'anyone', 1)]
 
 
-def test_a_multi_creates_with_lists(zk, owner, top):
+def test_multi_sets_and_checks_access_lists(zk, owner, top):
     made = owner.transaction()
     made.create(f'{top}/m', b'x', acl=CREATOR_ALL_ACL)
     made.create(f'{top}/m/n', b'x')
@@ -69,7 +69,7 @@ def test_a_multi_creates_with_lists(zk, owner, top):
     assert zk.get(f'{top}/m/n')[0] == b'x'
 
 
-def test_an_event_that_is_hidden_is_not_told_and_spends_its_watch(daemon, owner, top):
+def test_hidden_event_is_not_sent_but_consumes_its_watch(daemon, owner, top):
     client = Raw(daemon.port)
     client.hello()
     for path in 'a', 'b':
@@ -85,7 +85,7 @@ def test_an_event_that_is_hidden_is_not_told_and_spends_its_watch(daemon, owner,
     assert client.ask(17, text(f'{top}/a') + integer(2)).error == -121
 
 
-def test_children_of_a_hidden_parent(daemon, owner, top):
+def test_child_events_of_a_hidden_parent_are_not_sent(daemon, owner, top):
     client = Raw(daemon.port)
     client.hello()
     assert client.ask(106, text(top) + integer(0)).error == 0
@@ -97,7 +97,7 @@ def test_children_of_a_hidden_parent(daemon, owner, top):
     assert client.ask(107).error == 0
 
 
-def test_passwords_add_up_and_have_a_bound(daemon, top):
+def test_digest_identities_accumulate_up_to_a_limit(daemon, top):
     client = Raw(daemon.port)
     client.hello()
     for credential in 'a:1', 'a:1', 'b:2', 'nothing':

@@ -63,7 +63,7 @@ def test_many_random_histories(tmp_path):
         shutil.rmtree(tmp_path / 'one')
 
 
-def test_a_log_that_several_releases_wrote_without_a_snapshot(tmp_path, target):
+def test_log_written_by_several_releases_is_adopted_without_a_snapshot(tmp_path, target):
     history = History(Server(tmp_path / 'zookeeper', release='3.3'), 1)
     for history.server.release in RELEASES:
         history.run(60).log = None
@@ -71,7 +71,7 @@ def test_a_log_that_several_releases_wrote_without_a_snapshot(tmp_path, target):
 
 
 @pytest.mark.parametrize('ending', ENDINGS)
-def test_a_snapshot_without_a_later_record(server, target, ending):
+def test_snapshot_without_later_records_is_adopted(server, target, ending):
     History(server, 2).run(200)
     server.create('/large', bytes(range(256)) * 400)
     server.snapshot(ending)
@@ -111,7 +111,7 @@ def lose_an_ephemeral(server):
     during_snapshot(server, 3, lambda: server.close_session(session))
 
 
-def test_an_ephemeral_that_left_no_trace_costs_only_a_pzxid(tmp_path, target):
+def test_ephemeral_that_left_no_trace_affects_only_a_pzxid(tmp_path, target):
     """ZooKeeper itself has the older pzxid after a restart."""
     server = Server(tmp_path / 'zookeeper', release='3.5')
     lose_an_ephemeral(server)
@@ -125,7 +125,7 @@ def test_an_ephemeral_that_left_no_trace_is_found_by_the_digest_and_an_older_sna
 
 
 @pytest.mark.parametrize('myid', [0, 127, 128, 200, 255])
-def test_sessions_of_any_server_number(tmp_path, target, myid):
+def test_sessions_of_any_server_number_are_adopted(tmp_path, target, myid):
     """The session ids of server 255 look like the owner field of a TTL znode."""
     server = Server(tmp_path / 'zookeeper', myid=myid)
     server.create('/in-snapshot', owner=server.open_session(LONG_TIMEOUT_MS))
@@ -148,13 +148,13 @@ def test_changes_of_zookeepers_own_znodes_count_in_the_digest_and_are_not_kept(s
     assert_adopts(server, target, server.directory, '--leave-out')
 
 
-def test_timeouts_are_brought_into_curlews_range(server, target):
+def test_timeouts_are_clamped_to_curlews_range(server, target):
     session = server.open_session(2**31 - 1)
     server.sessions[session] = 24 * 3600_000
     assert_adopts(server, target)
 
 
-def test_an_ephemeral_without_a_session_ends(server, target):
+def test_ephemeral_without_a_session_is_dropped(server, target):
     session = server.open_session()
     server.create('/orphan', owner=session)
     server.create('/other')
@@ -166,7 +166,7 @@ def test_an_ephemeral_without_a_session_ends(server, target):
         assert set(shown_tree(node.port)) == {'/', '/other'}
 
 
-def test_logs_in_a_directory_of_their_own_over_several_epochs(tmp_path, target):
+def test_separate_log_directory_with_several_epochs_is_adopted(tmp_path, target):
     history = History(Server(tmp_path / 'zookeeper', tmp_path / 'logs', voters=3), 3)
     server = history.run(50)
     history.snapshot()
@@ -188,7 +188,7 @@ def test_new_zxids_are_above_the_old_ones(tmp_path, target, epoch):
         assert expect(api.put('/b'), 201).zxid > server.zxid
 
 
-def test_new_zxids_do_not_meet_a_session_of_server_0(server, target):
+def test_new_zxids_do_not_collide_with_a_session_of_server_0(server, target):
     """A new session's id is its zxid, and zxids start at the time in seconds times 2^20."""
     session = server.open_session(LONG_TIMEOUT_MS, int(time.time()) + 86400 << 20)
     assert_adopts(server, target)
@@ -200,7 +200,7 @@ def test_new_zxids_do_not_meet_a_session_of_server_0(server, target):
 
 
 @pytest.mark.parametrize('length, format_number', [(500, 18), (600, 19), (8192, 19)])
-def test_long_names(server, target, length, format_number):
+def test_long_names_are_adopted_in_the_format_that_they_need(server, target, length, format_number):
     for name in 'ab':
         server.create('/' + name * length, owner=0 if name == 'a' else server.open_session(LONG_TIMEOUT_MS))
         server.create(f'/{"a" * length}/{name}')
@@ -211,7 +211,7 @@ def test_long_names(server, target, length, format_number):
         assert expect(api.request('GET', '/v1/cluster/format'), 200).json['format'] == format_number
 
 
-def test_containers_and_times_to_live_go_on(server, target):
+def test_adopted_containers_and_ttl_znodes_still_expire(server, target):
     for place in ('/snapshot', '/log'):
         server.create(place)
         for name in ('emptied', 'unused', 'full'):
@@ -231,7 +231,7 @@ def test_containers_and_times_to_live_go_on(server, target):
         wait_until(lambda: 'full' not in api.children('/snapshot') + api.children('/log'))
 
 
-def test_a_session_that_does_not_come_back_ends_with_its_ephemerals(server, target):
+def test_session_that_is_not_resumed_expires_with_its_ephemerals(server, target):
     gone, kept = server.open_session(1), server.open_session(LONG_TIMEOUT_MS)
     server.create('/in-snapshot', owner=gone)
     server.snapshot()
@@ -274,7 +274,7 @@ def test_a_restart_and_a_backup_keep_the_tree(server, target, tmp_path):
         assert_same_tree({path: shown.data for path, shown in shown_tree(node.port).items()}, wanted)
 
 
-def test_the_first_start_does_without_the_checkpoint_and_writes_another(server, target):
+def test_first_start_skips_the_checkpoint_and_writes_a_new_one(server, target):
     """The checkpoint is truncated, so a start that loaded it would fail."""
     History(server, 1).run(100)
     assert adopt(server.directory, '--data-dir', target).status == 0
@@ -287,7 +287,7 @@ def test_the_first_start_does_without_the_checkpoint_and_writes_another(server, 
     assert_holds(target, server)
 
 
-def test_the_first_start_warns_of_nothing(server, target):
+def test_first_start_has_no_warnings(server, target):
     server.create('/a')
     assert adopt(server.directory, '--data-dir', target).status == 0
     with running(target) as node, contextlib.closing(Client(node.port)) as api:
@@ -308,7 +308,7 @@ def test_another_directory_ignores_the_database_for_the_first_start(server, targ
 
 
 @pytest.mark.parametrize('keep', [0, 100, 0.5])
-def test_a_damaged_database_costs_the_first_start_only_time(server, target, keep):
+def test_damaged_database_only_slows_the_first_start(server, target, keep):
     """The file is truncated, as after an interrupted copy."""
     History(server, 2).run(300)
     assert adopt(server.directory, '--data-dir', target).status == 0
@@ -346,7 +346,7 @@ def assert_no_node_starts(directory):
 
 
 @pytest.mark.parametrize('number', range(6))
-def test_preparations_read_only_what_is_new(server, target, number):
+def test_preparations_read_only_new_records(server, target, number):
     """The snapshot and the first logs are overwritten before the later runs."""
     history = History(server, number)
     history.run(100)
@@ -365,7 +365,7 @@ def test_preparations_read_only_what_is_new(server, target, number):
     assert_adopts(server, target)
 
 
-def test_a_preparation_goes_on_after_a_new_snapshot_and_a_torn_record(server, target):
+def test_preparation_continues_after_a_new_snapshot_and_a_torn_record(server, target):
     history = History(server, 6)
     history.run(100)
     whole = server.log.read_bytes()
@@ -446,7 +446,7 @@ def test_a_preparation_of_another_zookeeper_is_not_used(tmp_path, target, releas
     assert AGAIN in assert_adopts(servers[1], target).text
 
 
-def test_another_zookeeper_whose_snapshot_has_the_same_name(tmp_path, target):
+def test_preparation_is_not_fooled_by_another_zookeepers_snapshot_of_the_same_name(tmp_path, target):
     servers = [Server(tmp_path / name, release='3.5') for name in 'ab']
     for server in servers:
         server.create(f'/{server.directory.name}')

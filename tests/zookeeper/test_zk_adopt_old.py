@@ -21,7 +21,7 @@ def shown(directory):
     return {path: Shown(*fields) for path, fields in tree.items()}, sessions
 
 
-def test_one_server_from_each_of_its_snapshots(unpacked):
+def test_standalone_server_is_adopted_from_each_of_its_snapshots(unpacked):
     """The last round has only the empty snapshot of the first start, or no snapshot for 3.4."""
     data = unpacked / 'alone/1/data'
     for file in snapshots(data):
@@ -31,7 +31,7 @@ def test_one_server_from_each_of_its_snapshots(unpacked):
     assert_shows(unpacked / 'adopted', *shown(unpacked / 'alone'), data)
 
 
-def test_three_servers(unpacked):
+def test_ensemble_is_adopted_from_all_directories_or_from_each_one(unpacked):
     directories = sorted(unpacked.glob('three/*/data'))
     refused = adopt(directories[0], '--data-dir', unpacked / 'adopted')
     assert refused.status == 1 and '--stopped-last' in refused.text

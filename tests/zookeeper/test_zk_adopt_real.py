@@ -81,7 +81,7 @@ def assert_each_snapshot_serves(directory, keep=0):
     pytest.param('3.9', 'UTF-8', {'snapshot.compression.method': 'snappy', 'closeSessionTxn.enabled': 'false'}, marks=LONG(10)),
     pytest.param('3.8', 'UTF-8', {'snapshot.compression.method': 'gz', 'digest.enabled': 'false'}, marks=LONG(10)),
 ], ids=lambda value: '+'.join(value.values()) if isinstance(value, dict) else value)
-def test_one_server(servers, tmp_path, version, encoding, settings):
+def test_standalone_server_is_adopted_exactly(servers, tmp_path, version, encoding, settings):
     server, = servers(1, version, encoding, **settings)
     load = Load([server.port], SEED, names='aé中')
     load.ballast(500)
@@ -97,7 +97,7 @@ def test_one_server(servers, tmp_path, version, encoding, settings):
 @LONG(15)
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('writes_root', [False, True])
-def test_preparations_while_the_server_writes(servers, tmp_path, version, writes_root):
+def test_preparations_succeed_while_the_server_writes(servers, tmp_path, version, writes_root):
     """The preparations see half-written records and snapshots. ZooKeeper also logs wrong digests while a write to
     the root waits in its queue."""
     server, = servers(1, version)
@@ -116,7 +116,7 @@ def test_preparations_while_the_server_writes(servers, tmp_path, version, writes
 @LONG(30)
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
 @pytest.mark.parametrize('catches_up_by', ['diff', 'snap'])
-def test_each_directory_of_an_ensemble(servers, tmp_path, version, catches_up_by):
+def test_each_directory_of_an_ensemble_gives_the_same_tree(servers, tmp_path, version, catches_up_by):
     """One follower misses writes and catches up. Then the leader is killed and restarted, so the logs have two
     epochs."""
     settings = {'snapshotSizeFactor': -1, 'commitLogCount': 500} if catches_up_by == 'snap' else {'commitLogCount': 100000}
@@ -164,7 +164,7 @@ def test_local_sessions_are_kept_once_they_own_a_znode(servers, tmp_path, versio
 
 @LONG(10)
 @pytest.mark.parametrize('release', ['3.4.14', '3.5.10', '3.6.4'])
-def test_a_server_that_was_upgraded(servers, tmp_path, release):
+def test_upgraded_server_is_adopted(servers, tmp_path, release):
     subprocess.run(['tar', '-xf', pathlib.Path(__file__).parent / f'old_files/{release}.tar.xz', '-C', tmp_path], check=True)
     (tmp_path / 'alone/1').rename(tmp_path / 'zookeeper0')
     _, earlier = ast.literal_eval((tmp_path / 'alone/shown').read_text())

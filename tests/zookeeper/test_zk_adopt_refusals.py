@@ -58,7 +58,7 @@ def last_records(server):
 
 
 @pytest.mark.parametrize('zeros', [0, 1000])
-def test_the_log_cut_at_each_byte(server, zeros):
+def test_log_truncated_at_any_byte_keeps_its_complete_records(server, zeros):
     summaries = last_records(server)
     whole = server.log.read_bytes()
     for length in range(min(summaries), server.log_end + 1):
@@ -67,7 +67,7 @@ def test_the_log_cut_at_each_byte(server, zeros):
 
 
 @pytest.mark.parametrize('length, zeros', [(0, 0), (0, 1000), (7, 0), (HEADER, 0), (HEADER, 1000), (HEADER + 20, 0), (HEADER + 20, 1000)])
-def test_a_last_log_without_a_whole_record(server, target, length, zeros):
+def test_last_log_without_a_complete_record_is_ignored(server, target, length, zeros):
     History(server, 1).run(20)
     server.log.with_name(f'log.{server.zxid + 1:x}').write_bytes(server.log.read_bytes()[:length] + bytes(zeros))
     assert_adopts(server, target)
@@ -90,20 +90,20 @@ def test_a_flipped_bit_in_the_log_loses_no_record(tmp_path, release):
     assert wrong == []
 
 
-def test_damage_is_reported_with_its_place(server, target):
+def test_damage_is_reported_with_its_offset(server, target):
     ends = sorted(last_records(server))
     server.log.write_bytes(flipped(server.log.read_bytes(), ends[1] + 30))
     assert_refuses(DAMAGED, f'log.1 is damaged at byte {ends[1]}: name the directory of another server', target, server.directory)
 
 
-def test_zeros_in_the_place_of_a_record_are_not_the_end(server, target):
+def test_zeroed_record_is_not_taken_for_the_end_of_the_log(server, target):
     ends = sorted(last_records(server))
     whole = server.log.read_bytes()
     server.log.write_bytes(whole[:ends[1]].ljust(ends[2], b'\0') + whole[ends[2]:])
     assert_refuses(DAMAGED, 'log.1 is damaged', target, server.directory)
 
 
-def test_a_torn_record_that_the_next_log_repeats(server, target):
+def test_torn_record_is_ignored_if_the_next_log_repeats_its_zxid(server, target):
     """The server was killed during a write, and restarted."""
     server.create('/a')
     with open(server.log, 'r+b') as log:
@@ -118,14 +118,14 @@ def test_a_torn_record_that_the_next_log_repeats(server, target):
     (99, b''), (zk_files.DELETE, zk_files.int32(1000)), (zk_files.DELETE, zk_files.int32(-1)), (zk_files.MULTI, zk_files.int32(2**31 - 1)),
     (zk_files.CREATE, zk_files.string('no-slash') + zk_files.buffer(b'') + zk_files.acl_bytes(zk_files.OPEN) + bytes(5))],
     ids=['type', 'long path', 'null path', 'parts', 'relative path'])
-def test_a_senseless_record_with_a_right_checksum(tmp_path, target, kind, body):
+def test_malformed_record_with_a_valid_checksum_is_refused(tmp_path, target, kind, body):
     server = Server(tmp_path / 'zookeeper', release='3.5')
     server.record(kind, body)
     assert_refuses(DAMAGED, 'log.1', target, server.directory)
 
 
 @pytest.mark.parametrize('ending', ['', '.gz', '.snappy'])
-def test_a_damaged_snapshot_is_never_believed(tmp_path, ending):
+def test_damaged_snapshot_is_never_trusted(tmp_path, ending):
     """The log has only one later record, without a digest. So the snapshot is the only source of the tree, and
     nothing else checks it."""
     server = Server(tmp_path / 'zookeeper', release='3.9')
@@ -146,7 +146,7 @@ def test_a_damaged_snapshot_is_never_believed(tmp_path, ending):
 
 
 @pytest.mark.parametrize('ending', ['', '.gz', '.snappy'])
-def test_an_older_snapshot_serves_for_damaged_ones(server, target, ending):
+def test_older_snapshot_replaces_damaged_ones(server, target, ending):
     history, files = History(server, 2), []
     for _ in range(4):
         history.run(60)
@@ -160,7 +160,7 @@ def test_an_older_snapshot_serves_for_damaged_ones(server, target, ending):
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
 @pytest.mark.parametrize('then', ['nothing', 'a write', 'an election and a write'])
-def test_a_damaged_snapshot_whose_records_are_in_no_log(tmp_path, target, release, then):
+def test_damaged_snapshot_whose_records_are_in_no_log_is_refused(tmp_path, target, release, then):
     server = Server(tmp_path / 'zookeeper', release=release, voters=3)
     server.create('/old')
     file = catch_up_by_snapshot(server)
@@ -186,13 +186,13 @@ def three_logs(server):
 @pytest.mark.parametrize('lost, sentence', [
     (0, 'missing|no complete snapshot'),
     (1, 'log.1 ends at 0x2 and .*/log.5 begins at 0x5: 2 transactions are missing; name the directory of another server')])
-def test_a_gap(tmp_path, target, release, lost, sentence):
+def test_gap_in_the_logs_is_refused(tmp_path, target, release, lost, sentence):
     server = Server(tmp_path / 'zookeeper', release=release)
     three_logs(server)[lost].unlink()
     assert_refuses(DAMAGED, sentence, target, server.directory)
 
 
-def test_a_gap_at_the_beginning_of_an_epoch(tmp_path, target):
+def test_gap_at_the_beginning_of_an_epoch_is_refused(tmp_path, target):
     server = Server(tmp_path / 'zookeeper', release='3.5', voters=3)
     server.create('/old')
     server.new_epoch(2)
@@ -200,7 +200,7 @@ def test_a_gap_at_the_beginning_of_an_epoch(tmp_path, target):
     assert_refuses(DAMAGED, 'missing', target, server.directory, '--stopped-last')
 
 
-def test_another_digest(server, target):
+def test_digest_mismatch_is_refused(server, target):
     server.create('/a')
     server.digest += 1
     server.create('/b')
@@ -208,7 +208,7 @@ def test_another_digest(server, target):
 
 
 @pytest.mark.parametrize('write', [lambda server: server.set('/', b'new'), lambda server: server.set_acl('/', access_list(0))])
-def test_an_earlier_digest_must_do_after_a_write_to_the_root(server, target, write):
+def test_earlier_digest_suffices_after_a_write_to_the_root(server, target, write):
     """After such a write, ZooKeeper logs wrong digests for a while."""
     server.create('/a')
     write(server)
@@ -227,7 +227,7 @@ def test_a_write_to_the_root_does_not_excuse_a_lost_log(tmp_path, target):
     assert_refuses(DAMAGED, 'another digest', target, server.directory, '--stopped-last')
 
 
-def test_an_old_write_to_the_root_excuses_nothing(server, target):
+def test_old_write_to_the_root_does_not_excuse_a_digest_mismatch(server, target):
     server.set('/', b'new')
     for _ in range(10000):
         server.fail()
@@ -243,7 +243,7 @@ def test_a_write_to_the_root_does_not_excuse_all_digests(server, target):
 
 
 @pytest.mark.parametrize('release', ['3.5', '3.6'])
-def test_a_snapshot_that_is_ahead_of_its_log(tmp_path, target, release):
+def test_snapshot_that_is_ahead_of_its_log_is_refused(tmp_path, target, release):
     """The snapshot contains half of a multi that is missing from the log."""
     server = Server(tmp_path / 'zookeeper', release=release)
     server.create('/a')
@@ -260,7 +260,7 @@ def test_a_snapshot_that_is_ahead_of_its_log(tmp_path, target, release):
     assert_refuses(DAMAGED, 'ends at 0x2, but a snapshot has changes up to 0x3', target, server.directory)
 
 
-def test_a_list_that_no_file_has(server, target):
+def test_access_list_that_is_in_no_file_is_refused(server, target):
     server.create('/a', acl=access_list(1))
     server.znodes['/a'].acl = zk_files.OPEN
     calls = iter(range(100))
@@ -272,7 +272,7 @@ def test_a_list_that_no_file_has(server, target):
 # ---- Directories ---------------------------------------------------------------------------------
 
 
-def test_no_data(tmp_path, target):
+def test_directory_without_zookeeper_data_is_refused(tmp_path, target):
     (tmp_path / 'empty').mkdir()
     assert_refuses(REFUSED, f'{tmp_path}/empty has no version-2: name the dataDir of zoo.cfg', target, tmp_path / 'empty')
     assert_refuses(REFUSED, f'{tmp_path}/none', target, tmp_path / 'none')
@@ -280,14 +280,14 @@ def test_no_data(tmp_path, target):
     assert_refuses(REFUSED, f'{tmp_path}/empty', target, tmp_path / 'empty')
 
 
-def test_usage(server, target):
+def test_wrong_arguments_are_usage_errors(server, target):
     assert_refuses(USAGE, 'adopt', target)
     assert_refuses(USAGE, '--log-dir', target, server.directory, '--log-dir', server.directory, '--log-dir', server.directory)
     assert_refuses(USAGE, '--nonsense', target, server.directory, '--nonsense')
 
 
 @pytest.mark.parametrize('snapshot', [False, True])
-def test_a_forgotten_log_dir(tmp_path, target, snapshot):
+def test_forgotten_log_dir_is_refused(tmp_path, target, snapshot):
     server = Server(tmp_path / 'zookeeper', tmp_path / 'logs')
     server.create('/a')
     if snapshot:
@@ -297,14 +297,14 @@ def test_a_forgotten_log_dir(tmp_path, target, snapshot):
     assert_adopts(server, target, server.directory, '--log-dir', server.log_directory)
 
 
-def test_a_data_dir_that_is_in_use(server, target):
+def test_data_dir_that_was_already_adopted_into_is_refused(server, target):
     server.create('/a')
     assert_adopts(server, target)
     for more in ([], ['--prepare']):
         assert_refuses(REFUSED, 'belongs to a node already', target, server.directory, *more)
 
 
-def test_a_data_dir_that_is_zookeepers(server):
+def test_zookeepers_own_directory_is_refused_as_data_dir(server):
     server.create('/a')
     assert_refuses(REFUSED, str(server.directory), server.directory, server.directory)
 
@@ -321,21 +321,21 @@ def other_process(*arguments, **more):
         yield process
 
 
-def test_a_server_that_has_its_log_open(server, target):
+def test_running_server_is_detected_by_its_open_log(server, target):
     server.create('/a')
     with open(server.log, 'ab') as log, other_process(stdout=log) as process:
         log.close()
         assert_refuses(REFUSED, f'process {process.pid} has {server.log} open: stop ZooKeeper first', target, server.directory)
 
 
-def test_a_process_that_only_reads_the_log_is_no_server(server, target):
+def test_process_that_only_reads_the_log_is_not_taken_for_a_server(server, target):
     server.create('/a')
     with open(server.log, 'rb'):
         assert_adopts(server, target)
 
 
 @pytest.mark.parametrize('hidden', [False, True])
-def test_a_server_that_has_only_its_configuration(server, target, tmp_path, hidden):
+def test_running_server_is_detected_by_its_configuration(server, target, tmp_path, hidden):
     """In a container, root usually may not inspect the open files of another user's process."""
     if hidden and os.geteuid() != 0:
         pytest.skip('NOT ROOT: no process of another user can be started')
@@ -350,7 +350,7 @@ def test_a_server_that_has_only_its_configuration(server, target, tmp_path, hidd
         assert_adopts(server, target)
 
 
-def test_a_server_that_has_only_its_pid_file(server, target):
+def test_running_server_is_detected_by_its_pid_file(server, target):
     server.create('/a')
     with other_process('org.apache.zookeeper.server.quorum.QuorumPeerMain') as process:
         (server.directory / 'zookeeper_server.pid').write_text(str(process.pid))
@@ -367,7 +367,7 @@ def test_a_refusal_keeps_a_preparation(server, target):
     assert 'everything again' not in assert_adopts(server, target).text
 
 
-def test_files_that_change(server, target):
+def test_files_that_change_during_the_run_are_refused(server, target):
     """The writer cannot be detected, as if it ran on another host. A run that overlaps no write may succeed, and is
     repeated."""
     server.create('/a')
@@ -407,7 +407,7 @@ def directories(*servers):
     return [server.directory for server in servers]
 
 
-def test_one_of_three(tmp_path, target):
+def test_one_directory_of_three_needs_stopped_last(tmp_path, target):
     server = members(tmp_path, 3)[1]
     assert_refuses(REFUSED, 'the ensemble has 3 servers that vote, and you have named the directory of 1: name 2 or more, '
                    'or give --stopped-last if this server was the leader and was stopped last', target, server.directory)
@@ -424,26 +424,26 @@ def test_an_early_run_says_what_the_final_one_needs(tmp_path, target, mode):
 
 @pytest.mark.parametrize('more, sentence', [
     (['--prepare', '--dry-run'], 'not both'), (['--log-dir'], '--log-dir takes'), (['--log-dir', 'a', '--log-dir', 'b'], 'one --log-dir for each')])
-def test_options_that_do_not_fit(server, target, more, sentence):
+def test_conflicting_or_incomplete_options_are_refused(server, target, more, sentence):
     server.create('/a')
     assert_refuses(USAGE, sentence, target, server.directory, *more)
 
 
-def test_a_tree_that_does_not_fit_into_the_map(server, target):
+def test_tree_larger_than_the_map_size_is_refused(server, target):
     for number in range(20):
         server.create(f'/{number}', bytes(1 << 20))
     done = subprocess.run([binary(), 'adopt', server.directory, '--map-size', '16MiB', '--data-dir', target], capture_output=True, text=True, check=False)
     assert done.returncode == REFUSED and done.stderr.endswith('or raise --map-size\n') and not target.exists(), done
 
 
-def test_a_directory_that_belongs_to_a_node(server, target):
+def test_directory_that_belongs_to_a_node_is_refused(server, target):
     server.create('/a')
     with running(target):
         pass
     assert_refuses(REFUSED, 'belongs to a node already.*would serve an empty tree', target, server.directory)
 
 
-def test_a_target_that_the_node_would_not_use(server, target, monkeypatch):
+def test_target_that_the_node_would_not_use_is_refused(server, target, monkeypatch):
     server.create('/a')
     monkeypatch.chdir(server.directory)
     assert adopt(server.directory) == (USAGE, 'curlewd: name the data directory of the new node with --data-dir\n')
@@ -453,14 +453,14 @@ def test_a_target_that_the_node_would_not_use(server, target, monkeypatch):
     assert 'a new cluster of one, node 2,' in adopt(server.directory, *peers, '--id', 2, '--data-dir', target).text
 
 
-def test_an_ensemble_of_unknown_size(tmp_path, target):
+def test_ensemble_of_unknown_size_needs_two_directories_or_stopped_last(tmp_path, target):
     servers = members(tmp_path, 3, release='3.4')
     assert_refuses(REFUSED, '--stopped-last', target, servers[0].directory)
     assert_adopts(servers[0], target, *directories(*servers[:2]))
 
 
 @pytest.mark.parametrize('order', [(0, 1, 2), (2, 1, 0), (1, 0), (2, 1)])
-def test_the_highest_zxid_counts(tmp_path, target, order):
+def test_directory_with_the_highest_zxid_is_chosen(tmp_path, target, order):
     servers = members(tmp_path, 3)
     servers[1].create('/newest')
     assert_adopts(servers[1], target, *directories(*(servers[at] for at in order)))
@@ -484,7 +484,7 @@ def test_each_directory_has_its_log_dir(tmp_path, target):
     assert_adopts(servers[1], target, *directories(*servers), '--log-dir', tmp_path / 'logs1', '--log-dir', tmp_path / 'logs2')
 
 
-def test_the_same_server_twice(tmp_path, target):
+def test_two_directories_of_the_same_server_are_refused(tmp_path, target):
     server = members(tmp_path, 3)[0]
     shutil.copytree(server.directory, tmp_path / 'copy')
     for second in (server.directory, tmp_path / 'copy'):
@@ -503,11 +503,11 @@ def test_observers_do_not_count(tmp_path, target):
     assert_adopts(servers[0], target, *directories(*servers[:2]))
 
 
-def test_an_observer_has_not_led(tmp_path, target):
+def test_observer_is_refused_with_stopped_last(tmp_path, target):
     assert_refuses(REFUSED, 'directory of an observer', target, members(tmp_path, 3, observers=1)[3].directory, '--stopped-last')
 
 
-def test_the_size_that_was_assumed_is_printed(tmp_path):
+def test_assumed_ensemble_size_is_printed(tmp_path):
     """A change of zoo.cfg reaches the files only with the next snapshot."""
     servers = members(tmp_path, 3)
     assert 'the ensemble had 3 voters at its last snapshot' in adopt(*directories(*servers[:2]), '--dry-run').text
@@ -518,7 +518,7 @@ def test_the_size_that_was_assumed_is_printed(tmp_path):
     assert int(re.search(r'its last transaction is (\d+) s old', done.text)[1]) > 10**6
 
 
-def test_the_data_log_dir_is_not_taken_for_a_server_that_was_alone(tmp_path, target):
+def test_log_dir_is_not_taken_for_a_standalone_server(tmp_path, target):
     server = Server(tmp_path / 'data', tmp_path / 'logs', voters=3)
     server.create('/a')
     assert_refuses(DAMAGED, 'has no complete snapshot.*name the dataDir', target, tmp_path / 'logs')
@@ -566,7 +566,7 @@ CAUSES = {'name': (LONG_NAME, b'', zk_files.OPEN), 'value': ('/odd', LARGE, zk_f
 
 @pytest.mark.parametrize('place', ['snapshot', 'log'])
 @pytest.mark.parametrize('cause', CAUSES)
-def test_leave_out(server, target, cause, place):
+def test_znode_that_cannot_be_kept_needs_leave_out(server, target, cause, place):
     path, data, acl = CAUSES[cause]
     session = server.open_session(LONG_TIMEOUT_MS)
     server.create(path, data, acl)
@@ -590,7 +590,7 @@ def test_leave_out(server, target, cause, place):
 
 @pytest.mark.parametrize('place', ['snapshot', 'log'])
 @pytest.mark.parametrize('cause, cure', [(cause, cure) for cause in CAUSES for cure in ('delete', 'change') if (cause, cure) != ('name', 'change')])
-def test_a_cause_that_the_log_removes_is_no_refusal(server, target, cause, cure, place):
+def test_problem_that_a_later_record_removes_causes_no_refusal(server, target, cause, cure, place):
     path, data, acl = CAUSES[cause]
     server.create(path, data, acl)
     server.create(f'{path}/below')
@@ -606,7 +606,7 @@ def test_a_cause_that_the_log_removes_is_no_refusal(server, target, cause, cure,
     assert_adopts(server, target)
 
 
-def test_causes_that_later_records_bring(server, target):
+def test_problem_that_a_later_record_adds_causes_a_refusal(server, target):
     server.create('/value')
     server.create('/list')
     server.snapshot()
@@ -621,7 +621,7 @@ def test_the_largest_value_is_kept(server, target):
     assert_adopts(server, target)
 
 
-def test_a_wrapped_counter(tmp_path, target):
+def test_wrapped_counter_needs_leave_out(tmp_path, target):
     server = Server(tmp_path / 'zookeeper')
     server.create('/queue')
     server.create('/queue/child')
@@ -636,7 +636,7 @@ def test_a_wrapped_counter(tmp_path, target):
         assert '/queue/child' in shown_tree(node.port)
 
 
-def test_znodes_that_a_client_has_made_below_zookeeper(server, target):
+def test_client_znodes_below_zookeeper_need_leave_out(server, target):
     server.create('/zookeeper/app')
     server.create('/zookeeper/quota/app')
     assert_refuses(REFUSED, r'1 znode cannot be kept:\s+/zookeeper/app \(it is below /zookeeper\)', target, server.directory)
@@ -644,7 +644,7 @@ def test_znodes_that_a_client_has_made_below_zookeeper(server, target):
 
 
 @pytest.mark.skipif(subprocess.run(['unshare', '--mount', 'true'], capture_output=True, check=False).returncode != 0, reason='no namespace for mounts')
-def test_a_preparation_finds_that_the_final_run_will_lack_room(server, target):
+def test_preparation_detects_that_the_final_run_will_lack_disk_space(server, target):
     server.create('/a')
     target.mkdir()
     script = 'mount -t tmpfs -o size=20m none "$2" && exec "$0" adopt "$1" --prepare --data-dir "$2"'

@@ -195,7 +195,7 @@ def check_writes(clients, admin):
             assert (data, {field: getattr(stat, field) for field in write.stat}) == (write.data, write.stat), write.path
 
 
-def test_clients_keep_all_that_they_had(tmp_path):
+def test_clients_keep_sessions_locks_watches_and_writes(tmp_path):
     servers = ensemble.ensemble(tmp_path, 3, options=ensemble.QUICK, forceSync='no', preAllocSize=1024, snapCount=500)
     with Switch(tmp_path, servers, '--map-size', '1GiB') as switch, Clients() as clients:
         admin = clients.kazoo('admin', switch.hosts)

@@ -22,7 +22,7 @@ def daemon(module_path, audit):
     server.stop()
 
 
-def test_changes_and_refusals_have_lines(daemon, audit):
+def test_changes_and_refusals_are_logged(daemon, audit):
     closed = Closed(daemon)
     expect(closed.root.put('/web', 'x'), 201)
     web = closed.user('web', {'/web': 'write'})
@@ -47,7 +47,7 @@ def test_changes_and_refusals_have_lines(daemon, audit):
     assert web.token not in audit.read_text() and 'a value' not in audit.read_text()
 
 
-def test_strangers_do_not_drive_out_the_lines_of_others(daemon, audit):
+def test_huge_paths_of_unauthenticated_clients_are_truncated(daemon, audit):
     """A line longer than the whole log buffer would be lost, together with the lines after it."""
     stranger = Raw(daemon.port)
     stranger.hello()

@@ -78,7 +78,7 @@ def servers(cluster, tmp_path):
 
 @pytest.mark.long
 @pytest.mark.skipif(not PROGRAM, reason="Debian's package clickhouse-server is not installed")
-def test_both_have_all_rows(cluster, servers):
+def test_both_replicas_get_all_rows(cluster, servers):
     for server in servers:
         server.query(TABLE)
     with cluster.killing(1, 2, 3), concurrent.futures.ThreadPoolExecutor() as pool:

@@ -13,7 +13,7 @@ from pace import patience
 from promise import promised
 
 
-def test_connections_to_living_nodes_survive_the_leader(cluster, connect):
+def test_connections_to_followers_survive_the_death_of_the_leader(cluster, connect):
     leader = cluster.leader()
     client = connect(hosts=cluster.nodes[leader % 3 + 1].listen)
     states = []
@@ -41,7 +41,7 @@ def test_session_moves_when_its_node_is_killed(cluster, connect):
     assert client.last_zxid >= last
 
 
-def test_what_was_applied_is_what_was_sent_first(cluster, connect):
+def test_applied_writes_are_a_prefix_of_those_sent(cluster, connect):
     """A client loses its node in the middle of many pipelined writes. The applied writes must have no gaps."""
     leader = cluster.leader()
     client = connect(hosts=cluster.nodes[leader].listen, timeout=4)
@@ -59,7 +59,7 @@ def test_what_was_applied_is_what_was_sent_first(cluster, connect):
 
 
 @pytest.mark.parametrize('path', judge.TRANSCRIPTS, ids=lambda path: path.stem)
-def test_three_nodes_say_what_one_zookeeper_said(cluster, path):
+def test_three_nodes_match_zookeepers_transcripts(cluster, path):
     """Connections go to the nodes round-robin, so a reconnect goes to the next node."""
     told = script.read(path.read_text())
     steps = [step for step, _ in told]

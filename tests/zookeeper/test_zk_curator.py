@@ -27,7 +27,7 @@ def program(cluster):
 @pytest.mark.long
 @pytest.mark.skipif(not shutil.which('java') or not all(jar.exists() for jar in JARS),
                     reason="Java and Debian's packages libcurator-recipes-java and libcurator-discovery-java are not installed")
-def test_recipes(cluster, program):
+def test_curator_recipes_work_while_nodes_are_killed(cluster, program):
     done = []
     with cluster.killing(1, 3):
         for _ in RECIPES:

@@ -44,7 +44,7 @@ def take_turns(client, rooms):
 
 
 @pytest.mark.long
-def test_recipes(cluster, clients):
+def test_kazoo_recipes_work_while_nodes_are_killed(cluster, clients):
     rooms = {recipe: Room() for recipe in ('Lock', 'WriteLock', 'Semaphore', 'Election')}
     api, told = cluster.client(2), {}
     parties = [client.Party('/party', str(number)) for number, client in enumerate(clients)]

@@ -21,7 +21,7 @@ def test_a_persistent_watch_gets_every_event_of_erased_values(daemon, api, top):
     raw.close()
 
 
-def test_a_watch_and_its_session_outlast_the_whole_history(daemon, api, zk, top):
+def test_watch_and_session_survive_erasing_the_whole_history(daemon, api, zk, top):
     daemon.switch_format()
     events = queue.Queue()
     zk.create(top + '/mine', ephemeral=True)

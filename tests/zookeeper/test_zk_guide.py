@@ -14,7 +14,7 @@ from examples import Shell, examples, execute, section
 GUIDE = (pathlib.Path(__file__).parents[2] / 'docs' / 'from-zookeeper.md').read_text(encoding='utf-8')
 
 
-def test_examples(daemon):
+def test_client_examples_work(daemon):
     found = re.findall(r'^```(python|sh)\n(.*?)^```$', section(GUIDE, 'Connect a client'), re.MULTILINE | re.DOTALL)
     assert [language for language, _ in found] == ['python', 'sh']
     python, bash = (text.replace('2181', str(daemon.port)) for _, text in found)
@@ -22,7 +22,7 @@ def test_examples(daemon):
     assert subprocess.run(['bash', '-c', bash], check=True, capture_output=True).stdout == b'hello'
 
 
-def test_monitoring(daemon, tmp_path):
+def test_monitoring_example_works(daemon, tmp_path):
     shell = Shell(tmp_path, environment())
     try:
         steps = examples(section(GUIDE, 'Monitoring'))
@@ -32,7 +32,7 @@ def test_monitoring(daemon, tmp_path):
         shell.close()
 
 
-def test_the_move(connect, tmp_path):
+def test_examples_for_moving_data_work(connect, tmp_path):
     old = (Daemon if ensemble.missing() else ensemble.quick)(tmp_path / 'old').start()
     new = Daemon(tmp_path / 'new').start()
     (tmp_path / 'curlew').symlink_to(pathlib.Path(binary()).parent / 'curlew')

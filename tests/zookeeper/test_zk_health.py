@@ -93,7 +93,7 @@ def own_cluster(directory, *options):
             node.kill()
 
 
-def test_a_leader_with_slow_heartbeats_does_not_wait_for_them(tmp_path):
+def test_leader_reports_a_lost_majority_quickly_despite_slow_heartbeats(tmp_path):
     with own_cluster(tmp_path, '--heartbeat', '400ms') as cluster:
         leader, *followers = roles(cluster)
         with away(cluster, signal.SIGSTOP, *followers):
@@ -120,7 +120,7 @@ def test_a_spare_is_an_observer(tmp_path):
         wait_until(lambda: [mntr(leader).get(name) for name in ('synced_followers', 'synced_observers', 'learners', 'quorum_size')] == [2, 1, 3, 3])
 
 
-def test_a_node_that_tells_its_mode_takes_clients(tmp_path):
+def test_node_that_reports_its_mode_accepts_clients(tmp_path):
     place = loopback_address()
     peers = ','.join(f'{n}={place}:{2280 + n}' for n in (1, 2, 3))
     nodes = [Daemon(tmp_path / str(n), '--id', n, '--peers', peers, listen=f'{place}:{2180 + n}', host=place) for n in (1, 2, 3)]
@@ -161,7 +161,7 @@ def test_elections_and_waiting_requests_are_counted(cluster):
     assert after['outstanding_requests'] == 0
 
 
-def test_requests_under_way_are_outstanding(cluster):
+def test_requests_in_flight_count_as_outstanding(cluster):
     node = cluster.nodes[roles(cluster)[0]]
     client = Raw(node.port, node.host)
     client.hello()
@@ -177,7 +177,7 @@ def test_requests_under_way_are_outstanding(cluster):
     assert wait_until(lambda: mntr(node))['max_proposal_size'] > 100
 
 
-def test_a_sync_that_waits_is_pending(cluster):
+def test_waiting_sync_counts_as_pending(cluster):
     def look():  # the leader serves only until it notices that its followers are gone
         leader, *followers = roles(cluster)
         node = cluster.nodes[leader]
@@ -193,7 +193,7 @@ def test_a_sync_that_waits_is_pending(cluster):
 
 
 @pytest.mark.parametrize('timeout_ms, limit_s', [(4000, 2), (40000, 4)])
-def test_a_node_without_a_majority_sends_a_new_client_away_soon(cluster, timeout_ms, limit_s):
+def test_node_without_a_majority_disconnects_a_new_client_quickly(cluster, timeout_ms, limit_s):
     last, *others = roles(cluster)
     client = Raw(cluster.nodes[last].port, cluster.nodes[last].host)
     with away(cluster, signal.SIGSTOP, *others):
@@ -203,7 +203,7 @@ def test_a_node_without_a_majority_sends_a_new_client_away_soon(cluster, timeout
         assert time.monotonic() - began < patience(limit_s)
 
 
-def test_a_connected_client_leaves_a_node_without_a_majority_with_time_to_spare(cluster):
+def test_node_without_a_majority_disconnects_clients_well_before_their_timeout(cluster):
     last, *others = roles(cluster)
     client = Raw(cluster.nodes[last].port, cluster.nodes[last].host)
     assert client.hello(timeout_ms=12000) == 12000

@@ -18,7 +18,7 @@ SCRIPTS = 300  # fixed seeds, so that an unrelated change does not fail by chanc
 
 
 @pytest.mark.parametrize('path', judge.TRANSCRIPTS, ids=lambda path: path.stem)
-def test_transcripts(daemon, path):
+def test_answers_match_zookeepers_transcripts(daemon, path):
     told = script.read(path.read_text())
     steps = [step for step, _ in told]
     different = judge.differ(steps, told, script.play(daemon.port, f'/told-{path.stem}', steps))
@@ -27,7 +27,7 @@ def test_transcripts(daemon, path):
 
 @pytest.mark.optimised
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
-def test_scripts_by_chance(daemon, tmp_path, version):
+def test_random_scripts_get_the_same_answers_as_from_zookeeper(daemon, tmp_path, version):
     reason = ensemble.missing(version)
     if reason:
         pytest.skip(f'no real ZooKeeper to compare with: {reason}')
@@ -39,7 +39,7 @@ def test_scripts_by_chance(daemon, tmp_path, version):
         zookeeper.stop()
 
 
-def test_differences_are_told():
+def test_intended_differences_are_documented():
     guide = (HERE.parents[1] / 'docs' / 'from-zookeeper.md').read_text()
     for known in DIFFERENCES:
         assert f'| {known.told} |' in guide

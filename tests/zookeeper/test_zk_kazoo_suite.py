@@ -39,7 +39,7 @@ def run(command, environ):
 @pytest.mark.long
 @pytest.mark.parametrize('names', [
     'barrier lock counter election queue party lease', 'partitioner watchers', 'client connection interrupt sasl'])
-def test_kazoo(names, tmp_path):
+def test_kazoos_own_tests_pass(names, tmp_path):
     if not TESTS.is_dir():
         pytest.skip("NO TESTS OF KAZOO: Debian's python3-kazoo has them")
     (tmp_path / 'mock.py').write_text('from unittest.mock import *\n', encoding='utf-8')  # kazoo's tests import it by its old name

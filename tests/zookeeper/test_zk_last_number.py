@@ -47,7 +47,7 @@ def test_clients_hold_one_after_the_other_past_the_last_number(daemon, api, zk):
     wait_until(lambda: queue(api) == [[], []])
 
 
-def test_sequential_names_that_begin_like_entries_continue(daemon, api, zk):
+def test_sequential_names_like_entries_count_past_the_last_number(daemon, api, zk):
     daemon.switch_format()
     create = {'op': 'create', 'path': '/marked', 'data': '', 'next_sequence': 2**31 - 1}
     expect(api.request('POST', '/v1/multi', json.dumps({'ops': [create]}).encode(), JSON), 200)

@@ -34,7 +34,7 @@ def daemon(module_path):
     server.stop()
 
 
-def test_who_begins_late_is_answered(daemon):
+def test_client_that_sends_its_first_bytes_late_is_answered(daemon):
     clear, secure, word, request = Raw(daemon.port), Raw(daemon.port), Wire(daemon.port), Wire(daemon.port)
     time.sleep(THOUGHT_S)
     secure.socket = daemon.trust.wrap_socket(secure.socket, server_hostname='127.0.0.1')
@@ -50,7 +50,7 @@ def test_who_begins_late_is_answered(daemon):
         each.socket.close()
 
 
-def test_who_speaks_while_a_node_stands_still_is_answered(daemon):
+def test_handshake_sent_while_the_node_is_frozen_is_answered(daemon):
     """A node freezes like this in a throttled container, or while its virtual machine is migrated."""
     crowd = [Raw(daemon.port) for _ in range(CROWD)]
     assert ask(daemon.port, b'ruok') == 'imok'  # proves that the earlier connections were accepted
@@ -66,7 +66,7 @@ def test_who_speaks_while_a_node_stands_still_is_answered(daemon):
         client.close()
 
 
-def test_who_pings_while_a_node_stands_still_keeps_the_connection(tmp_path):
+def test_client_that_pings_while_the_node_is_frozen_keeps_its_connection(tmp_path):
     timeout_s = leisure(2)
     daemon = Daemon(tmp_path / 'data', '--zookeeper-timeout-min', '1s').start()
     crowd = [Raw(daemon.port) for _ in range(CROWD)]

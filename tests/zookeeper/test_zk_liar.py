@@ -81,14 +81,14 @@ def run(daemon, tmp_path):
 
 
 @pytest.mark.parametrize('name', ['..', '../stolen', 'a/../../stolen', '.', '', '\x1b[2J', '\x9b2J'])
-def test_no_name_leads_out_of_a_directory_or_moves_a_cursor(run, lie, top, name):
+def test_names_with_path_traversal_or_escape_codes_are_refused(run, lie, top, name):
     url = lie('a', name)
     for words in (('diff', url, top), ('import', '--dry-run', url, top)):
         ended = run(*words)
         assert ended.returncode == 69 and 'malformed reply' in ended.stderr and not ended.stdout, ended
 
 
-def test_nobody_gets_what_is_deleted_before_its_list_is_told(run, lie, zk, top):
+def test_znode_deleted_before_its_access_list_is_read_is_not_imported(run, lie, zk, top):
     """Without its access list, the copy would be readable by all clients."""
     ended = run('import', lie('a', 'secret', gone=['/top/secret']), f'{top}/y')
     assert ended.returncode == 0 and ended.stdout == '2 znodes are the same on both sides\n', ended

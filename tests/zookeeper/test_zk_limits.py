@@ -43,7 +43,7 @@ def raw(daemon):
 
 
 @again_if_held_up
-def test_others_have_their_turn_while_one_asks_for_a_lot(raw, zk, top):
+def test_others_are_served_while_one_client_sends_many_costly_requests(raw, zk, top):
     for start in range(0, 10000, 1000):
         transaction = zk.transaction()
         for i in range(start, start + 1000):
@@ -65,7 +65,7 @@ def test_others_have_their_turn_while_one_asks_for_a_lot(raw, zk, top):
         raise HeldUp(f'{answers} answers meanwhile')
 
 
-def test_a_deep_path_costs_who_watches_a_tree_little(daemon, api, raw, top):
+def test_deep_path_is_cheap_with_a_recursive_watch(daemon, api, raw, top):
     client = raw()
     assert client.ask(106, text(top) + integer(1)).error == 0
     before = processor_s(daemon)
@@ -75,7 +75,7 @@ def test_a_deep_path_costs_who_watches_a_tree_little(daemon, api, raw, top):
     assert processor_s(daemon) - before < 3  # several times the cost with a sanitizer; a cubic algorithm takes 11 s
 
 
-def test_nobody_takes_all_room_for_watches(raw):
+def test_one_client_cannot_use_all_memory_for_watches(raw):
     greedy, _, other = raw(), raw(), raw()
     with pytest.raises(ConnectionError):  # clients would ignore an error reply
         for part in range(100):
@@ -91,7 +91,7 @@ def test_nobody_takes_all_room_for_watches(raw):
     assert other.ask(EXISTS, watch('/x')).error == -101
 
 
-def test_a_user_has_no_more_room_with_more_connections(module_path):
+def test_more_connections_do_not_multiply_a_users_watch_memory(module_path):
     server = Daemon(module_path / 'closed', '--access', 'closed', '--http-workers', 2, '--max-bodies-bytes', '2MiB').start()
     node, opened = Closed(server), []
     tokens = {name: node.user(name, {'/': 'read'}).token for name in ('greedy', 'other')}
@@ -140,7 +140,7 @@ def memory(server, name='RssAnon'):
 
 
 @pytest.mark.optimised
-def test_who_always_has_more_to_read_takes_no_more_memory(module_path):
+def test_memory_for_a_reader_that_is_always_behind_does_not_grow(module_path):
     """The client reads events as fast as they are produced, but always has a backlog."""
     server = Daemon(module_path / 'behind', '--max-bodies-bytes', '100MiB', '--zookeeper-timeout-max', '10m').start()
     api, reader = Client(server.port), Raw(server.port)
@@ -165,7 +165,7 @@ def test_who_always_has_more_to_read_takes_no_more_memory(module_path):
 
 
 @pytest.mark.optimised
-def test_what_many_are_told_of_one_transaction_is_counted(module_path):
+def test_events_of_one_transaction_for_many_watchers_count_against_the_budget(module_path):
     server = Daemon(module_path / 'told', '--http-workers', 2, '--max-bodies-bytes', '8MiB').start()
     api, watchers = Client(server.port), []
     for _ in range(60):  # none of them reads
@@ -183,7 +183,7 @@ def test_what_many_are_told_of_one_transaction_is_counted(module_path):
     server.stop()
 
 
-def test_who_does_not_read_is_not_heard_without_end(module_path):
+def test_node_stops_reading_from_a_client_that_does_not_read(module_path):
     server = Daemon(module_path / 'deaf', '--max-bodies-bytes', '100MiB').start()
     api = Client(server.port)
     expect(api.put('/big', bytes(900000)), 201)
@@ -199,7 +199,7 @@ def test_who_does_not_read_is_not_heard_without_end(module_path):
     server.stop()
 
 
-def test_timeouts_are_those_of_the_options(daemon):
+def test_maximum_timeout_comes_from_the_option(daemon):
     client = Raw(daemon.port)
     assert client.hello(timeout_ms=100000) == 90000
     client.close()

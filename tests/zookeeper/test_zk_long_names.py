@@ -129,7 +129,7 @@ def test_the_cursor_after_a_longest_name_fits_into_a_url(api, top):
     assert listed == [top] + [f'{top}/{name}' for name in names]
 
 
-def test_a_costly_pattern_ends_pages_but_gets_through(api, top):
+def test_costly_pattern_shortens_pages_but_finds_all_matches(api, top):
     names = [f'{i}' + 'n' * 5000 + end for i, end in enumerate('abbab')]
     create_all(api, top, names)
     listed = [page['children'] for page in pages(api, top, view='children', match='*' + 'n' * 400 + 'b')]
@@ -151,7 +151,7 @@ def test_http_reaches_a_long_name(daemon, api, top):
     wait_until(lambda: api.children(top) == [])
 
 
-def test_a_reply_has_no_location_that_its_head_cannot_hold(api, top):
+def test_location_header_is_omitted_if_it_is_too_long(api, top):
     created = expect(api.request('PUT', f'/v1/znodes{top}/' + ':' * 8000, b''), 201)
     assert 'Location' not in created.headers
     assert created.json['path'] == f'{top}/' + ':' * 8000

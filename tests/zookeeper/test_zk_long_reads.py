@@ -97,7 +97,7 @@ def read_until(reader, kind, count):
     return frames
 
 
-def test_a_long_read_is_one_snapshot_and_later_events_come_behind_it(big, clients):
+def test_long_read_is_one_snapshot_and_later_events_follow_it(big, clients):
     reader, _, writer = clients
     assert reader.ask(ADD_WATCH, text('/big') + integer(1)).error == 0
     for round_ in range(10):
@@ -116,7 +116,7 @@ def test_a_long_read_is_one_snapshot_and_later_events_come_behind_it(big, client
         assert [frame.event for frame in frames[at + 1:]].count((CHILD, '/big')) == 1
 
 
-def test_long_reads_of_many_at_once_are_all_answered(big, clients):
+def test_concurrent_long_reads_are_all_answered(big, clients):
     for number, client in enumerate(clients):
         client.send(*[(xid, CHILDREN, watch('/big', False)) for xid in range(4)], (4, PING, b''))
         if number == 1:

@@ -62,7 +62,7 @@ def fill(client, top):
     client.create(f'{top}/n7/mine', b'', ephemeral=True)
 
 
-def test_there_and_back(run, source, zk, top):
+def test_import_and_export_keep_both_trees_equal(run, source, zk, top):
     fill(source, top + 'x')
     assert succeed(run('import', f'@{top}x', f'{top}/y')) == '308 znodes are the same on both sides\n'
     theirs = tree(source, top + 'x')
@@ -83,7 +83,7 @@ def test_there_and_back(run, source, zk, top):
     assert tree(source, f'{top}x/new/place') == tree(zk, f'{top}/y')
 
 
-def test_who_is_blank_deletes_nothing(run, source, zk, top):
+def test_empty_source_deletes_nothing(run, source, zk, top):
     """An empty source may be a mistake: every ZooKeeper and every cluster has a root, even the wrong one."""
     source.create(f'{top}x/a', b'theirs', makepath=True)
     zk.create(f'{top}/y/a', b'ours', makepath=True)
@@ -95,7 +95,7 @@ def test_who_is_blank_deletes_nothing(run, source, zk, top):
     assert source.exists(f'{top}x/a') and zk.exists(f'{top}/y/a')
 
 
-def test_sequential_names_go_on(run, source, zk, top):
+def test_sequence_numbers_continue_after_import_and_export(run, source, zk, top):
     old = top + 'x'
     source.create(old)
     for _ in range(20):
@@ -109,7 +109,7 @@ def test_sequential_names_go_on(run, source, zk, top):
     assert source.create(f'{old}/job-', sequence=True) == f'{old}/job-0000000722'
 
 
-def test_who_changes_something_meanwhile_is_not_overwritten(run, source, zk, top):
+def test_dry_run_reports_a_different_value_and_does_not_overwrite_it(run, source, zk, top):
     source.create(top + 'x', b'old')
     zk.set(top, b'mine')
     assert run('import', f'@{top}x', top + '/', '--dry-run').stdout == f'~ {top}\n'
@@ -148,7 +148,7 @@ def guard(client, top):
     client.create(f'{top}/open', b'')
 
 
-def test_access_lists_go_along(run, as_root, source, zk, top, daemon):
+def test_access_lists_are_imported(run, as_root, source, zk, top, daemon):
     guard(source, top + 'x')
     zk.add_auth('digest', f'root:{root_token(daemon)}')
     for credentials, hidden in (('', 'x'), ('ann:secret', 'x/eve')):
@@ -161,7 +161,7 @@ def test_access_lists_go_along(run, as_root, source, zk, top, daemon):
     assert succeed(as_root('diff', f'@{top}x', f'{top}/y')) == succeed(as_root('import', '--dry-run', f'@{top}x', f'{top}/y')) == ''
 
 
-def test_lists_that_were_set_since_go_along_both_ways(as_root, source, zk, top, daemon):
+def test_changed_access_lists_are_copied_in_both_directions(as_root, source, zk, top, daemon):
     guard(source, top + 'x')
     zk.add_auth('digest', f'root:{root_token(daemon)}')
     succeed(as_root('import', '--drop-acl', f'@{top}x', f'{top}/y'))
@@ -193,7 +193,7 @@ def test_a_value_that_is_too_large_changes_nothing(run, source, zk, top):
     assert ended.returncode == 1 and 'too large' in ended.stderr and not source.exists(top + 'x/new')
 
 
-def test_what_may_not_be_read_is_not_left_out_silently(run, source, zk, top):
+def test_unreadable_znodes_are_not_skipped_silently(run, source, zk, top):
     zk.create(f'{top}/closed', b'', acl=[EVE])
     source.create(top + 'x/closed', makepath=True)
     ended = run('export', '--delete', top, f'@{top}x')
@@ -229,6 +229,6 @@ def test_lists_that_cannot_be_copied_change_nothing(run, as_root, source, zk, to
     (['export', '-a', '/', '@/x'], 64, 'ephemeral'),
     (['export', '/nowhere', '@/x'], 1, 'does not exist'),
     (['import', '@/nowhere', '/x'], 1, 'has no znodes')])
-def test_what_cannot_be_done(run, words, status, sentence):
+def test_impossible_copies_fail_with_a_status_and_a_message(run, words, status, sentence):
     ended = run(*words)
     assert ended.returncode == status and sentence in ended.stderr, ended

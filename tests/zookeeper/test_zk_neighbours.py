@@ -79,7 +79,7 @@ def published(container):
     return container.start(CURLEW_PUBLISHED='127.0.0.1:2181')
 
 
-def test_neighbours_need_a_token_where_the_own_machine_needs_none(container, published):
+def test_neighbours_need_a_token_but_the_host_does_not(container, published):
     for source in GATEWAY, BESIDE, GATEWAY6:
         assert container.put(published, source).status in (200, 201)
     for source in NEIGHBOUR, NEIGHBOUR6:
@@ -93,7 +93,7 @@ def test_neighbours_need_a_token_where_the_own_machine_needs_none(container, pub
         neighbour.close()
 
 
-def test_neighbours_are_guests_of_zookeepers_protocol_too(container, published):
+def test_neighbours_are_anonymous_in_zookeepers_protocol_too(container, published):
     with container.outside.entered():
         for source, error in (GATEWAY, 0), (NEIGHBOUR, -102):
             client = Raw(published.port, host=NODE, source=source)
@@ -102,13 +102,13 @@ def test_neighbours_are_guests_of_zookeepers_protocol_too(container, published):
             client.close()
 
 
-def test_a_network_that_the_container_joins_later_is_its_own(container, published):
+def test_network_that_the_container_joins_later_needs_no_token(container, published):
     expect(container.put(published, NEIGHBOUR), 401)
     container.inside.ip(['addr add 10.231.7.9/24 dev eth0'])
     expect(container.put(published, NEIGHBOUR), 201)
 
 
 @pytest.mark.parametrize('option, engine', [(('--access', 'open'), ''), ((), 'podman')])
-def test_neighbours_come_in_where_that_is_wanted_or_addresses_tell_nothing(container, option, engine):
+def test_neighbours_are_admitted_with_access_open_or_under_podman(container, option, engine):
     node = container.start(*option, CURLEW_PUBLISHED='127.0.0.1:2181', container=engine)
     expect(container.put(node, NEIGHBOUR), 201)

@@ -66,7 +66,7 @@ def watch_over(api, locks, workers, cluster):
     return seen
 
 
-def test_one_holds_whoever_asks(cluster, tmp_path):
+def test_lock_has_one_holder_across_protocols(cluster, tmp_path):
     api, hosts, url = cluster.client(2), cluster.hosts(1), f'http://{cluster.nodes[2].listen}'
     workers = [curl(url, '/for-python', tmp_path / 'python'), python(hosts, '/for-python', tmp_path / 'python')]
     if shutil.which('java') and CURATOR.exists():

@@ -41,7 +41,7 @@ def test_event_comes_before_the_reply_that_shows_the_change(raw, zk, top):
         assert event.zxid <= reply.zxid
 
 
-def test_writer_is_told_before_its_reply(raw, top):
+def test_writer_gets_its_events_before_its_reply(raw, top):
     raw.ask(EXISTS, watch(f'{top}/a'))
     raw.ask(CHILDREN, watch(top))
     raw.send((1, CREATE, create(f'{top}/a')), (2, CREATE, create(f'{top}/b')))
@@ -50,7 +50,7 @@ def test_writer_is_told_before_its_reply(raw, top):
     assert [reply.xid for reply in told[2:]] == [1, 2]
 
 
-def test_delete_is_told_once(raw, top):
+def test_delete_sends_one_event_for_both_watches(raw, top):
     raw.ask(GET, watch(top))
     raw.ask(CHILDREN, watch(top))
     raw.send((1, DELETE, text(top) + integer(-1)), (2, PING, b''))
@@ -102,12 +102,12 @@ def test_reconfiguration_is_refused(raw):
 
 
 @pytest.mark.parametrize('kind, error', [(20, -6), (999, -6), (102, -115)])
-def test_what_is_not_served_ends_the_connection(raw, kind, error):
+def test_unsupported_request_ends_the_connection(raw, kind, error):
     assert raw.ask(kind).error == error
     assert raw.ended()
 
 
-def test_watches_that_cannot_be_read_are_not_renewed(raw, top):
+def test_malformed_set_watches_renews_no_watch(raw, top):
     """Not even the well-formed part takes effect, and the connection stays open."""
     assert raw.ask(SET_WATCHES, struct.pack('>q', 0) + texts([top]) + texts([]) + integer(1)).error == -5
     assert raw.ask(SET, put(top, '1')).xid == 1
@@ -119,7 +119,7 @@ def test_broken_frames_end_the_connection(raw, data):
     assert raw.ended()
 
 
-def test_largest_frame_is_taken(raw, top):
+def test_largest_frame_is_accepted(raw, top):
     room = 0xfffff - 8 - len(put(top, b''))
     assert raw.ask(SET, put(top, bytes(room))).error == 0
     assert len(raw.ask(GET, watch(top, False)).body) == 4 + room + 68

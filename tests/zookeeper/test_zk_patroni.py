@@ -48,7 +48,7 @@ def keep(leader, follower, position):
 
 
 @pytest.mark.long
-def test_leader_of_postgresql(cluster, member):
+def test_patroni_keeps_its_leader_while_nodes_are_killed_and_can_fail_over(cluster, member):
     first, second = member('first'), member('second')
     api = cluster.client(2)
     assert first.initialize(sysid='7') and not second.initialize(sysid='8')

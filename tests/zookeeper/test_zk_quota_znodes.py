@@ -62,7 +62,7 @@ def test_descendants_are_counted(daemon, api, zk, top):
     ('count=7,bytes=0=;byteHardLimit=-1;countHardLimit=9', (9, 0)),
     ('count=5,bytes=9223372036854775807', (5, 2**63 - 1)),  # clients before 3.7
     ('count=-1,bytes=-1', (None, None))])
-def test_the_changed_field_counts(api, zk, top, value, expected):
+def test_changed_field_sets_the_limit(api, zk, top, value, expected):
     assert zk.create(limits(top), b'count=5,bytes=50') == limits(top) and over_http(api, top) == (5, 50)
     assert zk.set(limits(top), value.encode()).dataLength == len(zk.get(limits(top))[0])
     assert over_http(api, top) == expected
@@ -99,7 +99,7 @@ def test_refusals_change_nothing_and_are_not_no_auth(api, zk, top):
     assert zk.get_children(QUOTA + top) == ['a'] and over_http(api, f'{top}/a') == (5, None)
 
 
-def test_a_quota_is_deleted_also_after_its_znode(api, zk, top, connect):
+def test_quota_can_be_deleted_after_its_znode(api, zk, top, connect):
     zk.create(limits(top), shown(5, 5))
     zk.delete(top)
     zk.delete(limits(top))
@@ -110,7 +110,7 @@ def test_a_quota_is_deleted_also_after_its_znode(api, zk, top, connect):
     assert zk.exists(QUOTA + top) is None
 
 
-def test_requests_that_are_sent_at_once_keep_their_order_on_each_node(cluster):
+def test_pipelined_requests_keep_their_order_on_each_node(cluster):
     for number, node in cluster.nodes.items():
         top = f'/at-once-{number}'
         steps = [(CREATE, create(top), 0), (CREATE, create(limits(top), b'count=1'), 0), (CREATE, create(f'{top}/a'), -125),

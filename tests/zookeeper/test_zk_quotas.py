@@ -25,7 +25,7 @@ def failure(*errors):
     return b''.join(header(-1, error=error) + integer(error) for error in errors) + header(-1, True)
 
 
-def test_format_19_judges_the_end_of_a_transaction(daemon, api):
+def test_format_19_checks_quotas_at_the_end_of_a_transaction(daemon, api):
     expect(api.multi({'op': 'create', 'path': '/q/old', 'parents': True}), 200)
     expect(api.request('PUT', '/v1/quotas/q', b'{"max_nodes":2}'), 201)
     with contextlib.closing(Raw(daemon.port)) as client:

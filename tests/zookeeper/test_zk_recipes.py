@@ -5,7 +5,7 @@ import threading
 from pace import patience
 
 
-def test_lock_is_held_by_one(connect, top):
+def test_lock_has_one_holder_at_a_time(connect, top):
     inside, most, total = 0, 0, 0
 
     def work(client):
@@ -25,7 +25,7 @@ def test_lock_is_held_by_one(connect, top):
     assert (most, total) == (1, 40)
 
 
-def test_election_goes_on_when_the_leader_leaves(connect, top):
+def test_next_candidate_leads_when_the_leader_leaves(connect, top):
     led = []
     first, second = connect(), connect()
     leads, leave = threading.Event(), threading.Event()
@@ -46,7 +46,7 @@ def test_election_goes_on_when_the_leader_leaves(connect, top):
     assert led == ['first', 'second']
 
 
-def test_queue_and_barrier(connect, top):
+def test_queue_keeps_its_order_and_barrier_blocks_until_removed(connect, top):
     giver, taker = connect(), connect()
     queue = giver.LockingQueue(f'{top}/queue')
     for i in range(5):
@@ -64,7 +64,7 @@ def test_queue_and_barrier(connect, top):
     assert taker.Barrier(f'{top}/barrier').wait(patience(10))
 
 
-def test_watchers_follow(connect, zk, top):
+def test_data_watch_sees_changes_in_order(connect, zk, top):
     seen, done = [], threading.Event()
 
     @connect().DataWatch(top)

@@ -46,7 +46,7 @@ def told(client, path, scheme, id_):
     return [(acl.id.scheme, acl.id.id, acl.perms) for acl in client.get_acls(path)[0]]
 
 
-def test_all_schemes(connect, theirs, top, api):
+def test_identities_of_all_schemes_are_validated_like_in_zookeeper(connect, theirs, top, api):
     ours, real = (connect(port, auth_data=[('digest', 'me:secret')]) for port in (None, theirs.port))
     real.create(top)
     for number, (scheme, id_) in enumerate(CASES):

@@ -23,16 +23,16 @@ def raw(daemon):
         connection.close()
 
 
-def test_timeouts_are_moved_into_their_range(raw):
+def test_timeouts_are_clamped_to_their_range(raw):
     assert [raw(timeout_ms=wanted).granted for wanted in (1, 10000, 36000000)] == [
         4000, 10000, 40000]
 
 
-def test_old_clients_get_the_reply_that_they_know(raw):
+def test_old_clients_get_a_handshake_reply_without_the_read_only_flag(raw):
     assert raw(read_only=b'').granted == 10000
 
 
-def test_session_goes_on_with_another_connection(raw, top):
+def test_session_resumes_on_another_connection(raw, top):
     first = raw()
     assert first.ask(CREATE, create(f'{top}/e', mode=1)).error == 0
     second = raw(session=first.session, password=first.password)
@@ -43,7 +43,7 @@ def test_session_goes_on_with_another_connection(raw, top):
     assert raw(session=first.session, password=first.password).granted == 10000
 
 
-def test_wrong_password_ends_nothing(raw):
+def test_wrong_password_does_not_end_the_session(raw):
     first = raw()
     stranger = raw(session=first.session, password=bytes(16))
     assert (stranger.granted, stranger.session, stranger.password) == (0, 0, bytes(16))
@@ -55,12 +55,12 @@ def test_unknown_session_has_expired(raw):
     assert raw(session=12345678, password=bytes(16)).granted == 0
 
 
-def test_client_of_a_later_cluster_begins_anew(raw):
+def test_client_with_a_zxid_from_the_future_must_open_a_new_session(raw):
     first = raw()
     assert raw(session=first.session, password=first.password, last_zxid=1 << 40).granted == 0
 
 
-def test_close_deletes_what_is_ephemeral(raw, zk, top):
+def test_close_deletes_the_ephemerals(raw, zk, top):
     session = raw()
     session.send((1, CREATE, create(f'{top}/e', mode=1)), (2, CLOSE, b''), (3, GET, watch(top)))
     assert [session.reply().xid for _ in range(2)] == [1, 2]
@@ -78,7 +78,7 @@ def test_silent_session_expires(raw, zk, top):
     assert session.ended()
 
 
-def test_session_is_that_of_http(raw, api, top):
+def test_session_can_be_read_and_ended_over_http(raw, api, top):
     session = raw()
     assert session.ask(CREATE, create(f'{top}/e', mode=1)).error == 0
     credential = f'0x{session.session:x}.{session.password.hex()}'
@@ -90,7 +90,7 @@ def test_session_is_that_of_http(raw, api, top):
     assert raw().ask(CHILDREN, watch(top, False)).body == b'\0\0\0\0'
 
 
-def test_who_does_not_read_does_not_hold_up_the_end_of_a_node(module_path):
+def test_client_that_does_not_read_does_not_delay_shutdown(module_path):
     server = Daemon(module_path / 'ends').start()
     api, client = Client(server.port), Raw(server.port)
     expect(api.put('/big', bytes(900000)), 201)

@@ -89,7 +89,7 @@ def told(port, logs):
 
 @pytest.mark.long
 @pytest.mark.skipif(not PROGRAM.exists() or ensemble.missing(), reason="Java and Debian's package zookeeper are not installed")
-def test_every_command(daemon, tmp_path):
+def test_every_command_prints_the_same_as_with_zookeeper(daemon, tmp_path):
     zookeeper = ensemble.quick(tmp_path / 'zookeeper').start()
     try:
         expected = told(zookeeper.port, tmp_path)
@@ -155,7 +155,7 @@ def with_one_limit(line):
 
 @pytest.mark.long
 @pytest.mark.parametrize('version', ensemble.VERSIONS)
-def test_quota_commands(daemon, api, zk, tmp_path, version):
+def test_quota_commands_print_the_same_as_with_zookeeper(daemon, api, zk, tmp_path, version):
     if ensemble.missing(version):
         pytest.skip(f'NO ZOOKEEPER: {ensemble.missing(version)}')
     zookeeper = ensemble.quick(tmp_path / 'zookeeper', version).start()

@@ -38,7 +38,7 @@ def locked(closed, zk, top):
     return zk.create(f'{top}/locked', b'secret', acl=[make_acl('world', 'anyone')])
 
 
-def test_super_is_root_and_no_token_is_written_down(daemon, closed, login, locked, top, module_path):
+def test_super_is_root_and_its_token_is_not_stored_or_logged(daemon, closed, login, locked, top, module_path):
     tokens = (PASSWORD, closed.root.token)
     for number, token in enumerate(tokens):
         client = login(f'super:{token}')
@@ -53,7 +53,7 @@ def test_super_is_root_and_no_token_is_written_down(daemon, closed, login, locke
     assert not any(token in written for token in tokens for written in (audit.read_text(), str(daemon.log())))
 
 
-def test_another_password_is_one_for_access_lists(login, locked, zk, top):
+def test_super_with_another_password_is_an_ordinary_digest_identity(login, locked, zk, top):
     theirs = zk.create(f'{top}/theirs', b'x', acl=[make_digest_acl('super', 'short', all=True)])
     client = login('super:short')
     assert client.get(theirs)[0] == b'x'

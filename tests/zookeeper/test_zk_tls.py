@@ -20,7 +20,7 @@ def daemon(module_path):
     server.stop()
 
 
-def test_clients_in_clear_and_under_tls_see_the_same(daemon, connect):
+def test_clients_with_and_without_tls_see_the_same_data(daemon, connect):
     secure = connect(use_ssl=True, verify_certs=True, ca=str(daemon.authority))
     clear = connect()
     told = []
@@ -30,7 +30,7 @@ def test_clients_in_clear_and_under_tls_see_the_same(daemon, connect):
     wait_until(lambda: [event.path for event in told] == ['/a'], what='the event')
 
 
-def test_from_another_machine_only_words_are_answered_in_clear(daemon, tmp_path):
+def test_remote_clients_without_tls_get_only_four_letter_commands(daemon, tmp_path):
     files = daemon.authority.parent
     node = Daemon(tmp_path / 'data', '--tls-certificate', files / 'node.pem', '--tls-key', files / 'node.key', listen='0.0.0.0:0').start()
     address = own_address()

@@ -17,7 +17,7 @@ TIMEOUT_S = 30  # session timeout: on a busy machine, new processes are silent f
 
 @pytest.mark.long
 @pytest.mark.skipif(not TOOZ, reason="Debian's package python3-tooz is not installed")
-def test_tooz(daemon, tmp_path):
+def test_toozs_own_tests_pass(daemon, tmp_path):
     tests = pathlib.Path(TOOZ.origin).parent / 'tests'
     done = subprocess.run([sys.executable, '-m', 'pytest', '-q', '-p', 'no:cacheprovider', '--tb=short', *(f'{tests}/{name}' for name in NAMES)],
                           cwd=tmp_path, env={**os.environ, 'TOOZ_TEST_URL': f'kazoo://127.0.0.1:{daemon.port}?timeout={TIMEOUT_S}'},

@@ -22,7 +22,7 @@ def add(raw, path, mode):
     assert (reply.error, reply.body) == (0, integer(0))
 
 
-def test_persistent_watch_tells_of_a_znode_and_its_children(raw, zk, top):
+def test_persistent_watch_reports_a_znode_and_its_list_of_children(raw, zk, top):
     add(raw, top, PERSISTENT)
     zk.create(f'{top}/a')
     zk.set(f'{top}/a', b'1')
@@ -32,7 +32,7 @@ def test_persistent_watch_tells_of_a_znode_and_its_children(raw, zk, top):
     assert [raw.reply().event for _ in range(4)] == [(CHILD, top), (CHANGED, top), (CHANGED, top), (CHILD, top)]
 
 
-def test_recursive_watch_tells_of_everything_below(raw, zk, top):
+def test_recursive_watch_reports_all_descendants(raw, zk, top):
     add(raw, top, RECURSIVE)
     raw.ask(GET, watch(top))
     zk.create(f'{top}/a/b', makepath=True)
@@ -43,7 +43,7 @@ def test_recursive_watch_tells_of_everything_below(raw, zk, top):
         (DELETED, f'{top}/a/b'), (DELETED, f'{top}/a'), (DELETED, top)]
 
 
-def test_watches_are_looked_for_and_removed(raw, zk, top):
+def test_watches_can_be_checked_and_removed(raw, zk, top):
     add(raw, top, PERSISTENT)
     raw.ask(CHILDREN, watch(top))
     kinds = range(1, 7)
@@ -78,7 +78,7 @@ def test_descendants_are_counted(raw, zk, top):
     assert raw.ask(NUMBER, text(f'{top}/no')).error == -101
 
 
-def test_many_reads_at_once(raw, zk, top):
+def test_multi_read_returns_a_result_for_each_read(raw, zk, top):
     zk.create(f'{top}/a', b'value')
     reads = ((8, top), (4, f'{top}/no'), (4, f'{top}/a'))
     body = b''.join(integer(kind) + b'\0' + integer(-1) + watch(path, False) for kind, path in reads)
@@ -88,5 +88,5 @@ def test_many_reads_at_once(raw, zk, top):
     assert reply.error == 0 and reply.body.startswith(start)
 
 
-def test_client_is_its_address(raw):
+def test_who_am_i_returns_the_clients_address(raw):
     assert raw.ask(WHO).body == integer(1) + text('ip') + text('127.0.0.1')

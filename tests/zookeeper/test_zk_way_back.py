@@ -64,7 +64,7 @@ def below(client, path):
 
 
 @pytest.mark.parametrize('number', [18, 19])
-def test_names_stay_by_the_active_format(run, daemon, theirs, zk, top, number):
+def test_names_too_long_for_the_active_format_are_kept(run, daemon, theirs, zk, top, number):
     if number == 19:
         daemon.switch_format()
     fits, long, too_long = 'f' * 500, 'l' * 501, 't' * 8193
@@ -82,7 +82,7 @@ def test_names_stay_by_the_active_format(run, daemon, theirs, zk, top, number):
     assert ended.stderr.endswith(f'znodes deleted: {7 - len(kept)}; kept although the source lacks them: {len(kept)}\n')
 
 
-def test_large_values_stay(run, theirs, zk, top):
+def test_values_too_large_for_curlew_are_kept(run, theirs, zk, top):
     """A program may have created the znode again in Curlew, with another value."""
     sizes = {'fits': 1000000, 'large': 1000001, 'both': 2 << 20, 'again': (2 << 20) + 1}
     for name, size in sizes.items():
@@ -97,7 +97,7 @@ def test_large_values_stay(run, theirs, zk, top):
     assert ended.stdout == '3 znodes are the same on both sides\n'
 
 
-def test_lists_stay(run, theirs, zk, top):
+def test_access_lists_that_curlew_cannot_store_are_kept(run, theirs, zk, top):
     lists = {'long': LONG_LIST, 'odd': ODD_LIST, 'opened': LONG_LIST, 'missing': LONG_LIST}
     for name, acl in lists.items():
         theirs.ensure_path(top)
@@ -114,7 +114,7 @@ def test_lists_stay(run, theirs, zk, top):
     assert not theirs.exists(f'{top}/missing')
 
 
-def test_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, theirs, zk):
+def test_export_of_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, theirs, zk):
     zk.create('/ours')
     theirs.create('/zookeeper/quota/theirs')
     theirs.create('/whole/zookeeper/a', makepath=True)
@@ -127,7 +127,7 @@ def test_the_whole_tree_keeps_ephemerals_and_the_reserved_name(run, theirs, zk):
 
 
 @pytest.mark.skipif(ensemble.missing() is not None, reason="Java and Debian's package zookeeper are not installed")
-def test_what_adopt_has_left_out_stays(connect, tmp_path):
+def test_znodes_that_adopt_left_out_are_kept(connect, tmp_path):
     with contextlib.ExitStack() as stack:
         server = ensemble.quick(tmp_path / 'zookeeper').start()
         stack.callback(server.stop)

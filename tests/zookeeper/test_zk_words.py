@@ -32,7 +32,7 @@ def start(tmp_path):
 
 
 @pytest.mark.parametrize('parts', [(b'ruok',), (b'ruok\n',), (b'r', b'uo', b'k')])
-def test_ruok(daemon, parts):
+def test_ruok_is_answered_even_if_sent_in_parts(daemon, parts):
     assert ask(daemon.port, *parts) == 'imok'
 
 
@@ -58,14 +58,14 @@ def test_the_tools_get_their_values_without_a_token(start, access):
 
 @pytest.mark.optimised
 @pytest.mark.skipif(not SERVER_SCRIPT.exists() or bool(ensemble.missing()), reason="Debian's package zookeeper is not installed")
-def test_zkserver_status_of_a_closed_node(start, tmp_path):
+def test_zkserver_status_works_on_a_closed_node(start, tmp_path):
     node = start('--access', 'closed')
     (tmp_path / 'zoo.cfg').write_text(f'dataDir={tmp_path}\nclientPort={node.port}\nclientPortAddress=127.0.0.1\n')
     done = subprocess.run([SERVER_SCRIPT, 'status', tmp_path / 'zoo.cfg'], capture_output=True, text=True, timeout=patience(60))
     assert (done.returncode, done.stdout.splitlines()[-1]) == (0, 'Mode: standalone')
 
 
-def test_the_values_follow_what_clients_do(start):
+def test_values_reflect_client_activity(start):
     node = start()
     before = mntr(node)
     client = Raw(node.port)
@@ -136,17 +136,17 @@ def test_monitor_has_the_values_of_mntr(api, daemon):
     (['ruok'], {}), (['is_read_only', 'isro'], {'read_only': False}), (['leader', 'lead'], {'is_leader': True, 'leader_id': 1}),
     (['configuration', 'conf'], {'min_session_timeout': 4000, 'max_session_timeout': 40000, 'server_id': 1}),
     (['connections', 'cons'], {'connections': [], 'secure_connections': []})])
-def test_small_commands(api, names, members):
+def test_simple_commands_and_their_aliases_return_fixed_members(api, names, members):
     for name in names:
         assert expect(api.request('GET', f'/commands/{name}'), 200).json == {**members, 'command': names[0], 'error': None}
 
 
 @pytest.mark.parametrize('name', ['server_stats', 'srvr', 'stats', 'stat'])
-def test_server_stats(api, daemon, top, name):
+def test_server_stats_agrees_with_stat(api, daemon, top, name):
     stats, stat = expect(api.request('GET', f'/commands/{name}'), 200).json, datadog_stat(word(daemon, 'stat'))
     assert (stats['node_count'], stats['server_stats']['server_state']) == (stat['nodes'], 'standalone')
     assert stats['server_stats']['last_processed_zxid'] == stat['zxid']
 
 
-def test_an_unknown_command_names_the_others(api):
+def test_unknown_command_lists_the_known_ones(api):
     assert 'monitor, server_stats' in expect(api.request('GET', '/commands/dump'), 404).json['detail']

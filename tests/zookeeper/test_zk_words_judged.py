@@ -49,7 +49,7 @@ def names(text, separator):
     return [line.partition(separator)[0] for line in text.splitlines() if not line.startswith(' /')]  # without the clients
 
 
-def test_lines(pair):
+def test_lines_have_zookeepers_names_and_order(pair):
     for letters in 'srvr', 'stat':
         ours, theirs = (names(word(server, letters), ':') for server in pair)
         assert ours == theirs
@@ -68,7 +68,7 @@ def kinds(document):
             **{f'.{name}': type(value) for name, value in document.get('server_stats', {}).items()}}
 
 
-def test_commands(pair):
+def test_commands_have_zookeepers_members_and_types(pair):
     node, judge = pair
     for name in COMMANDS:
         ours, theirs = command(node.port, name, node.host), command(judge.admin, name)
@@ -77,7 +77,7 @@ def test_commands(pair):
             assert ours['command'] == theirs['command']
 
 
-def test_the_tools_read_both(pair):
+def test_monitoring_tools_read_curlew_like_zookeeper(pair):
     node, judge = pair
     assert datadog_stat(word(node, 'stat'))['mode'] == datadog_stat(word(judge, 'stat'))['mode']
     assert datadog_mntr(word(node, 'mntr'))['zk_server_state'] == datadog_mntr(word(judge, 'mntr'))['zk_server_state']

@@ -17,7 +17,7 @@ def test_both_interfaces_show_the_same_znodes(zk, api, top):
     assert sorted(zk.get_children(top)) == ['a', 'b']
 
 
-def test_no_data_is_not_empty_data(zk, top):
+def test_null_data_differs_from_empty_data(zk, top):
     assert zk.get(zk.create(f'{top}/null', None))[0] is None
     assert zk.get(zk.create(f'{top}/empty', b''))[0] == b''
 
@@ -44,7 +44,7 @@ def test_sequence_counts_creates_of_the_parent(zk, top):
     (exceptions.NoChildrenForEphemeralsError,
      lambda zk, top: zk.create(zk.create(f'{top}/e', ephemeral=True) + '/a')),
 ])
-def test_errors(zk, top, error, act):
+def test_failed_requests_raise_the_expected_errors(zk, top, error, act):
     with pytest.raises(error):
         act(zk, top)
 

@@ -78,7 +78,7 @@ class Node:
     def spawn(self):
         """Starts the process without waiting for it."""
         if self.alive():
-            raise RuntimeError(f'{self} runs already')
+            raise RuntimeError(f'{self} is already running')
         self._note_end()
         self._asked_to_end = False
         self.boots += 1
@@ -118,7 +118,7 @@ class Node:
         status = self.process.wait(patience(DEADLINE_S))
         had_begun = not tail(self.log, 1).startswith('---- start')  # before its first log line it may have no signal handler
         if status != 0 and (had_begun or status != -signal.SIGTERM):
-            self.strange.append(f'{self}: asked to end, it ended with {status}')
+            self.strange.append(f'{self}: after SIGTERM it ended with {status}')
         self.on_death(self)
 
     def _note_end(self):
@@ -260,7 +260,7 @@ class Cluster:
 
     def _still_runs(self, node):
         if not node.alive():
-            raise AssertionError(f'{node} has ended\n{self.describe()}\n{tail(node.log)}')
+            raise AssertionError(f'{node} has exited\n{self.describe()}\n{tail(node.log)}')
         return True
 
     def leader(self, among=None, deadline_s=DEADLINE_S):

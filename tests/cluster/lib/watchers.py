@@ -33,7 +33,7 @@ class NodeStream(Stream):
             self._connection.close()
             raise
         if self._reply.status != 200:
-            raise AssertionError(f'a stream is {self._reply.status}: {self._reply.read()!r}')
+            raise AssertionError(f'the stream was refused with {self._reply.status}: {self._reply.read()!r}')
         self.socket = self._connection.socket
 
     def step(self):
@@ -79,7 +79,7 @@ class Watcher(threading.Thread):
                 except BROKEN as error:
                     self._cut(type(error).__name__)
                     time.sleep(self.chance.uniform(0, 0.1))
-        except Exception as error:  # noqa: B902 whoever waits for it reports it
+        except Exception as error:  # noqa: B902 finish() reports it
             self.failure = error
 
     def is_done(self):
@@ -111,7 +111,7 @@ class Watcher(threading.Thread):
         if event.kind not in ('created', 'changed', 'deleted', 'children', 'bookmark'):
             raise AssertionError(f'{self}, at {node}: {event}')
         if event.zxid < self.position or event.kind != 'bookmark' and event.zxid == self.position:
-            raise BrokenPromise(f'{self}, at {node}, had all up to {self.position}, and now {event}')
+            raise BrokenPromise(f'{self}, at {node}, was at {self.position} and received the older {event}')
         if event.kind != 'bookmark':
             self.pending.append({name: value for name, value in event.data.items() if name != 'id'})
         if event.id is None:
@@ -128,7 +128,7 @@ def finish(watchers, cluster, zxid):
     for watcher in watchers:
         watcher.until = zxid
     for watcher in watchers:
-        cluster.wait(lambda: watcher.is_done() or not watcher.is_alive(), f'{watcher}, at {watcher.position}, comes to {zxid}')
+        cluster.wait(lambda: watcher.is_done() or not watcher.is_alive(), f'{watcher}, at {watcher.position}, reaches {zxid}')
         if watcher.failure is not None:
             raise watcher.failure
 
@@ -210,7 +210,7 @@ def difference(expected, seen):
             return f'event {number} should be\n    {one}\nand is\n    {other}'
     if len(expected) != len(seen):
         first = (expected if len(expected) > len(seen) else seen)[min(len(expected), len(seen))]
-        return f'{len(expected)} events were expected and {len(seen)} came; the first too few or many: {first}'
+        return f'{len(expected)} events were expected and {len(seen)} came; the first missing or extra one: {first}'
     return None
 
 
@@ -220,18 +220,18 @@ def check_story(story, ops, first_zxid, last_zxid, others=()):
     with an unknown outcome. `others` has the prefixes of paths that other clients write. With `others`, gaps are
     allowed, because their sessions use zxids without changing a znode."""
     zxids = sorted({event['zxid'] for event in story})
-    assert others or zxids == list(range(first_zxid + 1, last_zxid + 1)), 'zxids are missing, or come from nowhere'
+    assert others or zxids == list(range(first_zxid + 1, last_zxid + 1)), 'zxids are missing, or out of range'
     assert [event['zxid'] for event in story] == sorted(event['zxid'] for event in story)
     places = {(event['zxid'], event['path']): event for event in story}
-    assert len(places) == len(story), 'a change is told twice'
+    assert len(places) == len(story), 'a change is reported twice'
     for op in ops:
         if op.is_write and op.outcome == 'ok':
             event = places.pop((op.zxid, op.key), None)
-            assert event is not None and fits(event, op), f'acknowledged, and told as {event}: {op}'
+            assert event is not None and fits(event, op), f'an acknowledged write is reported as {event}: {op}'
     unknown = {(op.key, op.value) for op in ops if op.is_write and op.outcome == 'unknown'}
     for event in (event for event in places.values() if not event['path'].startswith(others)):
         value = None if event['event'] == 'deleted' else event['data'].partition('|')[0]
-        assert (event['path'], value) in unknown, f'nobody wrote this: {event}'
+        assert (event['path'], value) in unknown, f'no client wrote this: {event}'
 
 
 def fits(event, op):

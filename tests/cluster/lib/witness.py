@@ -67,11 +67,11 @@ class Timeline:
         if op.found.value is None:
             self.effects[op.found.mzxid] = Effect(op.found.mzxid, op.found, None)
         elif writer is None:
-            self.problem('a value that nobody wrote', op)
+            self.problem('a value that no client wrote', op)
         elif writer.outcome in (NOT_APPLIED, REFUSED):
-            self.problem('a write that was promised not to have happened has', writer, op)
+            self.problem('a write that was refused or not applied has taken effect', writer, op)
         else:
-            self.problem('a write has happened twice, or at another zxid than was said', writer, op)
+            self.problem('a write has happened twice, or at a zxid other than the reported one', writer, op)
 
     def last_effect(self, zxid):
         """Returns the last known change at or before `zxid`, or None."""
@@ -93,16 +93,16 @@ class Timeline:
     def _check_state(self, op, effect):
         if op.status == 409:
             if (effect is None or _is_delete(effect)) and not self.may_hide(op, ('put', 'create')):
-                self.problem('it exists, says a reply, but nothing had made it', op)
+                self.problem('a reply says that the znode exists, but no write had created it', op)
         elif op.status == 404:
             if effect is not None and not _is_delete(effect) and not self.may_hide(op, ('delete',)):
-                self.problem('it does not exist, says a reply, but it had been made', effect.op, op)
+                self.problem('a reply says that the znode does not exist, but it had been created', effect.op, op)
         elif op.found is None:
             pass  # a 412 without the current state
         elif op.found.mzxid > op.zxid:
             self.problem('a reply shows something newer than its own zxid', op)
         elif effect is not None and effect.zxid > op.found.mzxid:
-            self.problem('a reply shows an old state: a later change is not later than its zxid',
+            self.problem('a reply shows a stale state: it lacks a change at or before its zxid',
                          effect.op, op)
 
     def check_versions(self):

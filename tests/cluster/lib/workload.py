@@ -91,7 +91,7 @@ class Workload:
             self.first.create_pair(pair)
         for op in self.first.ops:
             if op.outcome != OK:
-                raise Unexpected(f'the cluster was not fit for the first writes: {op}')
+                raise Unexpected(f'a write of the setup failed: {op}')
         for client in self.clients:
             client.start()
         return self
@@ -162,7 +162,7 @@ class Workload:
                 if tree is not None:
                     self.last_zxid = reply.zxid
                     return tree
-        raise AssertionError(f'the state does not come to rest\n{self.cluster.describe()}')
+        raise AssertionError(f'the state keeps changing\n{self.cluster.describe()}')
 
     # ---- The verdict ----
 

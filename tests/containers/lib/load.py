@@ -125,7 +125,7 @@ class Load:
             writer = self.writers[node]
             before = len(writer.acknowledged)
             wait_until(lambda: len(writer.acknowledged) > before + 5 or writer.failures, DEADLINE_S,
-                       f'writes through n{node} go on')
+                       f'writes through n{node} continue')
 
     def finish(self):
         """Stops all clients. Fails if a write failed, or if the stream did not report every change exactly once and
@@ -138,7 +138,7 @@ class Load:
         assert not failures, f'{len(failures)} writes failed: {failures[:5]}'
         written = sorted(pair for writer in self.writers.values() for pair in writer.acknowledged)
         watcher = self.watcher
-        wait_until(lambda: watcher.position >= written[-1][0], DEADLINE_S, 'the stream has told everything')
+        wait_until(lambda: watcher.position >= written[-1][0], DEADLINE_S, 'the stream has reported all changes')
         watcher.stopping = True
         assert not watcher.resets, watcher.resets
         assert watcher.events == written, \

@@ -23,7 +23,7 @@ static void assert_written(const char *text, size_t length, const char *expected
     buffer_deinit(&buffer);
 }
 
-static void writer_escapes_what_json_demands(void **state)
+static void writer_escapes_special_characters(void **state)
 {
     (void)state;
     assert_written("", 0, "\"\"");
@@ -35,7 +35,7 @@ static void writer_escapes_what_json_demands(void **state)
 }
 
 // Every offset matters, because the writer scans eight bytes at a time where it can.
-static void writer_sees_every_byte_at_every_place(void **state)
+static void writer_handles_every_ascii_byte_at_every_offset(void **state)
 {
     char text[17], escaped[8], expected[64];
 
@@ -81,7 +81,7 @@ static uint64_t processor_ns(uint8_t byte)
 
 // Binary integers and UTF-16 contain many control characters. Each one takes six bytes of output
 // and is written separately.
-static void control_characters_are_not_much_dearer_than_text(void **state)
+static void control_characters_are_not_much_slower_than_text(void **state)
 {
     (void)state;
     uint64_t text_ns = processor_ns('x'), zeros_ns = processor_ns('\0');
@@ -90,7 +90,7 @@ static void control_characters_are_not_much_dearer_than_text(void **state)
     assert_true(zeros_ns < 200 * text_ns);
 }
 
-static void writer_replaces_what_is_not_utf8(void **state)
+static void writer_replaces_invalid_utf8(void **state)
 {
     (void)state;
     assert_written(
@@ -170,7 +170,7 @@ static enum error parse(const char *text, size_t length)
     return error;
 }
 
-static void reader_takes_json(void **state)
+static void reader_accepts_valid_json(void **state)
 {
     static const char *const good[] = {"{}",
                                        "[]",
@@ -193,7 +193,7 @@ static void reader_takes_json(void **state)
     }
 }
 
-static void reader_refuses_what_is_not_json(void **state)
+static void reader_refuses_invalid_json(void **state)
 {
     static const char *const bad[] = {"",
                                       " ",
@@ -314,7 +314,7 @@ static void reader_names_the_unknown_member(void **state)
     json_free(document);
 }
 
-static void reader_tells_null_from_absent_and_keeps_nul(void **state)
+static void reader_distinguishes_null_from_absent_and_keeps_nul(void **state)
 {
     struct json_document *document = document_of("{\"n\":null,\"s\":\"a\\u0000b\",\"i\":1}");
     struct json_object *root = json_root(document);
@@ -343,18 +343,18 @@ static void reader_tells_null_from_absent_and_keeps_nul(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(writer_escapes_what_json_demands),
-        cmocka_unit_test(writer_sees_every_byte_at_every_place),
-        cmocka_unit_test(control_characters_are_not_much_dearer_than_text),
-        cmocka_unit_test(writer_replaces_what_is_not_utf8),
+        cmocka_unit_test(writer_escapes_special_characters),
+        cmocka_unit_test(writer_handles_every_ascii_byte_at_every_offset),
+        cmocka_unit_test(control_characters_are_not_much_slower_than_text),
+        cmocka_unit_test(writer_replaces_invalid_utf8),
         cmocka_unit_test(writer_places_commas),
         cmocka_unit_test(writer_writes_whole_members),
-        cmocka_unit_test(reader_takes_json),
-        cmocka_unit_test(reader_refuses_what_is_not_json),
+        cmocka_unit_test(reader_accepts_valid_json),
+        cmocka_unit_test(reader_refuses_invalid_json),
         cmocka_unit_test(reader_limits_the_depth),
         cmocka_unit_test(reader_takes_numbers_only_of_the_exact_type_and_range),
         cmocka_unit_test(reader_names_the_unknown_member),
-        cmocka_unit_test(reader_tells_null_from_absent_and_keeps_nul),
+        cmocka_unit_test(reader_distinguishes_null_from_absent_and_keeps_nul),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -89,7 +89,7 @@ static void if_match_star_means_must_exist(void **state)
     assert_int_equal(op.match_count, 0);
 }
 
-static void if_match_refuses_what_is_no_list_of_tags(void **state)
+static void if_match_refuses_malformed_or_too_long_lists(void **state)
 {
     static const char nine[] = "\"1\",\"2\",\"3\",\"4\",\"5\",\"6\",\"7\",\"8\",\"9\"";
     static const char *const values[] = {"41",       "\"41",     "\"41\" \"42\"", "",       "**",
@@ -129,7 +129,7 @@ static void preconditions_of_a_multi_are_refused(void **state)
     assert_int_equal(precondition_refuse(&neither, &problem), ERROR_OK);
 }
 
-static void if_match_on_a_read_tells_what_there_is(void **state)
+static void failed_if_match_on_a_read_reports_the_current_version(void **state)
 {
     const struct stat_fields stat = {.mzxid = 41, .version = 3};
     struct headers same = with(HEADER_IF_MATCH, "\"7\", \"41.1.0\"");
@@ -166,7 +166,7 @@ static void idempotency_key_is_the_same_quoted_or_bare(void **state)
     assert_memory_equal(key, "abc-1", 5);
 }
 
-static void idempotency_key_refuses_what_could_be_cut_or_confused(void **state)
+static void idempotency_key_refuses_ambiguous_or_too_long_values(void **state)
 {
     static const char *const values[] = {"",     "\"\"", "a b",      "\"a",
                                          "a\"b", "a\\b", "\xc3\xa9", "a\tb"};
@@ -231,12 +231,12 @@ int main(void)
         cmocka_unit_test(if_match_compares_what_precedes_the_first_dot),
         cmocka_unit_test(if_match_of_foreign_tags_can_only_fail),
         cmocka_unit_test(if_match_star_means_must_exist),
-        cmocka_unit_test(if_match_refuses_what_is_no_list_of_tags),
+        cmocka_unit_test(if_match_refuses_malformed_or_too_long_lists),
         cmocka_unit_test(if_none_match_on_a_write_is_only_star),
         cmocka_unit_test(preconditions_of_a_multi_are_refused),
-        cmocka_unit_test(if_match_on_a_read_tells_what_there_is),
+        cmocka_unit_test(failed_if_match_on_a_read_reports_the_current_version),
         cmocka_unit_test(idempotency_key_is_the_same_quoted_or_bare),
-        cmocka_unit_test(idempotency_key_refuses_what_could_be_cut_or_confused),
+        cmocka_unit_test(idempotency_key_refuses_ambiguous_or_too_long_values),
         cmocka_unit_test(prefer_wait_is_in_seconds_and_bounded),
         cmocka_unit_test(accept_prefers_bytes_only_when_asked_to),
     };

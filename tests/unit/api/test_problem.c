@@ -17,7 +17,7 @@ static void assert_problem(const struct problem *problem, const char *expected)
     buffer_deinit(&buffer);
 }
 
-static void problem_says_what_happened(void **state)
+static void problem_is_written_with_all_its_members(void **state)
 {
     struct problem problem = {.path = "/app",
                               .path_length = 4,
@@ -63,7 +63,7 @@ static void problem_detail_is_cut_and_not_overrun(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(problem_says_what_happened),
+        cmocka_unit_test(problem_is_written_with_all_its_members),
         cmocka_unit_test(problem_without_detail_has_its_title),
         cmocka_unit_test(problem_detail_is_cut_and_not_overrun),
     };

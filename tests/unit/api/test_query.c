@@ -94,7 +94,7 @@ static void query_suggests_the_near_miss(void **state)
     assert_refused("parent", QUERIES_POST, "did you mean \"parents\"?");
 }
 
-static void query_lists_what_there_is_when_nothing_is_near(void **state)
+static void query_lists_the_valid_parameters_when_none_is_similar(void **state)
 {
     (void)state;
     assert_refused("zzzzzzzzzzzz", QUERIES_POST, "the valid ones are: ");
@@ -103,7 +103,7 @@ static void query_lists_what_there_is_when_nothing_is_near(void **state)
                    "the valid ones are: parents, version");
 }
 
-static void query_of_a_create_names_post_elsewhere(void **state)
+static void create_parameter_on_another_method_suggests_post(void **state)
 {
     (void)state;
     assert_refused("ephemeral", QUERIES_PUT, "belongs to a POST");
@@ -157,7 +157,7 @@ static void query_decodes_the_cursor(void **state)
     query_deinit(&query);
 }
 
-static void query_of_nothing_is_nothing(void **state)
+static void empty_query_has_no_parameters(void **state)
 {
     struct query query;
     struct problem problem;
@@ -175,13 +175,13 @@ int main(void)
         cmocka_unit_test(query_flag_is_off_when_0_or_false),
         cmocka_unit_test(query_refuses_and_says_why),
         cmocka_unit_test(query_suggests_the_near_miss),
-        cmocka_unit_test(query_lists_what_there_is_when_nothing_is_near),
-        cmocka_unit_test(query_of_a_create_names_post_elsewhere),
+        cmocka_unit_test(query_lists_the_valid_parameters_when_none_is_similar),
+        cmocka_unit_test(create_parameter_on_another_method_suggests_post),
         cmocka_unit_test(time_to_live_has_bounds),
         cmocka_unit_test(query_parameter_of_another_resource_is_unknown),
         cmocka_unit_test(query_takes_numbers_at_their_bounds),
         cmocka_unit_test(query_decodes_the_cursor),
-        cmocka_unit_test(query_of_nothing_is_nothing),
+        cmocka_unit_test(empty_query_has_no_parameters),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -124,7 +124,7 @@ static void an_answer_follows_the_barrier_once(void **state)
     assert_false(fixture->parked);
 }
 
-static void a_barrier_that_fails_is_the_reply(void **state)
+static void a_failed_barrier_refuses_the_request(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -152,7 +152,7 @@ static bool may_if_found(struct request *request)
 }
 
 // The client was authenticated as the user `anonymous`, which does not exist in the view.
-static void the_rights_of_the_view_decide(void **state)
+static void rights_are_checked_again_in_the_view(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -180,7 +180,7 @@ static void an_unknown_session_is_refused_only_after_a_barrier(void **state)
     assert_refused(fixture, ERROR_SESSION_EXPIRED);
 }
 
-static void a_revision_leaves_its_session_to_the_write(void **state)
+static void a_revision_leaves_the_session_check_to_the_write(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -221,11 +221,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(an_answer_follows_the_barrier_once),
-        TEST(a_barrier_that_fails_is_the_reply),
+        TEST(a_failed_barrier_refuses_the_request),
         TEST(a_local_read_waits_once_for_its_position),
-        TEST(the_rights_of_the_view_decide),
+        TEST(rights_are_checked_again_in_the_view),
         TEST(an_unknown_session_is_refused_only_after_a_barrier),
-        TEST(a_revision_leaves_its_session_to_the_write),
+        TEST(a_revision_leaves_the_session_check_to_the_write),
         TEST(a_step_follows_a_sleep),
         TEST(a_view_that_was_taken_stays_open),
     };

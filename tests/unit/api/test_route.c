@@ -42,7 +42,7 @@ static void route_finds_the_operation(void **state)
     assert_operation(METHOD_GET, "/problems/no-node", "problem_get", "no-node");
 }
 
-static void route_does_not_find_what_is_not_there(void **state)
+static void route_finds_nothing_for_unknown_paths(void **state)
 {
     static const char *const paths[] = {"",
                                         "/v1",
@@ -179,7 +179,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(route_finds_the_operation),
-        cmocka_unit_test(route_does_not_find_what_is_not_there),
+        cmocka_unit_test(route_finds_nothing_for_unknown_paths),
         cmocka_unit_test(head_is_answered_wherever_get_is),
         cmocka_unit_test(allow_names_every_method),
         cmocka_unit_test(methods_are_case_sensitive),

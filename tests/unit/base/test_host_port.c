@@ -11,7 +11,7 @@
 
 #include "base/host_port.h"
 
-static void an_address_is_read_as_it_is_written(void **context)
+static void an_address_is_parsed_and_normalized(void **context)
 {
     static const struct {
         const char *text, *written;
@@ -31,7 +31,7 @@ static void an_address_is_read_as_it_is_written(void **context)
     }
 }
 
-static void what_is_no_address_is_refused(void **context)
+static void malformed_addresses_are_refused(void **context)
 {
     static const char *const texts[] = {"",    ":1",  "a:",   "a:0",  "a:65536",  "a:x", "::1",
                                         "a b", "a/b", "[]:1", "[::1", "http://a", "a@b", "a\tb"};
@@ -59,8 +59,8 @@ static void a_host_may_be_qualified_or_not(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_address_is_read_as_it_is_written),
-        cmocka_unit_test(what_is_no_address_is_refused),
+        cmocka_unit_test(an_address_is_parsed_and_normalized),
+        cmocka_unit_test(malformed_addresses_are_refused),
         cmocka_unit_test(a_host_may_be_qualified_or_not),
     };
 

@@ -16,7 +16,7 @@ static void expect(const char *pairs, const char *members)
     assert_string_equal(into, members);
 }
 
-static void values_keep_their_kind(void **state)
+static void numbers_stay_numbers_and_other_values_become_strings(void **state)
 {
     (void)state;
     expect("", "");
@@ -28,7 +28,7 @@ static void values_keep_their_kind(void **state)
            ",\"address\":\"127.0.0.1:80\",\"role\":\"leader\"");
 }
 
-static void quoted_values_come_back(void **state)
+static void quoted_values_become_json_strings(void **state)
 {
     char quoted[LOG_QUOTED_MAX];
     char pairs[LOG_QUOTED_MAX + 16];
@@ -39,13 +39,13 @@ static void quoted_values_come_back(void **state)
     expect(pairs, ",\"reason\":\"a \\\"b\\\" \\\\ c=d\\u000a\\u007f \xc3\xbc\",\"n\":1");
 }
 
-static void bytes_that_are_no_text_stay_valid_json(void **state)
+static void invalid_utf8_is_escaped(void **state)
 {
     (void)state;
     expect("a=\"\xff\xc3\"", ",\"a\":\"\\u00ff\\u00c3\"");
 }
 
-static void what_does_not_fit_is_left_out_whole(void **state)
+static void a_pair_that_does_not_fit_is_omitted_entirely(void **state)
 {
     char into[64];
     static const char pairs[] = "a=1 b=\"two words\" c=3";
@@ -72,10 +72,10 @@ static void broken_pairs_end_the_line(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_keep_their_kind),
-        cmocka_unit_test(quoted_values_come_back),
-        cmocka_unit_test(bytes_that_are_no_text_stay_valid_json),
-        cmocka_unit_test(what_does_not_fit_is_left_out_whole),
+        cmocka_unit_test(numbers_stay_numbers_and_other_values_become_strings),
+        cmocka_unit_test(quoted_values_become_json_strings),
+        cmocka_unit_test(invalid_utf8_is_escaped),
+        cmocka_unit_test(a_pair_that_does_not_fit_is_omitted_entirely),
         cmocka_unit_test(broken_pairs_end_the_line),
     };
 

@@ -43,7 +43,7 @@ static void read_log(FILE *log, struct seen *seen)
 
 // The assertions come last, because cmocka prints failures to standard error, which is a blocked
 // pipe until then.
-static void who_logs_never_waits(void **state)
+static void logging_never_blocks(void **state)
 {
     int own = dup(STDERR_FILENO);
     struct seen seen = {0};
@@ -101,7 +101,7 @@ static void failed_assert_follows_the_queued_lines(void **state)
     assert_true(WIFSIGNALED(status));
 }
 
-static void what_repeats_is_counted(void **state)
+static void lines_above_the_rate_limit_are_counted(void **state)
 {
     struct log_pace pace = {0};
     unsigned written = 0, asked = 0;
@@ -123,8 +123,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(failed_assert_follows_the_queued_lines),
-        cmocka_unit_test(who_logs_never_waits),
-        cmocka_unit_test(what_repeats_is_counted),
+        cmocka_unit_test(logging_never_blocks),
+        cmocka_unit_test(lines_above_the_rate_limit_are_counted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

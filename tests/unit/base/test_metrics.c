@@ -97,7 +97,7 @@ static void buckets_are_cumulative_and_end_with_the_count(void **state)
                 "d_count{op=\"x\"} 2\n");
 }
 
-static void a_histogram_without_labels(void **state)
+static void a_histogram_without_labels_has_no_empty_braces(void **state)
 {
     struct histogram histogram = {0};
     struct buffer text = {0};
@@ -110,7 +110,7 @@ static void a_histogram_without_labels(void **state)
     buffer_deinit(&text);
 }
 
-static void single_numbers(void **state)
+static void counter_and_gauge_are_written_with_help_and_type(void **state)
 {
     struct buffer text = {0};
     struct counter counter = {0};
@@ -148,8 +148,8 @@ int main(void)
         cmocka_unit_test(a_family_names_its_samples),
         cmocka_unit_test(seconds_are_exact),
         cmocka_unit_test(buckets_are_cumulative_and_end_with_the_count),
-        cmocka_unit_test(a_histogram_without_labels),
-        cmocka_unit_test(single_numbers),
+        cmocka_unit_test(a_histogram_without_labels_has_no_empty_braces),
+        cmocka_unit_test(counter_and_gauge_are_written_with_help_and_type),
         cmocka_unit_test(a_summary_keeps_its_extremes),
     };
 

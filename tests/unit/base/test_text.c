@@ -29,7 +29,7 @@ static void utf8_refuses_what_rfc_3629_refuses(void **state)
         assert_false(utf8_valid(bad[i], strlen(bad[i])));
 }
 
-static void utf8_next_leaves_its_place_at_bad_bytes(void **state)
+static void utf8_next_does_not_advance_at_invalid_bytes(void **state)
 {
     const uint8_t bytes[] = {'a', 0xff};
     const uint8_t *at = bytes;
@@ -156,7 +156,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(utf8_accepts_every_length),
         cmocka_unit_test(utf8_refuses_what_rfc_3629_refuses),
-        cmocka_unit_test(utf8_next_leaves_its_place_at_bad_bytes),
+        cmocka_unit_test(utf8_next_does_not_advance_at_invalid_bytes),
         cmocka_unit_test(every_error_is_complete_and_unique),
         cmocka_unit_test(errors_keep_their_numbers),
         cmocka_unit_test(errors_carry_zookeepers_codes),

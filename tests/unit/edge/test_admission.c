@@ -30,7 +30,7 @@ static void admission_counts_per_address_and_in_total(void **state)
     admission_free(admission);
 }
 
-static void admission_lets_nobody_take_all(void **state)
+static void admission_gives_an_address_about_half_of_the_free_connections(void **state)
 {
     struct admission *admission = admission_new(90, 0);
     struct sockaddr_in address = v4(0x0a000001);
@@ -69,7 +69,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(admission_counts_per_address_and_in_total),
-        cmocka_unit_test(admission_lets_nobody_take_all),
+        cmocka_unit_test(admission_gives_an_address_about_half_of_the_free_connections),
         cmocka_unit_test(admission_sees_one_ipv4_address_in_both_forms),
     };
 

@@ -28,7 +28,7 @@ static void an_address_is_written_without_its_port(void **state)
     assert_string_equal(written(&v6), "10.2.0.14");
 }
 
-static void what_is_no_ip_address_is_not_written(void **state)
+static void a_non_ip_address_is_written_as_empty_text(void **state)
 {
     const struct client_address local = {.any.sa_family = AF_UNIX};
 
@@ -71,7 +71,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_address_is_written_without_its_port),
-        cmocka_unit_test(what_is_no_ip_address_is_not_written),
+        cmocka_unit_test(a_non_ip_address_is_written_as_empty_text),
         cmocka_unit_test(only_loopback_addresses_are_local),
         cmocka_unit_test(this_machine_is_near),
     };

@@ -80,7 +80,7 @@ static size_t read_all(const struct pair *pair)
     return length;
 }
 
-static void who_pauses_gets_everything_later(void **state)
+static void pausing_reader_keeps_its_connection_and_gets_all_data(void **state)
 {
     enum {
         ATTEMPTS = 20
@@ -99,7 +99,7 @@ static void who_pauses_gets_everything_later(void **state)
     assert_true(lasts);
 }
 
-static void where_room_is_scarce_a_pause_counts(void **state)
+static void pausing_reader_that_is_not_spared_times_out(void **state)
 {
     struct pair pair;
 
@@ -130,8 +130,8 @@ static void host_that_is_gone_is_noticed_in_time(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_pauses_gets_everything_later),
-        cmocka_unit_test(where_room_is_scarce_a_pause_counts),
+        cmocka_unit_test(pausing_reader_keeps_its_connection_and_gets_all_data),
+        cmocka_unit_test(pausing_reader_that_is_not_spared_times_out),
         cmocka_unit_test(host_that_is_gone_is_noticed_in_time),
     };
 

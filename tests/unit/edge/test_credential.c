@@ -11,7 +11,7 @@
 
 #define SECRET "00112233445566778899aabbccddeeff"
 
-static void what_was_made_is_taken(void **state)
+static void generated_credentials_round_trip(void **state)
 {
     char secret[SECRET_TEXT_MAX], text[CREDENTIAL_MAX];
     uint8_t proof[SESSION_PROOF_BYTES];
@@ -38,7 +38,7 @@ static void proof_is_the_sha256_of_the_text(void **state)
     assert_memory_equal(credential.proof, expected, sizeof expected);
 }
 
-static void other_texts_are_refused(void **state)
+static void malformed_credentials_are_refused(void **state)
 {
     static const char *const wrong[] = {"",
                                         ".",
@@ -69,9 +69,9 @@ static void other_texts_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_made_is_taken),
+        cmocka_unit_test(generated_credentials_round_trip),
         cmocka_unit_test(proof_is_the_sha256_of_the_text),
-        cmocka_unit_test(other_texts_are_refused),
+        cmocka_unit_test(malformed_credentials_are_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -158,7 +158,7 @@ static void say(int fd, const char *words)
     assert_int_equal(send(fd, words, strlen(words), MSG_NOSIGNAL), strlen(words));
 }
 
-static void newcomers_come_with_what_their_first_bytes_tell(void **state)
+static void protocol_receives_the_result_of_judging_the_first_bytes(void **state)
 {
     struct house house = {0};
 
@@ -181,7 +181,7 @@ static void newcomers_come_with_what_their_first_bytes_tell(void **state)
 
 // Even after the timeout, the door checks for bytes first: they may have arrived while the node was
 // stalled.
-static void only_the_silent_are_closed_for_it(void **state)
+static void undecided_connections_are_closed_after_the_silence_timeout(void **state)
 {
     struct house house = {.silence_ms = 1};
     struct sockaddr anybody = {.sa_family = AF_UNSPEC};
@@ -215,7 +215,7 @@ static void the_first_protocol_that_knows_the_bytes_gets_the_connection(void **s
     close_door(&house);
 }
 
-static void protocols_share_their_room_and_refuse_in_their_own_words(void **state)
+static void protocols_share_one_limit_and_send_their_own_refusals(void **state)
 {
     struct house house = {0};
     char full[ANSWER_MAX];
@@ -229,7 +229,7 @@ static void protocols_share_their_room_and_refuse_in_their_own_words(void **stat
     close_door(&house);
 }
 
-static void every_silent_client_of_a_crowd_is_refused_in_words(void **state)
+static void every_silent_client_of_a_crowd_gets_a_refusal_message(void **state)
 {
     enum { CROWD = 3 * DOOR_REFUSALS_MAX };
     struct house house = {0};
@@ -277,7 +277,7 @@ static void a_closed_door_notices_hangups_and_does_not_tick(void **state)
     assert_int_equal(atomic_load(&house.ticks), ticks);
 }
 
-static void who_has_connected_is_served_when_the_door_closes(void **state)
+static void connected_client_is_served_when_the_door_closes(void **state)
 {
     struct house house = {0};
 
@@ -288,7 +288,7 @@ static void who_has_connected_is_served_when_the_door_closes(void **state)
     assert_hears(last, "l");
 }
 
-static void who_is_silent_does_not_hold_the_door_open(void **state)
+static void silent_client_does_not_delay_closing_the_door(void **state)
 {
     struct house house = {0};
 
@@ -302,14 +302,14 @@ static void who_is_silent_does_not_hold_the_door_open(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(newcomers_come_with_what_their_first_bytes_tell),
-        cmocka_unit_test(only_the_silent_are_closed_for_it),
+        cmocka_unit_test(protocol_receives_the_result_of_judging_the_first_bytes),
+        cmocka_unit_test(undecided_connections_are_closed_after_the_silence_timeout),
         cmocka_unit_test(the_first_protocol_that_knows_the_bytes_gets_the_connection),
-        cmocka_unit_test(protocols_share_their_room_and_refuse_in_their_own_words),
-        cmocka_unit_test(every_silent_client_of_a_crowd_is_refused_in_words),
+        cmocka_unit_test(protocols_share_one_limit_and_send_their_own_refusals),
+        cmocka_unit_test(every_silent_client_of_a_crowd_gets_a_refusal_message),
         cmocka_unit_test(a_closed_door_notices_hangups_and_does_not_tick),
-        cmocka_unit_test(who_has_connected_is_served_when_the_door_closes),
-        cmocka_unit_test(who_is_silent_does_not_hold_the_door_open),
+        cmocka_unit_test(connected_client_is_served_when_the_door_closes),
+        cmocka_unit_test(silent_client_does_not_delay_closing_the_door),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -180,7 +180,7 @@ static void await_places(const struct house *house, int places)
             return;
         usleep(10000);
     }
-    fail_msg("%d places are free instead of %d", entered, places);
+    fail_msg("%d connections are free instead of %d", entered, places);
 }
 
 static int teardown(void **state)
@@ -239,7 +239,7 @@ static void send_large(gnutls_session_t session)
 
 // The reply starts only after all input has arrived, so first one direction stalls and then the
 // other. The end of the input must pass through the tunnel.
-static void who_has_said_all_still_gets_the_answer(void **state)
+static void half_closed_client_still_gets_the_reply(void **state)
 {
     const struct house *house = *state;
     int fd = connect_to(house);
@@ -259,7 +259,7 @@ static void who_has_said_all_still_gets_the_answer(void **state)
     close(fd);
 }
 
-static void who_leaves_in_the_middle_is_counted_out(void **state)
+static void aborted_connection_stops_counting_against_the_limit(void **state)
 {
     const struct house *house = *state;
 
@@ -277,7 +277,7 @@ static void who_leaves_in_the_middle_is_counted_out(void **state)
 
 // A silent client is passed neither to TLS nor to the protocol, however long it waits. The same
 // holds for silence after the handshake.
-static void who_begins_late_is_heard(void **state)
+static void client_that_starts_late_is_served(void **state)
 {
     const struct house *house = *state;
     char said[8] = "";
@@ -297,7 +297,7 @@ static void who_begins_late_is_heard(void **state)
     close(clear);
 }
 
-static void who_speaks_in_clear_passes_through(void **state)
+static void unencrypted_client_passes_through(void **state)
 {
     const struct house *house = *state;
     char said[8] = "";
@@ -310,7 +310,7 @@ static void who_speaks_in_clear_passes_through(void **state)
     close(fd);
 }
 
-static void who_does_not_finish_the_handshake_is_dropped(void **state)
+static void client_that_does_not_finish_the_handshake_is_dropped(void **state)
 {
     const struct house *house = *state;
     char said[8];
@@ -323,7 +323,7 @@ static void who_does_not_finish_the_handshake_is_dropped(void **state)
 
 // A reply proves that the protocol has adopted the connection, so the test can then read
 // `house->subject`.
-static void the_protocol_learns_whose_certificate_was_shown(void **state)
+static void protocol_receives_the_subject_of_the_client_certificate(void **state)
 {
     const struct house *house = *state;
     struct peer_tls own = certificates_of(&house->certificates, 2);
@@ -463,7 +463,7 @@ static void records_and_accepts_overtake_a_crowd_of_handshakes(void **state)
 }
 
 // Without a limit, GnuTLS would buffer 16 MB of one handshake message.
-static void handshake_without_end_is_not_listened_to(void **state)
+static void endless_handshake_message_is_cut_off(void **state)
 {
     enum { RECORD = 16 << 10, ENDLESS = 16 << 20 };
     uint8_t record[5 + RECORD] = {0x16, 3, 1, RECORD >> 8, 0, 1, 0xff, 0xff, 0xff};
@@ -492,7 +492,7 @@ static void wait_until_full(int fd)
 }
 
 // After a key update, GnuTLS 3.7 mistakes a retried write for a new one and sends its data twice.
-static void new_keys_change_no_letter_of_an_answer(void **state)
+static void key_update_does_not_corrupt_a_reply(void **state)
 {
     enum { RECORD = 16 << 10, ALL = 40 * RECORD };
     const struct house *house = *state;
@@ -526,15 +526,16 @@ static void new_keys_change_no_letter_of_an_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(who_has_said_all_still_gets_the_answer),
-        TEST(who_leaves_in_the_middle_is_counted_out),
-        TEST(who_speaks_in_clear_passes_through),
-        TEST(the_protocol_learns_whose_certificate_was_shown),
+        TEST(half_closed_client_still_gets_the_reply),
+        TEST(aborted_connection_stops_counting_against_the_limit),
+        TEST(unencrypted_client_passes_through),
+        TEST(protocol_receives_the_subject_of_the_client_certificate),
         TEST(records_and_accepts_overtake_a_crowd_of_handshakes),
-        TEST(handshake_without_end_is_not_listened_to),
-        TEST(new_keys_change_no_letter_of_an_answer),
-        cmocka_unit_test_setup_teardown(who_begins_late_is_heard, setup_of_the_hasty, teardown),
-        cmocka_unit_test_setup_teardown(who_does_not_finish_the_handshake_is_dropped,
+        TEST(endless_handshake_message_is_cut_off),
+        TEST(key_update_does_not_corrupt_a_reply),
+        cmocka_unit_test_setup_teardown(client_that_starts_late_is_served, setup_of_the_hasty,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(client_that_does_not_finish_the_handshake_is_dropped,
                                         setup_of_the_hasty, teardown),
     };
 

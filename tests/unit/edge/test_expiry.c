@@ -7,7 +7,7 @@
 
 static const uint64_t day_s = 86400, end_s = 1900000000;
 
-static void the_warning_begins_weeks_before_the_end(void **state)
+static void the_warning_begins_weeks_before_expiry(void **state)
 {
     const struct tls_expiry expiry = {.end_s = end_s};
 
@@ -57,7 +57,7 @@ static void the_log_repeats_a_warning_daily_and_when_it_changes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_warning_begins_weeks_before_the_end),
+        cmocka_unit_test(the_warning_begins_weeks_before_expiry),
         cmocka_unit_test(the_warning_names_node_option_and_date),
         cmocka_unit_test(the_log_repeats_a_warning_daily_and_when_it_changes),
     };

@@ -48,7 +48,7 @@ static void await(int fd, short event)
 
 // Unread data turns the client's close into a reset, and a write by the server then consumes the
 // socket's error.
-static void who_leaves_is_missed_before_it_is_settled(void **state)
+static void disconnect_is_reported_once_before_settle_returns(void **state)
 {
     struct sockaddr_in any = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     int listening = socket(AF_INET, SOCK_STREAM, 0);
@@ -86,7 +86,7 @@ static void who_leaves_is_missed_before_it_is_settled(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_leaves_is_missed_before_it_is_settled),
+        cmocka_unit_test(disconnect_is_reported_once_before_settle_returns),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -205,7 +205,7 @@ static void expect_step(struct fixture *fixture, size_t step, enum op_type type,
     }
 }
 
-static void hub_wakes_those_whose_keys_match(void **state)
+static void hub_wakes_waits_whose_keys_match(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -216,7 +216,7 @@ static void hub_wakes_those_whose_keys_match(void **state)
     expect_step(fixture, 3, OP_CREATE, "/a/b2");
 }
 
-static void hub_refuses_who_has_not_looked_far_enough(void **state)
+static void hub_refuses_a_wait_that_has_not_seen_the_latest_change(void **state)
 {
     struct fixture *fixture = *state;
     struct waiter waiter;
@@ -232,7 +232,7 @@ static void hub_refuses_who_has_not_looked_far_enough(void **state)
 
 // The hub reads no changes while it has no waits. The first wait must not be woken for those
 // changes.
-static void hub_skips_what_came_while_nobody_waited(void **state)
+static void hub_skips_changes_made_while_it_had_no_waits(void **state)
 {
     struct fixture *fixture = *state;
     struct waiter waiter;
@@ -312,7 +312,7 @@ static void hub_keeps_deadlines_while_it_reads(void **state)
 
 // The hub is slow at the first change of a large transaction, and fast at the rest. The new wait
 // arrives in the middle of it.
-static void hub_refuses_who_comes_while_it_reads_what_he_has_not_seen(void **state)
+static void hub_refuses_a_late_wait_in_the_middle_of_a_transaction(void **state)
 {
     static char names[ROWS][8];
     static const char *paths[ROWS];
@@ -338,7 +338,7 @@ static void hub_refuses_who_comes_while_it_reads_what_he_has_not_seen(void **sta
 }
 
 // A woken waiter does not have to reread the changes that did not match.
-static void hub_tells_who_is_woken_how_far_nothing_matched(void **state)
+static void hub_reports_up_to_which_zxid_nothing_matched(void **state)
 {
     struct fixture *fixture = *state;
     struct waiter changed, ended;
@@ -367,7 +367,7 @@ static void hub_ends_a_wait_once(void **state)
     assert_int_equal(hub_add(fixture->hub, &waiter.wait, position(fixture)), HUB_ENDED);
 }
 
-static void hub_lets_nobody_wait_while_draining(void **state)
+static void hub_wakes_all_waits_and_refuses_new_ones_when_draining(void **state)
 {
     struct fixture *fixture = *state;
     struct waiter before, lasting, after;
@@ -421,7 +421,7 @@ static void add_lasting(struct fixture *fixture, struct waiter *waiter)
     settle(fixture);
 }
 
-static void hub_tells_lasting_waits_where_to_read(void **state)
+static void hub_gives_lasting_waits_the_ranges_to_read(void **state)
 {
     struct fixture *fixture = *state;
     struct waiter waiter;
@@ -440,7 +440,7 @@ static void hub_tells_lasting_waits_where_to_read(void **state)
     assert_true(hub_remove(fixture->hub, &waiter.wait));
 }
 
-static void hub_joins_what_is_too_much_to_be_kept_apart(void **state)
+static void hub_merges_excess_ranges_into_the_last_one(void **state)
 {
     struct fixture *fixture = *state;
     struct waiter waiter;
@@ -461,7 +461,7 @@ static void hub_joins_what_is_too_much_to_be_kept_apart(void **state)
     assert_true(hub_remove(fixture->hub, &waiter.wait));
 }
 
-static void hub_finds_its_way_among_many(void **state)
+static void hub_wakes_only_the_matching_wait_among_many(void **state)
 {
     enum { MANY = 5000 };
     struct fixture *fixture = *state;
@@ -500,7 +500,7 @@ static void take(struct fixture *fixture, struct waiter *waiter)
         continue;
 }
 
-static void hub_wakes_those_whose_session_changed(void **state)
+static void hub_wakes_waits_whose_session_changed(void **state)
 {
     static const uint64_t ids[] = {7, 8, 8};
     struct fixture *fixture = *state;
@@ -534,7 +534,7 @@ static void hub_wakes_those_whose_session_changed(void **state)
         hub_remove(fixture->hub, &waiters[i].wait);
 }
 
-static void hub_wakes_for_more_sessions_than_it_notes(void **state)
+static void hub_wakes_a_session_wait_when_its_list_of_changes_overflows(void **state)
 {
     static const uint64_t last = 2 * SESSION_CHANGES_MAX;
     struct fixture *fixture = *state;
@@ -586,7 +586,7 @@ static void note_turn(struct hub_wait *wait, unsigned reasons)
 }
 
 // Otherwise the clocks of all sessions would stop while the hub reads a long transaction.
-static void hub_begins_a_turn_with_each_change(void **state)
+static void hub_restarts_its_busy_timer_for_each_change(void **state)
 {
     static const char *const paths[] = {"/a", "/b"};
     struct fixture *fixture = *state;
@@ -610,22 +610,22 @@ static void hub_begins_a_turn_with_each_change(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        HUB_TEST(hub_wakes_those_whose_keys_match),
-        HUB_TEST(hub_refuses_who_has_not_looked_far_enough),
-        HUB_TEST(hub_skips_what_came_while_nobody_waited),
+        HUB_TEST(hub_wakes_waits_whose_keys_match),
+        HUB_TEST(hub_refuses_a_wait_that_has_not_seen_the_latest_change),
+        HUB_TEST(hub_skips_changes_made_while_it_had_no_waits),
         HUB_TEST(hub_keeps_deadlines),
         HUB_TEST(hub_keeps_deadlines_while_it_reads),
-        HUB_TEST(hub_refuses_who_comes_while_it_reads_what_he_has_not_seen),
-        HUB_TEST(hub_tells_who_is_woken_how_far_nothing_matched),
+        HUB_TEST(hub_refuses_a_late_wait_in_the_middle_of_a_transaction),
+        HUB_TEST(hub_reports_up_to_which_zxid_nothing_matched),
         HUB_TEST(hub_ends_a_wait_once),
-        HUB_TEST(hub_lets_nobody_wait_while_draining),
-        HUB_TEST(hub_tells_lasting_waits_where_to_read),
-        HUB_TEST(hub_joins_what_is_too_much_to_be_kept_apart),
-        HUB_TEST(hub_finds_its_way_among_many),
-        HUB_TEST(hub_wakes_those_whose_session_changed),
-        HUB_TEST(hub_wakes_for_more_sessions_than_it_notes),
+        HUB_TEST(hub_wakes_all_waits_and_refuses_new_ones_when_draining),
+        HUB_TEST(hub_gives_lasting_waits_the_ranges_to_read),
+        HUB_TEST(hub_merges_excess_ranges_into_the_last_one),
+        HUB_TEST(hub_wakes_only_the_matching_wait_among_many),
+        HUB_TEST(hub_wakes_waits_whose_session_changed),
+        HUB_TEST(hub_wakes_a_session_wait_when_its_list_of_changes_overflows),
         HUB_TEST(hub_keeps_short_periods),
-        HUB_TEST(hub_begins_a_turn_with_each_change),
+        HUB_TEST(hub_restarts_its_busy_timer_for_each_change),
     };
 
     if (argc > 1)

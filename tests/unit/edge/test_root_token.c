@@ -71,7 +71,7 @@ static bool is(struct root_token *token, const char *text)
     return root_token_is(token, text, strlen(text));
 }
 
-static void each_start_has_its_own_for_its_owner_alone(void **state)
+static void each_start_writes_a_new_token_that_only_the_owner_can_read(void **state)
 {
     const struct place *place = *state;
     char first[TOKEN_TEXT_MAX + 1], second[TOKEN_TEXT_MAX + 1];
@@ -105,7 +105,7 @@ static void two_nodes_cannot_share_a_directory(void **state)
     root_token_close(token);
 }
 
-static void only_the_whole_text_counts(void **state)
+static void only_the_exact_token_matches(void **state)
 {
     const struct place *place = *state;
     char text[TOKEN_TEXT_MAX + 2] = "";
@@ -124,7 +124,7 @@ static void only_the_whole_text_counts(void **state)
     root_token_close(token);
 }
 
-static void the_operators_is_read_again(void **state)
+static void refresh_rereads_the_operators_token_file(void **state)
 {
     const struct place *place = *state;
 
@@ -146,7 +146,7 @@ static void the_operators_is_read_again(void **state)
     root_token_close(token);
 }
 
-static void a_file_that_cannot_be_used_is_named(void **state)
+static void an_unusable_token_file_is_refused_with_advice(void **state)
 {
     const struct place *place = *state;
     struct root_token *token = NULL;
@@ -177,12 +177,13 @@ static void texts_need_length_and_variety(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_start_has_its_own_for_its_owner_alone, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(each_start_writes_a_new_token_that_only_the_owner_can_read,
+                                        setup, teardown),
         cmocka_unit_test_setup_teardown(two_nodes_cannot_share_a_directory, setup, teardown),
-        cmocka_unit_test_setup_teardown(only_the_whole_text_counts, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_operators_is_read_again, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_file_that_cannot_be_used_is_named, setup, teardown),
+        cmocka_unit_test_setup_teardown(only_the_exact_token_matches, setup, teardown),
+        cmocka_unit_test_setup_teardown(refresh_rereads_the_operators_token_file, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_unusable_token_file_is_refused_with_advice, setup,
+                                        teardown),
         cmocka_unit_test(texts_need_length_and_variety),
     };
 

@@ -10,7 +10,7 @@
 
 enum { THREADS = 4, JOINED_BY_EACH = 1000 };
 
-static void turn_that_began_first_is_the_longest(void **state)
+static void timer_that_began_first_gives_the_longest_busy_time(void **state)
 {
     struct turns turns = {.first = NULL};
 
@@ -36,7 +36,7 @@ static void *join(void *turns)
     return NULL;
 }
 
-static void no_thread_is_lost_when_many_join_at_once(void **state)
+static void no_timer_is_lost_when_threads_join_concurrently(void **state)
 {
     struct turns turns = {.first = NULL};
     pthread_t threads[THREADS];
@@ -56,8 +56,8 @@ static void no_thread_is_lost_when_many_join_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(turn_that_began_first_is_the_longest),
-        cmocka_unit_test(no_thread_is_lost_when_many_join_at_once),
+        cmocka_unit_test(timer_that_began_first_gives_the_longest_busy_time),
+        cmocka_unit_test(no_timer_is_lost_when_threads_join_concurrently),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -116,7 +116,7 @@ static void expect_difference(const struct node_status *status, const char *word
     assert_non_null(strstr(text, words));
 }
 
-static void a_majority_names_the_odd_node(void **state)
+static void a_majority_identifies_the_node_that_differs(void **state)
 {
     struct node_status status = ready();
     char text[UPGRADE_DETAIL_MAX];
@@ -139,7 +139,7 @@ int main(void)
         cmocka_unit_test(the_member_that_started_last_sets_the_time),
         cmocka_unit_test(an_empty_cluster_waits_only_for_a_hold),
         cmocka_unit_test(a_preview_is_never_scheduled),
-        cmocka_unit_test(a_majority_names_the_odd_node),
+        cmocka_unit_test(a_majority_identifies_the_node_that_differs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

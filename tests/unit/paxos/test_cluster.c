@@ -55,7 +55,7 @@ static void nothing_is_decided_without_a_durable_quorum(void **state)
     cluster_free(cluster);
 }
 
-static void leader_alone_does_not_count_its_vote_before_its_disk(void **state)
+static void leader_counts_its_own_vote_only_after_its_flush(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -100,7 +100,7 @@ static void decided_entries_survive_the_leader(void **state)
     cluster_free(cluster);
 }
 
-static void reset_connection_is_followed_by_a_leader_within_milliseconds(void **state)
+static void new_leader_is_elected_within_milliseconds_of_a_connection_reset(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -162,7 +162,7 @@ static void node_with_a_quorum_takes_over_when_the_leader_has_lost_it(void **sta
 }
 
 // The chained case: two nodes cannot reach each other, and the third reaches both.
-static void broken_link_to_the_leader_deposes_nobody_while_others_are_content(void **state)
+static void one_broken_link_changes_the_leader_at_most_once(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -217,7 +217,7 @@ static uint16_t leave_one_behind(struct cluster *cluster, uint16_t leader, paxos
     return away;
 }
 
-static void follower_far_behind_goes_on_from_a_checkpoint(void **state)
+static void follower_far_behind_resumes_from_a_checkpoint(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -243,7 +243,7 @@ static void follower_far_behind_goes_on_from_a_checkpoint(void **state)
 
 // The leader never sends the entries that the follower lacks. The third node, which the leader
 // cannot reach, could send them.
-static void leader_whose_only_follower_comes_no_nearer_gives_way(void **state)
+static void leader_steps_down_if_its_only_follower_makes_no_progress(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -307,7 +307,7 @@ static void whole_cluster_restarts(void **state)
     cluster_free(cluster);
 }
 
-static void reads_are_answered_on_every_node_with_what_was_decided_before(void **state)
+static void reads_on_every_node_see_all_earlier_decisions(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -339,7 +339,7 @@ static void read_of_a_leader_without_a_quorum_is_not_answered(void **state)
     cluster_free(cluster);
 }
 
-static void question_that_is_repeated_is_answered_once(void **state)
+static void repeated_read_requests_share_their_answer(void **state)
 {
     enum { TIMES = 100 };
     struct cluster *cluster = cluster_new(3);
@@ -377,7 +377,7 @@ static void name_heir(struct cluster *cluster, uint16_t leader, uint16_t heir)
     cluster_step(cluster, leader, (struct paxos_input){.type = PAXOS_TRANSFER, .node = heir});
 }
 
-static void leadership_is_handed_to_the_one_that_is_named(void **state)
+static void leadership_is_handed_to_the_named_successor(void **state)
 {
     struct cluster *cluster = cluster_new(5);
     uint16_t leader = cluster_elect(cluster);
@@ -396,7 +396,7 @@ static void leadership_is_handed_to_the_one_that_is_named(void **state)
 }
 
 // The named successor does not answer, and proposals cannot wait for it for ever.
-static void heir_that_does_not_answer_is_given_up(void **state)
+static void handover_is_cancelled_if_the_successor_does_not_answer(void **state)
 {
     struct cluster *cluster = cluster_new_of(4, 3);
     uint16_t leader = cluster_elect(cluster);
@@ -435,7 +435,7 @@ static void claim_to_lead(struct cluster *cluster, uint16_t node, struct ballot 
     }
 }
 
-static void claim_that_came_to_nothing_is_forgotten(void **state)
+static void unconfirmed_claim_to_lead_is_forgotten(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -454,7 +454,7 @@ static void claim_that_came_to_nothing_is_forgotten(void **state)
 
 // The leader keeps offering a checkpoint that the follower already has. The follower learns only
 // from a heartbeat that more slots are decided.
-static void follower_that_installed_is_found_again_though_its_answer_was_lost(void **state)
+static void follower_catches_up_even_if_its_reply_to_a_checkpoint_is_lost(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -543,7 +543,7 @@ static paxos_slot decided(const struct cluster *cluster, uint16_t node)
 }
 
 // The follower executes slowly, so its window fills up, and the quorum needs its vote.
-static void entries_that_had_no_room_are_asked_for_as_soon_as_there_is(void **state)
+static void follower_asks_for_dropped_entries_as_soon_as_it_has_room(void **state)
 {
     enum { BYTES = 3000000 };
     struct cluster *cluster = cluster_new(2);
@@ -602,7 +602,7 @@ static void slow_link_does_not_keep_the_cluster_without_a_leader(void **state)
 }
 
 // Only a faulty peer asks a leader for entries in the leader's own ballot.
-static void leader_survives_a_question_of_its_own_ballot(void **state)
+static void leader_survives_a_fetch_in_its_own_ballot(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -629,29 +629,29 @@ int main(void)
         cmocka_unit_test(clusters_of_every_size_elect_a_leader_and_decide),
         cmocka_unit_test(healthy_leader_is_not_disturbed),
         cmocka_unit_test(nothing_is_decided_without_a_durable_quorum),
-        cmocka_unit_test(leader_alone_does_not_count_its_vote_before_its_disk),
+        cmocka_unit_test(leader_counts_its_own_vote_only_after_its_flush),
         cmocka_unit_test(decided_entries_survive_the_leader),
-        cmocka_unit_test(reset_connection_is_followed_by_a_leader_within_milliseconds),
+        cmocka_unit_test(new_leader_is_elected_within_milliseconds_of_a_connection_reset),
         cmocka_unit_test(undecided_tail_of_a_lost_leader_is_replaced),
         cmocka_unit_test(node_with_a_quorum_takes_over_when_the_leader_has_lost_it),
-        cmocka_unit_test(broken_link_to_the_leader_deposes_nobody_while_others_are_content),
+        cmocka_unit_test(one_broken_link_changes_the_leader_at_most_once),
         cmocka_unit_test(follower_that_was_away_catches_up),
-        cmocka_unit_test(follower_far_behind_goes_on_from_a_checkpoint),
-        cmocka_unit_test(leader_whose_only_follower_comes_no_nearer_gives_way),
+        cmocka_unit_test(follower_far_behind_resumes_from_a_checkpoint),
+        cmocka_unit_test(leader_steps_down_if_its_only_follower_makes_no_progress),
         cmocka_unit_test(checkpoint_counts_only_once_its_record_is_durable),
         cmocka_unit_test(whole_cluster_restarts),
-        cmocka_unit_test(reads_are_answered_on_every_node_with_what_was_decided_before),
+        cmocka_unit_test(reads_on_every_node_see_all_earlier_decisions),
         cmocka_unit_test(read_of_a_leader_without_a_quorum_is_not_answered),
-        cmocka_unit_test(question_that_is_repeated_is_answered_once),
+        cmocka_unit_test(repeated_read_requests_share_their_answer),
         cmocka_unit_test(leadership_is_handed_over_on_demand),
-        cmocka_unit_test(leadership_is_handed_to_the_one_that_is_named),
-        cmocka_unit_test(heir_that_does_not_answer_is_given_up),
-        cmocka_unit_test(claim_that_came_to_nothing_is_forgotten),
-        cmocka_unit_test(follower_that_installed_is_found_again_though_its_answer_was_lost),
+        cmocka_unit_test(leadership_is_handed_to_the_named_successor),
+        cmocka_unit_test(handover_is_cancelled_if_the_successor_does_not_answer),
+        cmocka_unit_test(unconfirmed_claim_to_lead_is_forgotten),
+        cmocka_unit_test(follower_catches_up_even_if_its_reply_to_a_checkpoint_is_lost),
         cmocka_unit_test(follower_of_an_older_ballot_learns_as_fast_as_its_disk),
-        cmocka_unit_test(entries_that_had_no_room_are_asked_for_as_soon_as_there_is),
+        cmocka_unit_test(follower_asks_for_dropped_entries_as_soon_as_it_has_room),
         cmocka_unit_test(slow_link_does_not_keep_the_cluster_without_a_leader),
-        cmocka_unit_test(leader_survives_a_question_of_its_own_ballot),
+        cmocka_unit_test(leader_survives_a_fetch_in_its_own_ballot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,7 +125,7 @@ static void large_values_wait_for_each_other(void **state)
     assert_int_equal(accepted, PAXOS_WINDOW_BYTES_MAX / PAXOS_VALUE_MAX);
 }
 
-static void log_time_grows_with_the_clock_and_never_stands(void **state)
+static void log_time_follows_the_clock_and_always_increases(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -143,7 +143,7 @@ static void log_time_grows_with_the_clock_and_never_stands(void **state)
 
 // If the last entry's wall time is at most a minute ahead of the clock, the next entry repeats it.
 // If it is further ahead, the clock was wrong, and later entries must not inherit that time.
-static void wall_clock_that_was_ahead_shows_for_a_minute_at_most(void **state)
+static void wall_time_of_entries_is_at_most_a_minute_ahead_of_the_clock(void **state)
 {
     const uint64_t clock[] = {1700000000000, 1699999940000, 2000000000000, 1700000000001};
     struct fixture *fixture = *state;
@@ -262,7 +262,7 @@ static void recovery_refuses_a_checkpoint_of_another_history(void **state)
     paxos_free(paxos);
 }
 
-static void recovery_refuses_a_journal_that_starts_behind_the_checkpoint(void **state)
+static void recovery_refuses_a_journal_that_starts_after_the_checkpoint(void **state)
 {
     struct paxos *paxos = new_core();
     struct paxos_scalars scalars = {.epoch = 1, .last = 10};
@@ -274,7 +274,7 @@ static void recovery_refuses_a_journal_that_starts_behind_the_checkpoint(void **
     paxos_free(paxos);
 }
 
-static void recovery_takes_over_from_a_checkpoint(void **state)
+static void recovery_resumes_from_a_checkpoint(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos *paxos = new_core();
@@ -322,7 +322,7 @@ static void later_sync_replaces_an_undecided_tail(void **state)
 }
 
 // Otherwise the leader waits for ever for another voter to take over, and proposes nothing.
-static void only_voter_beside_learners_keeps_the_leadership(void **state)
+static void only_voter_keeps_the_leadership_despite_spares(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_config config = {.node = 1,
@@ -374,7 +374,7 @@ static void join_three(struct fixture *fixture)
 }
 
 // Otherwise a stale candidate can get this node's promise after a crash, and stop the cluster.
-static void what_is_learned_is_executed_after_its_ballot_was_promised(void **state)
+static void learned_entry_is_executed_only_after_its_ballot_is_promised(void **state)
 {
     struct fixture *fixture = *state;
     struct blob *value = blob_new(0);
@@ -421,7 +421,7 @@ static enum paxos_fault fault_after(struct fixture *fixture, struct paxos_messag
 
 // The log of ballot 7.3 may still be on its way to node 2. But a log of the later ballot 8.2 must
 // contain slot 1 from the start.
-static void claim_that_lacks_what_is_decided_stops_the_node(void **state)
+static void node_stops_if_a_later_log_lacks_a_decided_slot(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message claim = {
@@ -437,7 +437,7 @@ static void claim_that_lacks_what_is_decided_stops_the_node(void **state)
 }
 
 // A reply proves nothing if its heartbeat was sent before slot 1 was known to be decided.
-static void leader_that_lacks_what_is_decided_stops_its_follower(void **state)
+static void follower_stops_if_its_leader_lacks_a_decided_slot(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message reply = {
@@ -452,7 +452,7 @@ static void leader_that_lacks_what_is_decided_stops_its_follower(void **state)
     assert_int_equal(fault_after(fixture, reply), PAXOS_OTHERS_FORGOT);
 }
 
-static void who_is_taught_too_far_ahead_says_what_it_has(void **state)
+static void node_that_is_sent_entries_after_a_gap_reports_its_position(void **state)
 {
     struct fixture *fixture = *state;
     struct blob *value = blob_new(0);
@@ -489,7 +489,7 @@ static void campaign(struct fixture *fixture)
 
 // A disk has lost data: one promise says that slot 3 is decided, but no log in the quorum contains
 // it.
-static void candidate_stops_when_something_decided_is_missing(void **state)
+static void candidate_stops_when_a_decided_slot_is_missing(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message;
@@ -504,7 +504,7 @@ static void candidate_stops_when_something_decided_is_missing(void **state)
 
 // A leader that is shutting down hands over and promises with the best log, but exits before it
 // sends its entries.
-static void candidate_goes_on_without_a_winner_that_is_gone(void **state)
+static void candidate_continues_if_the_node_with_the_best_log_is_gone(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message;
@@ -557,7 +557,7 @@ static void candidate_adopts_a_log_without_entries(void **state)
 // Where the deposed leader has learned a newer decision, its log of the old ballot may have had
 // another entry. A follower of the old ballot must not conclude that its own copy of that entry is
 // decided.
-static void deposed_leader_that_learned_more_does_not_say_that_it_leads(void **state)
+static void deposed_leader_that_learned_more_does_not_claim_to_lead(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message = {
@@ -661,7 +661,7 @@ static void assert_frames_fit(const struct fixture *fixture)
 
 // The node executes slowly, so it holds more entries than fit into a frame when node 3 needs all of
 // them.
-static void what_has_to_come_whole_fits_into_a_frame(void **state)
+static void messages_that_cannot_be_split_never_exceed_a_frame(void **state)
 {
     struct fixture *fixture = *state;
     struct entry log[LARGE_ENTRIES + 1];
@@ -686,7 +686,7 @@ static void what_has_to_come_whole_fits_into_a_frame(void **state)
     blob_unref(log[1].value);
 }
 
-static void candidate_forfeits_what_no_follower_could_be_sent(void **state)
+static void candidate_withdraws_if_its_log_is_too_large_to_send(void **state)
 {
     enum { OWN = 30, ALL = 60 };
     struct fixture *fixture = *state;
@@ -732,27 +732,27 @@ int main(void)
         TEST(proposals_are_refused_before_leading),
         TEST(full_window_refuses_until_something_is_executed),
         TEST(large_values_wait_for_each_other),
-        TEST(log_time_grows_with_the_clock_and_never_stands),
-        TEST(wall_clock_that_was_ahead_shows_for_a_minute_at_most),
+        TEST(log_time_follows_the_clock_and_always_increases),
+        TEST(wall_time_of_entries_is_at_most_a_minute_ahead_of_the_clock),
         TEST(recovery_executes_only_what_was_known_decided),
         TEST(recovered_node_leads_in_a_higher_ballot_and_finishes_the_tail),
         TEST(recovery_refuses_a_gap),
         TEST(recovery_refuses_a_decision_beyond_the_log),
         TEST(recovery_refuses_a_checkpoint_of_another_history),
-        TEST(recovery_refuses_a_journal_that_starts_behind_the_checkpoint),
-        TEST(recovery_takes_over_from_a_checkpoint),
+        TEST(recovery_refuses_a_journal_that_starts_after_the_checkpoint),
+        TEST(recovery_resumes_from_a_checkpoint),
         TEST(later_sync_replaces_an_undecided_tail),
-        TEST(only_voter_beside_learners_keeps_the_leadership),
-        TEST(who_is_taught_too_far_ahead_says_what_it_has),
-        TEST(claim_that_lacks_what_is_decided_stops_the_node),
-        TEST(leader_that_lacks_what_is_decided_stops_its_follower),
-        TEST(what_is_learned_is_executed_after_its_ballot_was_promised),
-        TEST(deposed_leader_that_learned_more_does_not_say_that_it_leads),
-        TEST(candidate_stops_when_something_decided_is_missing),
-        TEST(candidate_goes_on_without_a_winner_that_is_gone),
+        TEST(only_voter_keeps_the_leadership_despite_spares),
+        TEST(node_that_is_sent_entries_after_a_gap_reports_its_position),
+        TEST(node_stops_if_a_later_log_lacks_a_decided_slot),
+        TEST(follower_stops_if_its_leader_lacks_a_decided_slot),
+        TEST(learned_entry_is_executed_only_after_its_ballot_is_promised),
+        TEST(deposed_leader_that_learned_more_does_not_claim_to_lead),
+        TEST(candidate_stops_when_a_decided_slot_is_missing),
+        TEST(candidate_continues_if_the_node_with_the_best_log_is_gone),
         TEST(candidate_adopts_a_log_without_entries),
-        TEST(what_has_to_come_whole_fits_into_a_frame),
-        TEST(candidate_forfeits_what_no_follower_could_be_sent),
+        TEST(messages_that_cannot_be_split_never_exceed_a_frame),
+        TEST(candidate_withdraws_if_its_log_is_too_large_to_send),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -44,7 +44,7 @@ static uint16_t await_leader(struct cluster *cluster, uint64_t epoch)
         }
         cluster_run_ms(cluster, 1);
     }
-    fail_msg("nobody leads in epoch %d", (int)epoch);
+    fail_msg("no node leads in epoch %d", (int)epoch);
     return 0;
 }
 
@@ -55,7 +55,7 @@ static void await_executed(struct cluster *cluster, paxos_slot slot)
     assert_true(cluster_executed(cluster, slot));
 }
 
-static void any_voters_may_follow_any_others(void **state)
+static void any_set_of_voters_may_follow_any_other(void **state)
 {
     static const uint32_t sets[] = {N1 | N2 | N3,           N3 | N4 | N5, N1,      N2,
                                     N1 | N2 | N3 | N4 | N5, N4 | N5,      N1 | N3, N1 | N3};
@@ -73,7 +73,7 @@ static void any_voters_may_follow_any_others(void **state)
     cluster_free(cluster);
 }
 
-static void leader_that_stays_goes_on_at_once(void **state)
+static void leader_that_stays_a_voter_continues_immediately(void **state)
 {
     struct cluster *cluster = cluster_new_of(5, 3);
     uint16_t leader = cluster_elect(cluster);
@@ -87,7 +87,7 @@ static void leader_that_stays_goes_on_at_once(void **state)
     cluster_free(cluster);
 }
 
-static void change_follows_the_slot_that_it_was_computed_from(void **state)
+static void voter_change_is_refused_until_all_slots_are_executed(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -108,7 +108,7 @@ static void change_follows_the_slot_that_it_was_computed_from(void **state)
     cluster_free(cluster);
 }
 
-static void nothing_is_proposed_behind_the_last_entry_of_an_epoch(void **state)
+static void nothing_is_proposed_after_the_last_entry_of_an_epoch(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -128,7 +128,7 @@ static void nothing_is_proposed_behind_the_last_entry_of_an_epoch(void **state)
 
 // The followers hold the entry, but the leader dies before it hears their votes. The next leader
 // has no choice but to complete the change.
-static void next_leader_finishes_what_the_last_one_began(void **state)
+static void next_leader_completes_an_interrupted_voter_change(void **state)
 {
     struct cluster *cluster = cluster_new(5);
     uint16_t leader = cluster_elect(cluster);
@@ -155,7 +155,7 @@ static void next_leader_finishes_what_the_last_one_began(void **state)
 
 // Only the leader knows that the epoch is over. It cannot send the missing entries, because only
 // its heartbeats arrive.
-static void others_find_out_what_nobody_teaches(void **state)
+static void followers_reach_the_new_epoch_although_the_leader_is_mute(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -181,7 +181,7 @@ static void others_find_out_what_nobody_teaches(void **state)
 
 // A voter that is needed for the new quorum has missed the change. Any node that knows more sends
 // it the missing entries, even if that node does not lead.
-static void voter_that_was_away_is_taught_and_votes(void **state)
+static void voter_that_missed_the_change_catches_up_and_votes(void **state)
 {
     struct cluster *cluster = cluster_new_of(4, 3);
     uint16_t leader = cluster_elect(cluster);
@@ -204,7 +204,7 @@ static void voter_that_was_away_is_taught_and_votes(void **state)
     cluster_free(cluster);
 }
 
-static void node_that_was_left_out_disturbs_nobody(void **state)
+static void removed_voter_does_not_disturb_the_cluster(void **state)
 {
     struct cluster *cluster = cluster_new(5);
     uint16_t leader = cluster_elect(cluster);
@@ -255,7 +255,7 @@ static struct cluster *leave_one_behind(unsigned values, size_t length)
     return cluster;
 }
 
-static void slow_link_is_not_filled_with_the_same_again(void **state)
+static void missing_entries_are_not_sent_twice_over_a_slow_link(void **state)
 {
     enum { VALUES = 20, LENGTH = 250000 };
     struct cluster *cluster = leave_one_behind(VALUES, LENGTH);
@@ -269,7 +269,7 @@ static void slow_link_is_not_filled_with_the_same_again(void **state)
     cluster_free(cluster);
 }
 
-static void who_has_no_room_is_not_taught_the_same_again(void **state)
+static void missing_entries_are_not_resent_to_a_node_without_room(void **state)
 {
     struct cluster *cluster = cluster_new_of(4, 3);
     uint16_t leader = cluster_elect(cluster);
@@ -292,7 +292,7 @@ static void who_has_no_room_is_not_taught_the_same_again(void **state)
     cluster_free(cluster);
 }
 
-static void spare_comes_while_the_cluster_runs(void **state)
+static void spare_can_be_added_while_the_cluster_runs(void **state)
 {
     struct cluster *cluster = cluster_new_of(2, 1);
     const struct paxos_spares none = {0}, both = {.count = 2, .node = {1, 2}};
@@ -348,7 +348,7 @@ static void checkpoint_leads_straight_into_a_later_epoch(void **state)
 
 // After a crash at any point of the journal, the node recovers the epoch that the remaining records
 // describe, and the voters of that epoch.
-static void every_beginning_of_the_journal_can_be_recovered(void **state)
+static void every_prefix_of_the_journal_can_be_recovered(void **state)
 {
     struct cluster *cluster = cluster_new_of(3, 1);
     uint16_t leader = cluster_elect(cluster);
@@ -384,19 +384,19 @@ static void every_beginning_of_the_journal_can_be_recovered(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_voters_may_follow_any_others),
-        cmocka_unit_test(leader_that_stays_goes_on_at_once),
-        cmocka_unit_test(change_follows_the_slot_that_it_was_computed_from),
-        cmocka_unit_test(nothing_is_proposed_behind_the_last_entry_of_an_epoch),
-        cmocka_unit_test(next_leader_finishes_what_the_last_one_began),
-        cmocka_unit_test(others_find_out_what_nobody_teaches),
-        cmocka_unit_test(voter_that_was_away_is_taught_and_votes),
-        cmocka_unit_test(node_that_was_left_out_disturbs_nobody),
-        cmocka_unit_test(slow_link_is_not_filled_with_the_same_again),
-        cmocka_unit_test(who_has_no_room_is_not_taught_the_same_again),
-        cmocka_unit_test(spare_comes_while_the_cluster_runs),
+        cmocka_unit_test(any_set_of_voters_may_follow_any_other),
+        cmocka_unit_test(leader_that_stays_a_voter_continues_immediately),
+        cmocka_unit_test(voter_change_is_refused_until_all_slots_are_executed),
+        cmocka_unit_test(nothing_is_proposed_after_the_last_entry_of_an_epoch),
+        cmocka_unit_test(next_leader_completes_an_interrupted_voter_change),
+        cmocka_unit_test(followers_reach_the_new_epoch_although_the_leader_is_mute),
+        cmocka_unit_test(voter_that_missed_the_change_catches_up_and_votes),
+        cmocka_unit_test(removed_voter_does_not_disturb_the_cluster),
+        cmocka_unit_test(missing_entries_are_not_sent_twice_over_a_slow_link),
+        cmocka_unit_test(missing_entries_are_not_resent_to_a_node_without_room),
+        cmocka_unit_test(spare_can_be_added_while_the_cluster_runs),
         cmocka_unit_test(checkpoint_leads_straight_into_a_later_epoch),
-        cmocka_unit_test(every_beginning_of_the_journal_can_be_recovered),
+        cmocka_unit_test(every_prefix_of_the_journal_can_be_recovered),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -116,7 +116,7 @@ static bool disaster(unsigned seed)
     return stopped;
 }
 
-static void nothing_decided_is_lost_without_a_word(void **state)
+static void decided_entries_are_never_lost_silently(void **state)
 {
     unsigned stopped = 0;
 
@@ -130,7 +130,7 @@ static void nothing_decided_is_lost_without_a_word(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_decided_is_lost_without_a_word),
+        cmocka_unit_test(decided_entries_are_never_lost_silently),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

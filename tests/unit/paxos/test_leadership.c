@@ -26,7 +26,7 @@ static unsigned wait_for_leader(struct cluster *cluster, uint16_t former, unsign
     return waited;
 }
 
-static void leader_whose_disk_hangs_gives_way(void **state)
+static void leader_whose_disk_hangs_steps_down(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -38,7 +38,7 @@ static void leader_whose_disk_hangs_gives_way(void **state)
     cluster_free(cluster);
 }
 
-static void leader_that_does_not_execute_gives_way_and_catches_up_later(void **state)
+static void leader_that_does_not_execute_steps_down_and_catches_up_later(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -75,7 +75,7 @@ static void leader_that_executes_as_slowly_as_all_others_stays(void **state)
 }
 
 // Covers disks that are slow from the start, and disks that become slow after the election.
-static void disks_that_are_slow_everywhere_keep_their_leader(void **state)
+static void leader_stays_if_all_disks_are_slow(void **state)
 {
     enum { FLUSH_MS = 3000 };
 
@@ -105,7 +105,7 @@ static void disks_that_are_slow_everywhere_keep_their_leader(void **state)
     }
 }
 
-static void leader_with_a_slow_disk_gives_way_to_a_faster_one(void **state)
+static void leader_with_a_slow_disk_yields_to_a_faster_node(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -121,7 +121,7 @@ static void leader_with_a_slow_disk_gives_way_to_a_faster_one(void **state)
 }
 
 // The returning node has a fast, idle disk, but lacks more entries than the leader keeps in memory.
-static void slow_leader_does_not_give_way_to_who_lacks_much(void **state)
+static void slow_leader_does_not_yield_to_a_node_that_is_far_behind(void **state)
 {
     enum { FLUSH_MS = 3000 };
     struct cluster *cluster = cluster_new(3);
@@ -153,7 +153,7 @@ static void slow_leader_does_not_give_way_to_who_lacks_much(void **state)
 
 // Node 1 cannot reach 4 and 5, and the disk of node 2 hangs. Neither can win, but both still
 // exchange heartbeats with other nodes.
-static void candidate_that_cannot_win_keeps_nobody_from_campaigning(void **state)
+static void candidate_that_cannot_win_does_not_block_other_campaigns(void **state)
 {
     struct cluster *cluster = cluster_new(5);
 
@@ -172,7 +172,7 @@ static void candidate_that_cannot_win_keeps_nobody_from_campaigning(void **state
 }
 
 // Only the candidate's heartbeats arrive: its other connections are dead, and no node has noticed.
-static void candidate_of_whom_only_heartbeats_pass_keeps_nobody_from_campaigning(void **state)
+static void mute_candidate_does_not_block_other_campaigns(void **state)
 {
     (void)state;
     for (uint16_t mute = 1; mute <= 3; mute++) {
@@ -185,7 +185,7 @@ static void candidate_of_whom_only_heartbeats_pass_keeps_nobody_from_campaigning
     }
 }
 
-static void leader_that_cannot_confirm_reads_gives_way(void **state)
+static void leader_that_cannot_confirm_reads_steps_down(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -200,7 +200,7 @@ static void leader_that_cannot_confirm_reads_gives_way(void **state)
 
 // A node with a hanging disk that follows the rival leader reports a promise to it, but never
 // reports that leader's log.
-static void disk_that_hangs_makes_no_leaders_take_turns(void **state)
+static void hanging_disk_does_not_make_leaders_alternate(void **state)
 {
     (void)state;
     for (uint64_t random = 1; random <= 30; random++) {
@@ -221,7 +221,7 @@ static void disk_that_hangs_makes_no_leaders_take_turns(void **state)
 
 // After all nodes restart, nodes 1 and 3 can each form a quorum with node 2. The one that takes
 // over later stays leader.
-static void leaders_that_do_not_hear_each_other_do_not_take_turns(void **state)
+static void leaders_that_cannot_reach_each_other_do_not_alternate(void **state)
 {
     (void)state;
     for (uint64_t random = 1; random <= 30; random++) {
@@ -243,7 +243,7 @@ static void leaders_that_do_not_hear_each_other_do_not_take_turns(void **state)
     }
 }
 
-static void idle_leader_of_whom_only_heartbeats_pass_gives_way(void **state)
+static void idle_leader_steps_down_if_only_its_heartbeats_arrive(void **state)
 {
     struct cluster *cluster = cluster_new(3);
     uint16_t leader = cluster_elect(cluster);
@@ -255,7 +255,7 @@ static void idle_leader_of_whom_only_heartbeats_pass_gives_way(void **state)
     cluster_free(cluster);
 }
 
-static void idle_leader_stays_though_some_are_gone_or_slow(void **state)
+static void idle_leader_stays_although_some_followers_are_down_or_slow(void **state)
 {
     struct cluster *cluster = cluster_new(5);
     uint16_t leader = cluster_elect(cluster);
@@ -272,19 +272,19 @@ static void idle_leader_stays_though_some_are_gone_or_slow(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(leader_whose_disk_hangs_gives_way),
-        cmocka_unit_test(leader_that_does_not_execute_gives_way_and_catches_up_later),
+        cmocka_unit_test(leader_whose_disk_hangs_steps_down),
+        cmocka_unit_test(leader_that_does_not_execute_steps_down_and_catches_up_later),
         cmocka_unit_test(leader_that_executes_as_slowly_as_all_others_stays),
-        cmocka_unit_test(disks_that_are_slow_everywhere_keep_their_leader),
-        cmocka_unit_test(leader_with_a_slow_disk_gives_way_to_a_faster_one),
-        cmocka_unit_test(slow_leader_does_not_give_way_to_who_lacks_much),
-        cmocka_unit_test(candidate_that_cannot_win_keeps_nobody_from_campaigning),
-        cmocka_unit_test(candidate_of_whom_only_heartbeats_pass_keeps_nobody_from_campaigning),
-        cmocka_unit_test(leader_that_cannot_confirm_reads_gives_way),
-        cmocka_unit_test(leaders_that_do_not_hear_each_other_do_not_take_turns),
-        cmocka_unit_test(idle_leader_of_whom_only_heartbeats_pass_gives_way),
-        cmocka_unit_test(idle_leader_stays_though_some_are_gone_or_slow),
-        cmocka_unit_test(disk_that_hangs_makes_no_leaders_take_turns),
+        cmocka_unit_test(leader_stays_if_all_disks_are_slow),
+        cmocka_unit_test(leader_with_a_slow_disk_yields_to_a_faster_node),
+        cmocka_unit_test(slow_leader_does_not_yield_to_a_node_that_is_far_behind),
+        cmocka_unit_test(candidate_that_cannot_win_does_not_block_other_campaigns),
+        cmocka_unit_test(mute_candidate_does_not_block_other_campaigns),
+        cmocka_unit_test(leader_that_cannot_confirm_reads_steps_down),
+        cmocka_unit_test(leaders_that_cannot_reach_each_other_do_not_alternate),
+        cmocka_unit_test(idle_leader_steps_down_if_only_its_heartbeats_arrive),
+        cmocka_unit_test(idle_leader_stays_although_some_followers_are_down_or_slow),
+        cmocka_unit_test(hanging_disk_does_not_make_leaders_alternate),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

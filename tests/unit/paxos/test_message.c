@@ -188,7 +188,7 @@ static void message_without_entries_owns_nothing(void **state)
     assert_int_equal(message.entry_count, 0);
 }
 
-static void messages_are_appended_behind_each_other(void **state)
+static void encoding_appends_to_the_buffer(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message;
@@ -315,7 +315,7 @@ static void entry_of_another_epoch_is_corrupt(void **state)
     assert_int_equal(decode_changed_first(fixture), ERROR_CORRUPT);
 }
 
-static void last_entry_of_an_epoch_names_voters_and_is_the_last(void **state)
+static void members_entry_must_name_valid_voters_and_come_last(void **state)
 {
     static const struct paxos_members legal = {.count = 2, .node = {3, 4}};
     static const struct paxos_members illegal[] = {
@@ -378,7 +378,7 @@ static void value_beyond_the_limit_is_corrupt(void **state)
 }
 
 // No node could campaign with a higher ballot.
-static void ballots_without_a_next_one_are_corrupt(void **state)
+static void ballot_that_is_too_high_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -401,7 +401,7 @@ static void slots_that_wrap_are_corrupt(void **state)
     assert_int_equal(decode(fixture), ERROR_CORRUPT);
 }
 
-static void happy_is_zero_or_one(void **state)
+static void happy_field_must_be_zero_or_one(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -411,7 +411,7 @@ static void happy_is_zero_or_one(void **state)
     assert_int_equal(decode(fixture), ERROR_CORRUPT);
 }
 
-static void names_are_those_of_the_table(void **state)
+static void message_names_come_from_the_table(void **state)
 {
     (void)state;
     assert_string_equal(paxos_message_name(MESSAGE_ACCEPT_SYNC), "ACCEPT_SYNC");
@@ -426,7 +426,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(every_type_carries_its_fields_and_no_others),
         TEST(message_without_entries_owns_nothing),
-        TEST(messages_are_appended_behind_each_other),
+        TEST(encoding_appends_to_the_buffer),
         TEST(every_truncation_is_corrupt),
         TEST(every_flipped_bit_is_corrupt),
         TEST(trailing_byte_is_corrupt),
@@ -436,14 +436,14 @@ int main(void)
         TEST(entries_that_do_not_follow_the_hash_are_corrupt),
         TEST(unknown_entry_type_is_corrupt),
         TEST(entry_of_another_epoch_is_corrupt),
-        TEST(last_entry_of_an_epoch_names_voters_and_is_the_last),
+        TEST(members_entry_must_name_valid_voters_and_come_last),
         TEST(leader_start_with_a_value_is_corrupt),
         TEST(count_beyond_the_bytes_is_corrupt),
         TEST(value_beyond_the_limit_is_corrupt),
-        TEST(ballots_without_a_next_one_are_corrupt),
+        TEST(ballot_that_is_too_high_is_corrupt),
         TEST(slots_that_wrap_are_corrupt),
-        TEST(happy_is_zero_or_one),
-        TEST(names_are_those_of_the_table),
+        TEST(happy_field_must_be_zero_or_one),
+        TEST(message_names_come_from_the_table),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

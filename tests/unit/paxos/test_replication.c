@@ -51,7 +51,7 @@ static void lead_others(struct fixture *fixture, size_t voter_count)
 
 // Otherwise the leader considers the follower far behind, and keeps offering it a checkpoint that
 // it does not need.
-static void refusal_older_than_the_vote_does_not_take_the_follower_back(void **state)
+static void nack_older_than_a_vote_does_not_reset_the_follower(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message = {
@@ -68,7 +68,7 @@ static void refusal_older_than_the_vote_does_not_take_the_follower_back(void **s
 
 // The follower sent these messages before the log of the ballot reached it. They arrive late,
 // because they were queued after its own large values.
-static void what_is_on_its_way_is_not_sent_again(void **state)
+static void entries_in_flight_are_not_resent(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message = {.type = MESSAGE_PREPARE_REQUEST,
@@ -88,7 +88,7 @@ static void what_is_on_its_way_is_not_sent_again(void **state)
     assert_int_equal(fixture->output->message_count, 0);
 }
 
-static void what_has_not_left_yet_is_not_sent_again(void **state)
+static void entries_in_the_send_queue_are_not_resent(void **state)
 {
     enum { PATIENCE_US = 1000000 };
     struct fixture *fixture = *state;
@@ -132,21 +132,21 @@ static bool repeats_after(struct fixture *fixture, uint64_t passed_us)
 
 // The follower must flush the entries before it answers, and another flush may already be in
 // progress.
-static void who_has_a_slow_disk_is_given_time_to_answer(void **state)
+static void follower_with_a_slow_disk_is_given_time_to_answer(void **state)
 {
     synchronise_node_3(*state, 500000);
     assert_false(repeats_after(*state, 1000000));
     assert_true(repeats_after(*state, 110000));
 }
 
-static void log_that_was_lost_on_its_way_is_sent_again_soon(void **state)
+static void lost_log_is_resent_soon(void **state)
 {
     synchronise_node_3(*state, 1000);
     assert_true(repeats_after(*state, 110000));
 }
 
 // This holds even for a follower with a slow disk: the messages were lost with the connection.
-static void new_connection_is_sent_at_once_what_the_old_one_lost(void **state)
+static void log_is_resent_immediately_on_a_new_connection(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -167,7 +167,7 @@ static void propose_large(struct fixture *fixture)
 
 // The follower would answer with a NACK, and the leader would resend entries that are already in
 // flight.
-static void who_is_behind_is_not_told_that_more_is_decided(void **state)
+static void lagging_follower_is_not_sent_newer_decisions(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_message message;
@@ -207,13 +207,13 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(refusal_older_than_the_vote_does_not_take_the_follower_back),
-        TEST(what_is_on_its_way_is_not_sent_again),
-        TEST(what_has_not_left_yet_is_not_sent_again),
-        TEST(who_has_a_slow_disk_is_given_time_to_answer),
-        TEST(log_that_was_lost_on_its_way_is_sent_again_soon),
-        TEST(new_connection_is_sent_at_once_what_the_old_one_lost),
-        TEST(who_is_behind_is_not_told_that_more_is_decided),
+        TEST(nack_older_than_a_vote_does_not_reset_the_follower),
+        TEST(entries_in_flight_are_not_resent),
+        TEST(entries_in_the_send_queue_are_not_resent),
+        TEST(follower_with_a_slow_disk_is_given_time_to_answer),
+        TEST(lost_log_is_resent_soon),
+        TEST(log_is_resent_immediately_on_a_new_connection),
+        TEST(lagging_follower_is_not_sent_newer_decisions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -28,7 +28,7 @@ static void hear(struct fixture *fixture, const struct paxos_message *message)
     step(fixture, (struct paxos_input){.type = PAXOS_MESSAGE, .message = message});
 }
 
-static void a_spare_comes_to_a_node_that_was_alone(void **state)
+static void a_spare_can_be_added_to_a_single_node(void **state)
 {
     struct fixture *fixture = *state;
     const struct paxos_message behind = {
@@ -51,7 +51,7 @@ static void a_spare_comes_to_a_node_that_was_alone(void **state)
     assert_int_equal(propose(fixture, "a"), 2);
 }
 
-static void a_spare_that_is_named_again_is_the_same(void **state)
+static void a_spare_that_is_listed_again_keeps_its_state(void **state)
 {
     struct fixture *fixture = *state;
     const struct paxos_message promise = {
@@ -68,7 +68,7 @@ static void a_spare_that_is_named_again_is_the_same(void **state)
     assert_int_equal(fixture->output->lagging[0].node, 8);
 }
 
-static void a_spare_that_has_left_is_not_heard(void **state)
+static void messages_of_a_removed_spare_are_ignored(void **state)
 {
     struct fixture *fixture = *state;
     const struct paxos_message heartbeat = {
@@ -108,7 +108,7 @@ static void lead_three(struct fixture *fixture)
     assert_int_equal(status.role, PAXOS_LEADER);
 }
 
-static void a_spare_may_leave_while_it_alone_waits_for_a_read(void **state)
+static void a_spare_may_be_removed_while_only_it_waits_for_a_read(void **state)
 {
     struct fixture *fixture = *state;
     const struct paxos_message question = {
@@ -133,7 +133,7 @@ static void a_spare_may_leave_while_it_alone_waits_for_a_read(void **state)
 }
 
 // Only a faulty peer hands the leadership to a spare.
-static void a_spare_that_is_told_to_lead_does_not(void **state)
+static void a_spare_ignores_a_request_to_lead(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_config config = {.node = 8,
@@ -157,11 +157,11 @@ static void a_spare_that_is_told_to_lead_does_not(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_spare_comes_to_a_node_that_was_alone),
-        TEST(a_spare_that_is_named_again_is_the_same),
-        TEST(a_spare_that_has_left_is_not_heard),
-        TEST(a_spare_may_leave_while_it_alone_waits_for_a_read),
-        TEST(a_spare_that_is_told_to_lead_does_not),
+        TEST(a_spare_can_be_added_to_a_single_node),
+        TEST(a_spare_that_is_listed_again_keeps_its_state),
+        TEST(messages_of_a_removed_spare_are_ignored),
+        TEST(a_spare_may_be_removed_while_only_it_waits_for_a_read),
+        TEST(a_spare_ignores_a_request_to_lead),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,7 +30,7 @@ static void a_loopback_address_is_local(void **state)
     assert_false(is_local("a.example:2181", "", "", ""));
 }
 
-static void beside_a_real_cluster_a_local_address_is_a_proxys(void **state)
+static void a_node_with_remote_peers_is_not_local(void **state)
 {
     (void)state;
     assert_true(is_local("127.0.0.1:2181", "", "127.0.0.1:2281,127.0.0.1:2282", ""));
@@ -39,7 +39,7 @@ static void beside_a_real_cluster_a_local_address_is_a_proxys(void **state)
     assert_false(is_local("127.0.0.1:2181", "", "", "a.example"));
 }
 
-static void what_is_published_counts_instead_of_both(void **state)
+static void the_published_address_overrides_listen_and_peers(void **state)
 {
     (void)state;
     assert_true(is_local("0.0.0.0:2181", "127.0.0.1:2181", "n1,n2,n3", ""));
@@ -51,8 +51,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_loopback_address_is_local),
-        cmocka_unit_test(beside_a_real_cluster_a_local_address_is_a_proxys),
-        cmocka_unit_test(what_is_published_counts_instead_of_both),
+        cmocka_unit_test(a_node_with_remote_peers_is_not_local),
+        cmocka_unit_test(the_published_address_overrides_listen_and_peers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

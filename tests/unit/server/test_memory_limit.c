@@ -74,7 +74,7 @@ static uint64_t left_in(const struct file *files, uint64_t tmpfs_bytes)
         "/proc/meminfo", "MemTotal:        2097152 kB\nMemFree: 1 kB\n"                            \
     }
 
-static void the_machine_is_a_limit(void **state)
+static void physical_memory_and_address_space_are_limits(void **state)
 {
     const struct file files[] = {MACHINE, {0}};
     const struct file none[] = {{0}};
@@ -85,7 +85,7 @@ static void the_machine_is_a_limit(void **state)
     assert_true(limit_in(none, UINT64_MAX) == UINT64_MAX);
 }
 
-static void cgroups_of_version_1(void **state)
+static void cgroup_v1_limit_is_found(void **state)
 {
     const struct file files[] = {
         MACHINE,
@@ -100,7 +100,7 @@ static void cgroups_of_version_1(void **state)
     assert_int_equal(limit_in(files, UINT64_MAX), 128 * mib);
 }
 
-static void cgroups_of_version_2(void **state)
+static void cgroup_v2_limit_is_found(void **state)
 {
     const struct file files[] = {
         MACHINE,
@@ -114,7 +114,7 @@ static void cgroups_of_version_2(void **state)
 }
 
 // /proc/self/cgroup may show the host's path, while the mount shows only the container's cgroup.
-static void a_container_finds_its_own(void **state)
+static void a_container_finds_its_own_limit(void **state)
 {
     const struct file first[] = {MACHINE,
                                  {"/proc/self/cgroup", "4:memory:/docker/0123\n"},
@@ -151,7 +151,7 @@ static void tmpfs_takes_memory_and_swap(void **state)
     assert_true(left_in(unknown, 100 * mib) > UINT64_MAX / 2);
 }
 
-static void bodies_have_a_share(void **state)
+static void bodies_get_a_share_of_the_memory(void **state)
 {
     (void)state;
     assert_int_equal(memory_for_bodies(128 * mib), 16 * mib);
@@ -159,7 +159,7 @@ static void bodies_have_a_share(void **state)
     assert_int_equal(memory_for_bodies(UINT64_MAX), 1024 * mib);
 }
 
-static void connections_have_a_share(void **state)
+static void connections_get_a_share_of_the_memory(void **state)
 {
     (void)state;
     assert_int_equal(memory_for_connections(64 * mib, false), 455);
@@ -171,10 +171,13 @@ static void connections_have_a_share(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_machine_is_a_limit),      cmocka_unit_test(cgroups_of_version_1),
-        cmocka_unit_test(cgroups_of_version_2),        cmocka_unit_test(a_container_finds_its_own),
-        cmocka_unit_test(tmpfs_takes_memory_and_swap), cmocka_unit_test(bodies_have_a_share),
-        cmocka_unit_test(connections_have_a_share),
+        cmocka_unit_test(physical_memory_and_address_space_are_limits),
+        cmocka_unit_test(cgroup_v1_limit_is_found),
+        cmocka_unit_test(cgroup_v2_limit_is_found),
+        cmocka_unit_test(a_container_finds_its_own_limit),
+        cmocka_unit_test(tmpfs_takes_memory_and_swap),
+        cmocka_unit_test(bodies_get_a_share_of_the_memory),
+        cmocka_unit_test(connections_get_a_share_of_the_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -70,7 +70,7 @@ static void wrong_environment_names_the_variable(void **state)
     unsetenv("CURLEW_ID");
 }
 
-static void unknown_option_names_the_near_miss(void **state)
+static void unknown_option_suggests_a_similar_one(void **state)
 {
     struct options options;
     struct failure failure = {0};
@@ -156,7 +156,7 @@ static void environment_gives_several_values_with_commas(void **state)
     unsetenv("CURLEW_ALLOWED_HOST");
 }
 
-static void lists_refuse_what_can_never_match(void **state)
+static void lists_refuse_values_that_can_never_match(void **state)
 {
     static const char *const good[] = {
         "--allowed-host=a.example, B_2 ,127.0.0.1", "--cors-origin=http://a.example",
@@ -226,12 +226,12 @@ int main(void)
         cmocka_unit_test(both_spellings_of_a_value_work),
         cmocka_unit_test(command_line_wins_over_environment),
         cmocka_unit_test(wrong_environment_names_the_variable),
-        cmocka_unit_test(unknown_option_names_the_near_miss),
+        cmocka_unit_test(unknown_option_suggests_a_similar_one),
         cmocka_unit_test(bad_values_are_refused),
         cmocka_unit_test(shortest_timeout_is_not_above_the_longest),
         cmocka_unit_test(repeatable_options_collect),
         cmocka_unit_test(environment_gives_several_values_with_commas),
-        cmocka_unit_test(lists_refuse_what_can_never_match),
+        cmocka_unit_test(lists_refuse_values_that_can_never_match),
         cmocka_unit_test(help_fits_a_terminal),
         cmocka_unit_test(few_processors_get_one_worker_for_zookeeper),
     };

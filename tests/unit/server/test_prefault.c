@@ -74,14 +74,14 @@ static void pages_in_use_keep_their_content(void **context)
     assert_whole(fixture);
 }
 
-static void range_behind_the_map_is_refused(void **context)
+static void range_beyond_the_map_is_refused(void **context)
 {
     struct fixture *fixture = *context;
 
     assert_false(state_prefault(fixture->state, UINT64_C(1024) * MIB, MIB));
 }
 
-static void thread_stays_ahead_and_gives_back_the_rest(void **context)
+static void thread_stays_ahead_and_releases_unused_pages(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -103,8 +103,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(pages_in_use_keep_their_content),
-        TEST(range_behind_the_map_is_refused),
-        TEST(thread_stays_ahead_and_gives_back_the_rest),
+        TEST(range_beyond_the_map_is_refused),
+        TEST(thread_stays_ahead_and_releases_unused_pages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

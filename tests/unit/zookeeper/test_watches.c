@@ -79,7 +79,7 @@ static void watch_fires_once(void **state)
 }
 
 // [W5]: the delete consumes both the data watch and the child watch, and sends one event.
-static void delete_is_told_once_for_all_that_watches_the_znode(void **state)
+static void delete_sends_one_event_for_all_watches_of_a_client(void **state)
 {
     struct table *table = *state;
 
@@ -91,7 +91,7 @@ static void delete_is_told_once_for_all_that_watches_the_znode(void **state)
     assert_int_equal(table->watches.count, 1);
 }
 
-static void children_are_not_watched_by_who_watches_data(void **state)
+static void child_watch_fires_for_a_create_but_not_for_a_data_change(void **state)
 {
     struct table *table = *state;
 
@@ -131,7 +131,7 @@ static void persistent_watches_stay(void **state)
     assert_string_equal(table->told, "");
 }
 
-static void tree_is_watched_by_whole_names(void **state)
+static void recursive_watch_matches_whole_path_components(void **state)
 {
     struct table *table = *state;
 
@@ -145,7 +145,7 @@ static void tree_is_watched_by_whole_names(void **state)
     assert_string_equal(table->told, "");
 }
 
-static void who_leaves_is_told_nothing(void **state)
+static void watcher_that_leaves_gets_no_events(void **state)
 {
     struct table *table = *state;
     char path[20];
@@ -161,7 +161,7 @@ static void who_leaves_is_told_nothing(void **state)
     assert_string_equal(table->told, "2:3:/77 ");
 }
 
-static void nobody_takes_all_the_room(void **state)
+static void watchers_cannot_use_up_the_memory_limit(void **state)
 {
     struct table *table = *state;
     const struct zk_watches *watches = &table->watches;
@@ -176,7 +176,7 @@ static void nobody_takes_all_the_room(void **state)
 }
 
 // If they were not counted together, each connection would get half of what the previous one left.
-static void many_connections_of_a_user_are_one(void **state)
+static void connections_of_one_user_share_one_limit(void **state)
 {
     struct table *table = *state;
     struct zk_watches *watches = &table->watches;
@@ -216,7 +216,7 @@ static void one_connection_leaves_room_for_others_of_its_user(void **state)
     assert_true(zk_watches_have_room(watches, &table->watchers[1]));
 }
 
-static void path_that_a_user_watches_twice_takes_its_room_once(void **state)
+static void path_that_a_user_watches_twice_is_charged_once(void **state)
 {
     struct table *table = *state;
     char path[1501];
@@ -238,17 +238,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(watch_fires_once, start, stop),
-        cmocka_unit_test_setup_teardown(delete_is_told_once_for_all_that_watches_the_znode, start,
+        cmocka_unit_test_setup_teardown(delete_sends_one_event_for_all_watches_of_a_client, start,
                                         stop),
-        cmocka_unit_test_setup_teardown(children_are_not_watched_by_who_watches_data, start, stop),
+        cmocka_unit_test_setup_teardown(child_watch_fires_for_a_create_but_not_for_a_data_change,
+                                        start, stop),
         cmocka_unit_test_setup_teardown(persistent_watches_stay, start, stop),
-        cmocka_unit_test_setup_teardown(tree_is_watched_by_whole_names, start, stop),
-        cmocka_unit_test_setup_teardown(who_leaves_is_told_nothing, start, stop),
-        cmocka_unit_test_setup_teardown(nobody_takes_all_the_room, start, stop),
-        cmocka_unit_test_setup_teardown(many_connections_of_a_user_are_one, start, stop),
+        cmocka_unit_test_setup_teardown(recursive_watch_matches_whole_path_components, start, stop),
+        cmocka_unit_test_setup_teardown(watcher_that_leaves_gets_no_events, start, stop),
+        cmocka_unit_test_setup_teardown(watchers_cannot_use_up_the_memory_limit, start, stop),
+        cmocka_unit_test_setup_teardown(connections_of_one_user_share_one_limit, start, stop),
         cmocka_unit_test_setup_teardown(one_connection_leaves_room_for_others_of_its_user, start,
                                         stop),
-        cmocka_unit_test_setup_teardown(path_that_a_user_watches_twice_takes_its_room_once, start,
+        cmocka_unit_test_setup_teardown(path_that_a_user_watches_twice_is_charged_once, start,
                                         stop),
     };
 

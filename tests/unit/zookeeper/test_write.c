@@ -102,7 +102,7 @@ static enum zk_error create_error(int32_t type, int32_t mode, int64_t ttl_ms)
     return error;
 }
 
-static void modes_become_kinds(void **state)
+static void create_modes_map_to_znode_kinds(void **state)
 {
     static const struct {
         int32_t type, mode;
@@ -136,7 +136,7 @@ static void modes_become_kinds(void **state)
     }
 }
 
-static void wrong_modes_and_times_are_refused(void **state)
+static void invalid_modes_and_ttls_are_refused(void **state)
 {
     (void)state;
     assert_int_equal(create_error(ZK_CREATE, 7, 0), ZK_BAD_ARGUMENTS);
@@ -149,7 +149,7 @@ static void wrong_modes_and_times_are_refused(void **state)
     assert_int_equal(create_error(ZK_CREATE_TTL, 5, (INT64_C(1) << 40) - 1), ZK_OK);
 }
 
-static void lists_that_say_nothing_are_refused(void **state)
+static void empty_or_invalid_acls_are_refused(void **state)
 {
     static const struct {
         int32_t permissions;
@@ -174,7 +174,7 @@ static void lists_that_say_nothing_are_refused(void **state)
     }
 }
 
-static void lists_are_kept_as_they_are(void **state)
+static void acls_are_passed_on_unchanged(void **state)
 {
     struct buffer frame = {0};
     struct acl_entry entry;
@@ -196,7 +196,7 @@ static void lists_are_kept_as_they_are(void **state)
 }
 
 // Each frame ends too early, or has an invalid length field.
-static void what_is_cut_off_is_not_understood(void **state)
+static void truncated_requests_are_refused(void **state)
 {
     struct buffer whole = {0};
     struct zk_call call;
@@ -248,7 +248,7 @@ static struct result result_of(struct buffer *bytes, enum error error, uint32_t 
 }
 
 // An invalid op fails only when execution reaches it, because an earlier op may fail first.
-static void wrong_operation_of_a_multi_fails_in_its_turn(void **state)
+static void invalid_op_of_a_multi_fails_at_its_position(void **state)
 {
     static const int32_t expected[] = {0, ZK_BAD_ARGUMENTS, ZK_RUNTIME_INCONSISTENCY};
     struct buffer frame = {0}, bytes = {0}, body = {0};
@@ -277,7 +277,7 @@ static void wrong_operation_of_a_multi_fails_in_its_turn(void **state)
     forget(&written, &frame);
 }
 
-static void reads_have_no_place_in_a_multi(void **state)
+static void reads_are_refused_in_a_write_multi(void **state)
 {
     struct buffer frame = {0};
 
@@ -292,7 +292,7 @@ static void reads_have_no_place_in_a_multi(void **state)
     forget(&written, &frame);
 }
 
-static void greeting_tells_whether_it_knows_read_only_nodes(void **state)
+static void hello_is_parsed_with_or_without_the_read_only_flag(void **state)
 {
     struct buffer frame = {0};
     struct zk_hello hello;
@@ -320,14 +320,14 @@ static void greeting_tells_whether_it_knows_read_only_nodes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(modes_become_kinds),
-        cmocka_unit_test(wrong_modes_and_times_are_refused),
-        cmocka_unit_test(lists_that_say_nothing_are_refused),
-        cmocka_unit_test(lists_are_kept_as_they_are),
-        cmocka_unit_test(what_is_cut_off_is_not_understood),
-        cmocka_unit_test(wrong_operation_of_a_multi_fails_in_its_turn),
-        cmocka_unit_test(reads_have_no_place_in_a_multi),
-        cmocka_unit_test(greeting_tells_whether_it_knows_read_only_nodes),
+        cmocka_unit_test(create_modes_map_to_znode_kinds),
+        cmocka_unit_test(invalid_modes_and_ttls_are_refused),
+        cmocka_unit_test(empty_or_invalid_acls_are_refused),
+        cmocka_unit_test(acls_are_passed_on_unchanged),
+        cmocka_unit_test(truncated_requests_are_refused),
+        cmocka_unit_test(invalid_op_of_a_multi_fails_at_its_position),
+        cmocka_unit_test(reads_are_refused_in_a_write_multi),
+        cmocka_unit_test(hello_is_parsed_with_or_without_the_read_only_flag),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

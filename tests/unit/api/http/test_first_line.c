@@ -9,7 +9,7 @@ static int judge(const char *bytes)
     return first_line_judge(bytes, strlen(bytes));
 }
 
-static void first_line_tells_what_will_be_held(void **state)
+static void first_line_identifies_probes_watches_and_waits(void **state)
 {
     static const char *const watches[] = {"GET /v1/watch HTTP/1.1\r\n",
                                           "GET /v1/watch/a?data HTTP/1.1\r\nHost: x\r\n\r\n"};
@@ -45,7 +45,7 @@ static void first_line_tells_what_will_be_held(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(first_line_tells_what_will_be_held),
+        cmocka_unit_test(first_line_identifies_probes_watches_and_waits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

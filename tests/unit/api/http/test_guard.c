@@ -38,7 +38,7 @@ static enum error framing(const struct field *fields, const char *version)
 
 #define FRAMING(...) framing((const struct field[]){__VA_ARGS__, {NULL, NULL}}, "HTTP/1.1")
 
-static void framing_passes_what_is_clear(void **state)
+static void framing_accepts_unambiguous_requests(void **state)
 {
     (void)state;
     assert_int_equal(FRAMING({"Host", "h"}), ERROR_OK);
@@ -47,7 +47,7 @@ static void framing_passes_what_is_clear(void **state)
     assert_int_equal(framing((const struct field[]){{NULL, NULL}}, "HTTP/1.0"), ERROR_OK);
 }
 
-static void framing_refuses_what_is_ambiguous(void **state)
+static void framing_refuses_ambiguous_requests(void **state)
 {
     (void)state;
     assert_int_equal(FRAMING({"Accept", "x"}), ERROR_BAD_REQUEST);
@@ -105,7 +105,7 @@ static enum error ask_host(const struct guard_rules *rules, const char *host)
     return ask(rules, (const struct field[]){{"Host", host}, {NULL, NULL}}, NULL, false);
 }
 
-static void open_node_knows_only_safe_hosts(void **state)
+static void open_node_accepts_only_safe_hosts(void **state)
 {
     static const char *const good[] = {"127.0.0.1",   "127.0.0.1:2181",      "[::1]:2181",
                                        "[::1]",       "10.1.2.3:80",         "localhost",
@@ -134,7 +134,7 @@ static void malformed_host_is_refused(void **state)
         assert_int_equal(ask_host(&usual, hosts_[i]), ERROR_BAD_REQUEST);
 }
 
-static void absolute_target_stands_for_the_host(void **state)
+static void absolute_target_overrides_the_host_header(void **state)
 {
     static const struct field fields[] = {{"Host", "localhost"}, {NULL, NULL}};
 
@@ -164,7 +164,7 @@ static void page_of_another_origin_cannot_write(void **state)
     assert_int_equal(ask_origin("http://evil.example", false), ERROR_OK);
 }
 
-static void request_headers_are_given_once(void **state)
+static void if_match_must_not_repeat_but_accept_may(void **state)
 {
     static const struct field twice[] = {
         {"Host", "localhost"}, {"If-Match", "\"1\""}, {"if-match", "\"2\""}, {NULL, NULL}};
@@ -188,7 +188,7 @@ static void encoded_bodies_are_refused(void **state)
     assert_int_equal(ask(&usual, plain, NULL, true), ERROR_OK);
 }
 
-static void credential_stands_once_and_is_not_repeated(void **state)
+static void credential_is_allowed_once_and_not_echoed_in_the_error(void **state)
 {
     static const char text[] = "0x1.00112233445566778899aabbccddeeff";
     struct headers headers = {0};
@@ -210,17 +210,17 @@ static void credential_stands_once_and_is_not_repeated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(framing_passes_what_is_clear),
-        cmocka_unit_test(framing_refuses_what_is_ambiguous),
+        cmocka_unit_test(framing_accepts_unambiguous_requests),
+        cmocka_unit_test(framing_refuses_ambiguous_requests),
         cmocka_unit_test(framing_refuses_malformed_headers),
         cmocka_unit_test(framing_limits_the_head),
-        cmocka_unit_test(open_node_knows_only_safe_hosts),
+        cmocka_unit_test(open_node_accepts_only_safe_hosts),
         cmocka_unit_test(malformed_host_is_refused),
-        cmocka_unit_test(absolute_target_stands_for_the_host),
+        cmocka_unit_test(absolute_target_overrides_the_host_header),
         cmocka_unit_test(page_of_another_origin_cannot_write),
-        cmocka_unit_test(request_headers_are_given_once),
+        cmocka_unit_test(if_match_must_not_repeat_but_accept_may),
         cmocka_unit_test(encoded_bodies_are_refused),
-        cmocka_unit_test(credential_stands_once_and_is_not_repeated),
+        cmocka_unit_test(credential_is_allowed_once_and_not_echoed_in_the_error),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -143,7 +143,7 @@ static void receive(struct fixture *fixture, int fd, const char *wanted)
         if (got == 0 && wanted == NULL)
             return;
         if (got <= 0)
-            fail_msg("no more after: %s", fixture->reply);
+            fail_msg("connection closed or timed out after: %s", fixture->reply);
         length += (size_t)got;
         fixture->reply[length] = '\0';
     }
@@ -179,7 +179,7 @@ static void http_reads_what_was_written(void **state)
     assert_contains(fixture->reply, "{\"path\":\"/a\",\"data\":\"hello\",\"encoding\":\"utf8\"");
 }
 
-static void http_tells_what_it_waits_for_until_it_is_opened(void **state)
+static void http_reports_why_it_is_starting_until_it_is_opened(void **state)
 {
     struct fixture *fixture = *state;
     struct node_status *status = &fixture->backend.status;
@@ -216,7 +216,7 @@ static void http_tells_what_it_waits_for_until_it_is_opened(void **state)
 }
 
 // /readyz must not reply 200 before requests are served, or the next write gets `503 starting`.
-static void http_holds_what_comes_before_it_is_opened(void **state)
+static void http_holds_requests_until_it_is_opened(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -246,7 +246,7 @@ static void await_turn(const struct fixture *fixture, bool lasts)
 }
 
 // The test stalls a worker by holding the lock that it needs to read the backend's status.
-static void http_tells_how_long_a_thread_has_been_at_its_turn(void **state)
+static void http_reports_how_long_a_thread_has_been_busy(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -355,7 +355,7 @@ static void http_limits_connections_with_a_reply(void **state)
     close(second);
 }
 
-static void http_counts_closed_connections_out(void **state)
+static void http_does_not_count_closed_connections(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -374,7 +374,7 @@ static void http_counts_closed_connections_out(void **state)
     fail_msg("the closed connection still counts");
 }
 
-static void http_gives_slow_senders_up(void **state)
+static void http_times_out_slow_senders(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -471,7 +471,7 @@ static void http_stops_although_clients_left_while_parked(void **state)
     stop(fixture);
 }
 
-static void http_drain_says_close_and_not_ready(void **state)
+static void http_drain_reports_not_ready_and_closes_connections(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -499,7 +499,7 @@ static void http_stop_closes_idle_connections(void **state)
     close(idle);
 }
 
-static void listen_address_must_make_sense(void **state)
+static void invalid_listen_address_is_refused(void **state)
 {
     static const char *const addresses[] = {
         "", "2181", ":", "127.0.0.1", "127.0.0.1:", "127.0.0.1:x", "::1:2181", "127.0.0.1:70000"};
@@ -528,7 +528,7 @@ static void get(struct fixture *fixture, int fd, const char *target, const char 
 }
 
 // A worker reuses the HTTP library's response object for replies of the same shape.
-static void http_reply_carries_nothing_of_the_one_before(void **state)
+static void http_reply_carries_nothing_from_the_previous_reply(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -579,7 +579,7 @@ static void assert_replies(int fd, size_t count, char mark, char other)
 
 // One client does not read, so one of its replies stays half sent in the worker. Another client
 // then asks the same worker for a reply of the same shape.
-static void http_replies_of_one_shape_can_be_under_way_together(void **state)
+static void http_replies_of_one_shape_can_be_in_flight_together(void **state)
 {
     enum { UNREAD = 4000 };
     static const char request[] = "GET /v1/znodes/a?raw HTTP/1.1\r\nHost: localhost\r\n\r\n";
@@ -629,7 +629,7 @@ static int open_stream(struct fixture *fixture, const char *credential, const ch
     return fd;
 }
 
-static void http_tells_of_clients_that_leave_their_session(void **state)
+static void http_reports_clients_that_close_their_session_stream(void **state)
 {
     struct fixture *fixture = *state;
     char credential[128];
@@ -645,7 +645,7 @@ static void http_tells_of_clients_that_leave_their_session(void **state)
     close(fd);
 }
 
-static void http_drain_is_no_departure(void **state)
+static void http_drain_does_not_count_as_a_client_leaving(void **state)
 {
     struct fixture *fixture = *state;
     char credential[128];
@@ -683,7 +683,7 @@ static int patience_with(int client)
     return value;
 }
 
-static void http_tells_streams_what_becomes_of_their_session(void **state)
+static void http_session_stream_reports_replacement_and_expiry(void **state)
 {
     struct fixture *fixture = *state;
     char credential[128];
@@ -741,29 +741,29 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(http_checks_the_credential_of_a_watch),
-        TEST(http_tells_of_clients_that_leave_their_session),
-        TEST(http_drain_is_no_departure),
-        TEST(http_tells_streams_what_becomes_of_their_session),
+        TEST(http_reports_clients_that_close_their_session_stream),
+        TEST(http_drain_does_not_count_as_a_client_leaving),
+        TEST(http_session_stream_reports_replacement_and_expiry),
         TEST(http_reads_what_was_written),
-        TEST(http_tells_what_it_waits_for_until_it_is_opened),
-        TEST(http_holds_what_comes_before_it_is_opened),
+        TEST(http_reports_why_it_is_starting_until_it_is_opened),
+        TEST(http_holds_requests_until_it_is_opened),
         TEST(http_stops_before_it_is_opened),
-        TEST(http_tells_how_long_a_thread_has_been_at_its_turn),
+        TEST(http_reports_how_long_a_thread_has_been_busy),
         TEST(http_says_not_modified_without_a_body),
         TEST(http_answers_pipelined_requests_in_order),
         TEST(http_passes_on_why_the_backend_refuses),
         TEST(http_limits_connections_with_a_reply),
-        TEST(http_counts_closed_connections_out),
-        TEST(http_gives_slow_senders_up),
+        TEST(http_does_not_count_closed_connections),
+        TEST(http_times_out_slow_senders),
         TEST(http_limits_bodies),
         TEST(http_limits_all_bodies_together),
         TEST(http_stop_answers_parked_requests),
         TEST(http_stops_although_clients_left_while_parked),
-        TEST(http_drain_says_close_and_not_ready),
+        TEST(http_drain_reports_not_ready_and_closes_connections),
         TEST(http_stop_closes_idle_connections),
-        TEST(http_reply_carries_nothing_of_the_one_before),
-        TEST(http_replies_of_one_shape_can_be_under_way_together),
-        TEST(listen_address_must_make_sense),
+        TEST(http_reply_carries_nothing_from_the_previous_reply),
+        TEST(http_replies_of_one_shape_can_be_in_flight_together),
+        TEST(invalid_listen_address_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,7 +46,7 @@ static void assert_bad_path(const char *rest, const char *detail)
     buffer_deinit(&path);
 }
 
-static void target_refuses_what_would_change_its_meaning(void **state)
+static void target_refuses_unsafe_or_invalid_encodings(void **state)
 {
     (void)state;
     assert_bad_path("/a%2Fb", "encoded slash");
@@ -93,7 +93,7 @@ static void target_splits_into_its_parts(void **state)
     assert_split("/http://host/", "", "/http://host/", "");
 }
 
-static void target_refuses_malformed_ones(void **state)
+static void malformed_targets_are_refused(void **state)
 {
     static const char *const cases[] = {"",     "a",      "?a",    "host:80",    "/a b",    "/a\tb",
                                         "/a#b", "/a\x7f", "/\x01", "https://h/", "ftp://h", "**"};
@@ -106,7 +106,7 @@ static void target_refuses_malformed_ones(void **state)
                          ERROR_BAD_REQUEST);
 }
 
-static void percent_encoding_comes_back_the_same(void **state)
+static void percent_encoding_round_trips(void **state)
 {
     static const char path[] = "/a b/\xc3\xa9+%?#&=\"<>\\^`{|}~-_.!$'()*,;:@";
     struct buffer encoded = {0};
@@ -131,10 +131,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(target_decodes_each_component_once),
-        cmocka_unit_test(target_refuses_what_would_change_its_meaning),
+        cmocka_unit_test(target_refuses_unsafe_or_invalid_encodings),
         cmocka_unit_test(target_splits_into_its_parts),
-        cmocka_unit_test(target_refuses_malformed_ones),
-        cmocka_unit_test(percent_encoding_comes_back_the_same),
+        cmocka_unit_test(malformed_targets_are_refused),
+        cmocka_unit_test(percent_encoding_round_trips),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

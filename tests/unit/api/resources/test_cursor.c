@@ -4,7 +4,7 @@
 
 #include "api/resources/cursor.h"
 
-static void cursor_comes_back_the_same(void **state)
+static void cursor_round_trips(void **state)
 {
     static const char *const names[] = {"", "a", "ab", "abc", "\xff\xfe\xfb", "/a/b c"};
 
@@ -24,7 +24,7 @@ static void cursor_comes_back_the_same(void **state)
     }
 }
 
-static void cursor_refuses_what_it_did_not_make(void **state)
+static void malformed_cursor_is_refused(void **state)
 {
     static const char *const texts[] = {"", "A", "AB=", "AX+x", "AX/x", "Agaa", "AX E", "AX=="};
     struct buffer name = {0};
@@ -40,8 +40,8 @@ static void cursor_refuses_what_it_did_not_make(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cursor_comes_back_the_same),
-        cmocka_unit_test(cursor_refuses_what_it_did_not_make),
+        cmocka_unit_test(cursor_round_trips),
+        cmocka_unit_test(malformed_cursor_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -67,7 +67,7 @@ static const char *word(unsigned number, const char *letters, unsigned count, ch
     return into;
 }
 
-static void every_short_pattern_means_what_it_says(void **state)
+static void every_short_pattern_agrees_with_the_naive_matcher(void **state)
 {
     char pattern[8], name[8];
 
@@ -81,7 +81,7 @@ static void every_short_pattern_means_what_it_says(void **state)
     }
 }
 
-static void what_stands_before_a_wildcard_is_sought(void **state)
+static void prefix_ends_at_the_first_wildcard(void **state)
 {
     (void)state;
     assert_int_equal(glob_prefix(&(struct glob){.pattern = "job-*", .length = 5}), 4);
@@ -105,8 +105,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(patterns_match_whole_names),
-        cmocka_unit_test(every_short_pattern_means_what_it_says),
-        cmocka_unit_test(what_stands_before_a_wildcard_is_sought),
+        cmocka_unit_test(every_short_pattern_agrees_with_the_naive_matcher),
+        cmocka_unit_test(prefix_ends_at_the_first_wildcard),
         cmocka_unit_test(effort_is_bounded_by_the_lengths),
     };
 

@@ -47,7 +47,7 @@ static void merges_as_the_rfc_says(void **state)
         assert_merged(cases[i][0], cases[i][1], cases[i][2]);
 }
 
-static void what_is_not_changed_stays_as_it_is(void **state)
+static void unchanged_members_keep_their_order_and_formatting(void **state)
 {
     (void)state;
     assert_merged("{\"z\":1.50,\"a\":1e3,\"u\":\"a/b \xc3\xa4\",\"big\":9007199254740993}",
@@ -69,7 +69,7 @@ static void assert_refused(const char *value, const char *patch, enum error erro
     assert_int_equal(merged.length, 0);
 }
 
-static void refusals_say_whose_fault_it_is(void **state)
+static void errors_distinguish_a_bad_patch_from_a_bad_value(void **state)
 {
     (void)state;
     assert_refused("{}", "", ERROR_BAD_JSON, "empty");
@@ -89,8 +89,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(merges_as_the_rfc_says),
-        cmocka_unit_test(what_is_not_changed_stays_as_it_is),
-        cmocka_unit_test(refusals_say_whose_fault_it_is),
+        cmocka_unit_test(unchanged_members_keep_their_order_and_formatting),
+        cmocka_unit_test(errors_distinguish_a_bad_patch_from_a_bad_value),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

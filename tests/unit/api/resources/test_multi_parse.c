@@ -17,7 +17,7 @@ static enum error parse(const char *text, struct multi *multi, struct problem *p
     return multi_parse(text, strlen(text), &limits, multi, problem);
 }
 
-static void multi_takes_every_write(void **state)
+static void multi_accepts_check_create_and_set(void **state)
 {
     struct problem problem;
     struct multi multi;
@@ -43,7 +43,7 @@ static void multi_takes_every_write(void **state)
     multi_free(&multi);
 }
 
-static void multi_takes_reads(void **state)
+static void multi_accepts_reads(void **state)
 {
     struct problem problem;
     struct multi multi;
@@ -60,7 +60,7 @@ static void multi_takes_reads(void **state)
     multi_free(&multi);
 }
 
-static void multi_tells_no_data_from_empty_data(void **state)
+static void multi_distinguishes_null_data_from_empty_data(void **state)
 {
     struct problem problem;
     struct multi multi;
@@ -158,9 +158,9 @@ static void multi_does_not_mix_reads_and_writes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(multi_takes_every_write),
-        cmocka_unit_test(multi_takes_reads),
-        cmocka_unit_test(multi_tells_no_data_from_empty_data),
+        cmocka_unit_test(multi_accepts_check_create_and_set),
+        cmocka_unit_test(multi_accepts_reads),
+        cmocka_unit_test(multi_distinguishes_null_data_from_empty_data),
         cmocka_unit_test(multi_refuses_and_says_why),
         cmocka_unit_test(multi_refuses_inexact_base64),
         cmocka_unit_test(multi_does_not_mix_reads_and_writes),

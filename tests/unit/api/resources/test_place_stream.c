@@ -168,7 +168,7 @@ static void catch_up(void)
     complete_renewal(ERROR_OK);
 }
 
-static void a_look_before_the_confirmation_proves_nothing(void **state)
+static void a_view_from_before_the_renewal_does_not_confirm_the_lock(void **state)
 {
     (void)state;
     assert_int_equal(read_stream(), 0);
@@ -191,8 +191,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_token_follows_a_confirmed_renewal, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_look_before_the_confirmation_proves_nothing, set_up,
-                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_view_from_before_the_renewal_does_not_confirm_the_lock,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_renewal_may_outlive_its_stream, set_up, tear_down),
     };
 

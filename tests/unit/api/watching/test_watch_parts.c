@@ -33,7 +33,7 @@ static long find(const struct filter *filter, const char *path)
     return filter_find(filter, path, strlen(path));
 }
 
-static void filter_of_single_nodes_finds_those_alone(void **state)
+static void filter_of_single_znodes_matches_only_those(void **state)
 {
     struct filter filter;
 
@@ -49,7 +49,7 @@ static void filter_of_single_nodes_finds_those_alone(void **state)
     filter_deinit(&filter);
 }
 
-static void filter_of_trees_drops_what_is_covered(void **state)
+static void filter_of_trees_drops_covered_paths(void **state)
 {
     struct filter filter;
 
@@ -167,7 +167,7 @@ static void event_lines_are_objects(void **state)
                 "\"encoding\":\"base64\"}\n");
 }
 
-static void event_problem_is_a_problem(void **state)
+static void problem_event_has_the_members_of_a_problem(void **state)
 {
     struct buffer text = {0};
     struct event_writer writer = {.into = &text};
@@ -182,7 +182,7 @@ static void event_problem_is_a_problem(void **state)
     buffer_deinit(&text);
 }
 
-static void accept_of_lines_must_be_wanted_more(void **state)
+static void accept_selects_lines_only_if_it_prefers_them(void **state)
 {
     (void)state;
     assert_true(accept_prefers_lines("application/x-ndjson"));
@@ -227,15 +227,15 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(filter_order_is_that_of_a_listing),
-        cmocka_unit_test(filter_of_single_nodes_finds_those_alone),
-        cmocka_unit_test(filter_of_trees_drops_what_is_covered),
+        cmocka_unit_test(filter_of_single_znodes_matches_only_those),
+        cmocka_unit_test(filter_of_trees_drops_covered_paths),
         cmocka_unit_test(filter_of_the_root_covers_everything),
         cmocka_unit_test(event_id_is_read_as_it_was_written),
         cmocka_unit_test(event_id_refuses_anything_else),
         cmocka_unit_test(event_has_an_id_only_when_closed_with_one),
         cmocka_unit_test(event_lines_are_objects),
-        cmocka_unit_test(event_problem_is_a_problem),
-        cmocka_unit_test(accept_of_lines_must_be_wanted_more),
+        cmocka_unit_test(problem_event_has_the_members_of_a_problem),
+        cmocka_unit_test(accept_selects_lines_only_if_it_prefers_them),
         cmocka_unit_test(deadlines_come_in_order_and_can_be_taken_out),
     };
 

@@ -20,7 +20,7 @@ static void on_closed(void *context)
     dialler->context = NULL;
 }
 
-static void a_node_without_an_address_is_named_so(void **state)
+static void a_node_without_an_address_fails_with_that_reason(void **state)
 {
     static const struct dialler_events events = {.failed = on_failed, .closed = on_closed};
     const struct peer_address nowhere = {.node = 3, .host = ""};
@@ -39,7 +39,7 @@ static void a_node_without_an_address_is_named_so(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_without_an_address_is_named_so),
+        cmocka_unit_test(a_node_without_an_address_fails_with_that_reason),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -48,7 +48,7 @@ static enum frame_result copy_in_pieces(const struct buffer *stream, size_t piec
     return result;
 }
 
-static void frames_come_out_of_any_pieces(void **state)
+static void frames_are_decoded_from_pieces_of_any_size(void **state)
 {
     struct buffer stream = {0}, copy = {0};
 
@@ -82,7 +82,7 @@ static void every_damaged_bit_is_found(void **state)
     buffer_deinit(&copy);
 }
 
-static void limits_hold(void **state)
+static void oversized_and_unknown_frames_are_rejected(void **state)
 {
     struct buffer stream = {0}, copy = {0};
     uint8_t large[FRAME_SMALL_MAX + 1] = {0};
@@ -143,7 +143,7 @@ static void introductions_survive_the_wire(void **state)
     buffer_deinit(&again);
 }
 
-static void misdirected_introductions_do_not_suit(void **state)
+static void misdirected_introductions_are_refused(void **state)
 {
     const struct hello own = {.protocol = PEER_PROTOCOL, .node = 1};
     struct hello theirs = sample().hello;
@@ -164,7 +164,7 @@ static void misdirected_introductions_do_not_suit(void **state)
     assert_non_null(strstr(sentence, "both have the id 1"));
 }
 
-static void who_speaks_otherwise_or_proves_nothing_does_not_count(void **state)
+static void peer_with_another_secret_format_or_protocol_is_refused(void **state)
 {
     struct hello own = {.protocol = PEER_PROTOCOL, .node = 1, .format = 7, .newest_format = 8};
     struct introduction theirs = sample();
@@ -220,12 +220,12 @@ static void an_outbox_keeps_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frames_come_out_of_any_pieces),
+        cmocka_unit_test(frames_are_decoded_from_pieces_of_any_size),
         cmocka_unit_test(every_damaged_bit_is_found),
-        cmocka_unit_test(limits_hold),
+        cmocka_unit_test(oversized_and_unknown_frames_are_rejected),
         cmocka_unit_test(introductions_survive_the_wire),
-        cmocka_unit_test(misdirected_introductions_do_not_suit),
-        cmocka_unit_test(who_speaks_otherwise_or_proves_nothing_does_not_count),
+        cmocka_unit_test(misdirected_introductions_are_refused),
+        cmocka_unit_test(peer_with_another_secret_format_or_protocol_is_refused),
         cmocka_unit_test(an_outbox_keeps_order),
     };
 

@@ -81,7 +81,7 @@ static void what_is_sent_inside_a_port_goes_out(struct member *member, uint16_t 
     peers_flush(member->peers);
 }
 
-static void frames_are_answered_inside_the_port(void **state)
+static void frames_can_be_sent_from_the_receive_callback(void **state)
 {
     struct party *party = *state;
 
@@ -93,7 +93,7 @@ static void frames_are_answered_inside_the_port(void **state)
     assert_false(party->members[1].out_of_order);
 }
 
-static void a_refusal_is_known_at_both_ends(void **state)
+static void a_refusal_is_reported_at_both_ends(void **state)
 {
     struct party *party = *state;
 
@@ -173,7 +173,7 @@ static void no_frame_leaves_before_the_channel_is_up(void **state)
     assert_int_equal(party->members[2].questions, 2 * PEER_CHANNELS);
 }
 
-static void swapped_addresses_are_named(void **state)
+static void swapped_addresses_are_reported(void **state)
 {
     struct party *party = *state;
     struct peer_address *others = party->members[1].others;
@@ -192,7 +192,7 @@ static void swapped_addresses_are_named(void **state)
     assert_false(party_connected(party, 1, 2));
 }
 
-static void a_node_that_dials_itself_is_told(void **state)
+static void a_node_that_dials_itself_reports_it(void **state)
 {
     struct party *party = *state;
 
@@ -205,7 +205,7 @@ static void a_node_that_dials_itself_is_told(void **state)
 
 // ---- Adding and removing peers ------------------------------------------------------------------
 
-static void a_node_that_comes_later_is_met(void **state)
+static void a_node_that_is_added_later_is_connected(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1];
@@ -225,7 +225,7 @@ static void a_node_that_comes_later_is_met(void **state)
     assert_int_equal(one->downs[2], 0);
 }
 
-static void a_node_that_is_taken_out_gets_what_was_queued_and_no_more(void **state)
+static void a_removed_node_gets_the_queued_frames_and_no_more(void **state)
 {
     enum { FRAMES = 20, BYTES = 1 << 10 };
     struct party *party = *state;
@@ -250,7 +250,7 @@ static void a_node_that_is_taken_out_gets_what_was_queued_and_no_more(void **sta
     assert_true(party_connected(party, 1, 3));
 }
 
-static void a_node_is_taken_out_while_its_owner_is_asked(void **state)
+static void a_node_can_be_removed_while_its_hello_is_pending(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1];
@@ -286,7 +286,7 @@ static void a_node_that_has_moved_is_found(void **state)
 
 // Node 3 has taken over the address of node 2, which it does not know. No refusal is reported,
 // because the operator has nothing to correct.
-static void who_seeks_one_that_has_left_is_not_refused(void **state)
+static void dialling_a_node_that_has_left_reports_no_refusal(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1], *three = &party->members[3];
@@ -344,7 +344,7 @@ static void a_node_that_knows_the_active_format_is_accepted(void **state)
 }
 
 // Both nodes report the refusal, whichever has dialled.
-static void another_state_is_refused(void **state)
+static void a_node_that_does_not_know_the_active_format_is_refused(void **state)
 {
     struct party *party = *state;
 
@@ -358,7 +358,7 @@ static void another_state_is_refused(void **state)
     assert_int_equal(party->members[1].questions + party->members[2].questions, 0);
 }
 
-static void a_lost_node_is_noticed_at_once_and_found_again(void **state)
+static void a_lost_node_is_noticed_immediately_and_reconnected(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1];
@@ -398,7 +398,7 @@ static void a_node_is_found_without_the_name_service(void **state)
     WAIT_FOR(party, party_connected(party, 1, 2) && party_connected(party, 2, 1));
 }
 
-static void a_new_introduction_makes_all_connections_anew(void **state)
+static void a_new_introduction_reopens_all_connections(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1], *two = &party->members[2];
@@ -421,7 +421,7 @@ static void a_new_introduction_makes_all_connections_anew(void **state)
     assert_int_equal(two->downs[1], 0);
 }
 
-static void a_full_queue_drops(void **state)
+static void a_full_queue_drops_frames(void **state)
 {
     struct party *party = *state;
     struct peers *peers;
@@ -445,7 +445,7 @@ static void a_full_queue_drops(void **state)
     free(data);
 }
 
-static void an_orderly_end_delivers_what_was_queued(void **state)
+static void an_orderly_close_delivers_the_queued_frames(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1], *two = &party->members[2];
@@ -511,7 +511,7 @@ static int option_of(int fd, int option)
     return value;
 }
 
-static void sockets_neither_wait_nor_hang(void **state)
+static void sockets_get_nodelay_and_a_timeout(void **state)
 {
     int fd = socket(AF_INET, SOCK_STREAM, 0);
 
@@ -524,7 +524,7 @@ static void sockets_neither_wait_nor_hang(void **state)
     close(fd);
 }
 
-static void a_taken_address_is_named(void **state)
+static void an_address_in_use_is_named_in_the_error(void **state)
 {
     struct party *party = *state;
     struct member *one = &party->members[1];
@@ -548,29 +548,29 @@ int main(void)
         TEST(frames_arrive_in_order_in_both_directions),
         TEST(a_frame_may_be_empty),
         TEST(the_largest_frames_arrive_whole),
-        TEST(frames_are_answered_inside_the_port),
-        TEST(a_refusal_is_known_at_both_ends),
+        TEST(frames_can_be_sent_from_the_receive_callback),
+        TEST(a_refusal_is_reported_at_both_ends),
         TEST(an_owner_may_answer_late),
         TEST(no_frame_leaves_before_the_channel_is_up),
-        TEST(swapped_addresses_are_named),
-        TEST(a_node_that_dials_itself_is_told),
-        TEST(a_node_that_comes_later_is_met),
-        TEST(a_node_that_is_taken_out_gets_what_was_queued_and_no_more),
-        TEST(a_node_is_taken_out_while_its_owner_is_asked),
+        TEST(swapped_addresses_are_reported),
+        TEST(a_node_that_dials_itself_reports_it),
+        TEST(a_node_that_is_added_later_is_connected),
+        TEST(a_removed_node_gets_the_queued_frames_and_no_more),
+        TEST(a_node_can_be_removed_while_its_hello_is_pending),
         TEST(a_node_that_has_moved_is_found),
-        TEST(who_seeks_one_that_has_left_is_not_refused),
+        TEST(dialling_a_node_that_has_left_reports_no_refusal),
         TEST(an_unknown_node_is_refused),
         TEST(another_protocol_is_refused),
-        TEST(another_state_is_refused),
+        TEST(a_node_that_does_not_know_the_active_format_is_refused),
         TEST(a_node_that_knows_the_active_format_is_accepted),
-        TEST(a_lost_node_is_noticed_at_once_and_found_again),
+        TEST(a_lost_node_is_noticed_immediately_and_reconnected),
         TEST(a_node_is_found_without_the_name_service),
-        TEST(a_new_introduction_makes_all_connections_anew),
-        TEST(a_full_queue_drops),
-        TEST(an_orderly_end_delivers_what_was_queued),
+        TEST(a_new_introduction_reopens_all_connections),
+        TEST(a_full_queue_drops_frames),
+        TEST(an_orderly_close_delivers_the_queued_frames),
         TEST(bulk_does_not_delay_control),
-        cmocka_unit_test(sockets_neither_wait_nor_hang),
-        TEST(a_taken_address_is_named),
+        cmocka_unit_test(sockets_get_nodelay_and_a_timeout),
+        TEST(an_address_in_use_is_named_in_the_error),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

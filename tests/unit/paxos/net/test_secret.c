@@ -61,7 +61,7 @@ static void assert_useless(const char *path, const char *reason)
     assert_null(strstr(failure.text, "hush"));
 }
 
-static void a_useless_file_is_refused_with_the_reason(void **state)
+static void an_unusable_file_is_refused_with_the_reason(void **state)
 {
     struct buffer lines = {0};
 
@@ -114,7 +114,7 @@ static bool convinces(const char *shown, const char *accepted)
     return proved;
 }
 
-static void the_first_line_is_shown_and_each_accepted(void **state)
+static void the_first_line_is_used_for_proofs_and_all_lines_are_accepted(void **state)
 {
     (void)state;
     assert_true(convinces(OLD, OLD "\n"));
@@ -125,7 +125,7 @@ static void the_first_line_is_shown_and_each_accepted(void **state)
     assert_false(convinces(NEW "\n" OLD, OLD));
 }
 
-static void a_proof_is_good_for_nothing_else(void **state)
+static void a_proof_is_tied_to_its_nonce_role_and_introduction(void **state)
 {
     struct secret *secret = parse(OLD);
     struct introduction introduction = sample();
@@ -143,7 +143,7 @@ static void a_proof_is_good_for_nothing_else(void **state)
 
 // ---- Connections between nodes -----------------------------------------------------------------
 
-static void who_knows_it_gets_in(void **state)
+static void a_node_with_the_secret_is_admitted(void **state)
 {
     struct party *party = *state;
     const struct member *two = &party->members[2];
@@ -170,13 +170,13 @@ static void assert_refused(struct party *party, const char *one, const char *two
     assert_int_equal(party->members[1].questions + party->members[2].questions, 0);
 }
 
-static void who_has_none_does_not_get_in(void **state)
+static void a_node_without_a_secret_is_refused(void **state)
 {
     assert_refused(*state, write_text(1, OLD), NULL,
                    "node 2 was started without --peer-secret, and node 1 with it");
 }
 
-static void who_has_another_does_not_get_in(void **state)
+static void a_node_with_another_secret_is_refused(void **state)
 {
     assert_refused(*state, write_text(1, OLD), write_text(2, OTHER),
                    "does not accept the secret that node");
@@ -187,7 +187,7 @@ static bool all_connected(const struct party *party)
     return party_connected(party, 1, 2) && party_connected(party, 2, 1);
 }
 
-static void it_can_be_changed_one_node_after_the_other(void **state)
+static void the_secret_can_be_changed_node_by_node(void **state)
 {
     static const char *const steps[] = {OLD, OLD "\n" NEW, NEW "\n" OLD, NEW};
     struct party *party = *state;
@@ -205,7 +205,7 @@ static void it_can_be_changed_one_node_after_the_other(void **state)
 }
 
 // An eavesdropper can repeat a node's introduction, but cannot compute a valid proof.
-static void who_only_has_listened_does_not_get_in(void **state)
+static void a_replayed_introduction_is_refused(void **state)
 {
     struct party *party = *state;
     struct introduction introduction = sample();
@@ -248,14 +248,14 @@ static int remove_directory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_useless_file_is_refused_with_the_reason),
-        cmocka_unit_test(the_first_line_is_shown_and_each_accepted),
-        cmocka_unit_test(a_proof_is_good_for_nothing_else),
-        TEST(who_knows_it_gets_in),
-        TEST(who_has_none_does_not_get_in),
-        TEST(who_has_another_does_not_get_in),
-        TEST(it_can_be_changed_one_node_after_the_other),
-        TEST(who_only_has_listened_does_not_get_in),
+        cmocka_unit_test(an_unusable_file_is_refused_with_the_reason),
+        cmocka_unit_test(the_first_line_is_used_for_proofs_and_all_lines_are_accepted),
+        cmocka_unit_test(a_proof_is_tied_to_its_nonce_role_and_introduction),
+        TEST(a_node_with_the_secret_is_admitted),
+        TEST(a_node_without_a_secret_is_refused),
+        TEST(a_node_with_another_secret_is_refused),
+        TEST(the_secret_can_be_changed_node_by_node),
+        TEST(a_replayed_introduction_is_refused),
     };
 
     return cmocka_run_group_tests(tests, make_directory, remove_directory);

@@ -101,7 +101,7 @@ static bool converse(struct talk *talk)
     return useful;
 }
 
-static void frames_cross_and_windows_open_again(void **state)
+static void frames_arrive_and_flow_control_windows_reopen(void **state)
 {
     struct talk *talk = *state;
     const size_t each = 5 << 20;
@@ -122,7 +122,7 @@ static void frames_cross_and_windows_open_again(void **state)
 
 // Data frames earn an allowance for other HTTP/2 frames, so normal overhead never ends a
 // connection, however long it lasts.
-static void data_pay_for_what_is_no_data(void **state)
+static void overhead_frames_are_allowed_in_proportion_to_data(void **state)
 {
     static const uint8_t window_update[] = {0, 0, 4, 8, 0, 0, 0, 0, 0, 0, 0, 0, 1};
     struct talk *talk = *state;
@@ -143,7 +143,7 @@ static void data_pay_for_what_is_no_data(void **state)
     assert_non_null(session_problem(talk->dialler));
 }
 
-static void a_refusal_ends_the_conversation(void **state)
+static void a_refusal_ends_the_connection(void **state)
 {
     struct talk *talk = *state;
 
@@ -156,7 +156,7 @@ static void a_refusal_ends_the_conversation(void **state)
 
 // The dialler's process may be dead by the time its hello is read, and a newer process of that node
 // may already be known.
-static void who_does_not_answer_is_not_heard_of(void **state)
+static void a_hello_is_reported_only_after_the_dialler_has_answered(void **state)
 {
     struct talk *talk = *state;
     bool useful = true;
@@ -168,7 +168,7 @@ static void who_does_not_answer_is_not_heard_of(void **state)
     assert_int_equal(talk->hellos, 2);
 }
 
-static void a_goodbye_is_heard(void **state)
+static void a_goodbye_reaches_the_other_end(void **state)
 {
     struct talk *talk = *state;
 
@@ -185,11 +185,11 @@ static void a_goodbye_is_heard(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(frames_cross_and_windows_open_again),
-        TEST(data_pay_for_what_is_no_data),
-        TEST(a_refusal_ends_the_conversation),
-        TEST(who_does_not_answer_is_not_heard_of),
-        TEST(a_goodbye_is_heard),
+        TEST(frames_arrive_and_flow_control_windows_reopen),
+        TEST(overhead_frames_are_allowed_in_proportion_to_data),
+        TEST(a_refusal_ends_the_connection),
+        TEST(a_hello_is_reported_only_after_the_dialler_has_answered),
+        TEST(a_goodbye_reaches_the_other_end),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -85,7 +85,7 @@ static void garbage_ends_its_connection(void **state)
     assert_well(party);
 }
 
-static void an_http1_client_is_hung_up_on(void **state)
+static void an_http1_client_is_disconnected(void **state)
 {
     struct party *party = alone(state);
     struct stranger *stranger = stranger_new(party, 1);
@@ -119,7 +119,7 @@ static void a_tool_gets_an_answer(void **state)
     stranger_free(stranger);
 }
 
-static void a_port_scanner_goes_unnoticed(void **state)
+static void a_port_scan_does_no_harm(void **state)
 {
     struct party *party = alone(state);
 
@@ -130,7 +130,7 @@ static void a_port_scanner_goes_unnoticed(void **state)
 
 // ---- Slow connections and many connections -----------------------------------------------------
 
-static void silence_ends_in_time(void **state)
+static void a_silent_connection_times_out(void **state)
 {
     struct party *party = alone(state);
     struct stranger *silent = stranger_new(party, 1), *half = stranger_new(party, 1);
@@ -145,7 +145,7 @@ static void silence_ends_in_time(void **state)
     stranger_free(silent);
 }
 
-static void a_trickle_ends_in_time(void **state)
+static void a_trickling_connection_times_out(void **state)
 {
     struct party *party = alone(state);
     struct stranger *stranger = stranger_new(party, 1);
@@ -174,7 +174,7 @@ static unsigned count_open(struct stranger **crowd, unsigned size)
     return open;
 }
 
-static void a_crowd_is_bounded_and_the_oldest_go(void **state)
+static void the_oldest_unintroduced_connections_are_closed_at_the_limit(void **state)
 {
     enum { CROWD = 3 * BOUND };
     struct party *party = alone(state);
@@ -283,7 +283,7 @@ static void long_headers_end_the_connection(void **state)
     stranger_free(stranger);
 }
 
-static void a_reader_that_grants_no_window_holds_nothing_up(void **state)
+static void a_client_that_grants_no_window_is_disconnected(void **state)
 {
     struct party *party = alone(state);
     struct stranger *stranger = stranger_new(party, 1);
@@ -445,7 +445,7 @@ static struct stranger *await_caller(struct party *party, int listening)
     return stranger_of(party, fd);
 }
 
-static void a_listener_that_is_no_node_is_tried_again(void **state)
+static void a_listener_that_is_not_a_node_is_dialled_again(void **state)
 {
     static const char *const answers[] = {"HTTP/1.1 400 Bad Request\r\n\r\n", "", "\0\0\0\0\0"};
     struct party *party = alone(state);
@@ -472,7 +472,7 @@ static void put_response(struct stranger *listener, uint8_t status)
     stranger_http2(listener, HTTP2_HEADERS, 4, 1, &status, 1);
 }
 
-static void a_status_that_no_node_gives_is_a_failure(void **state)
+static void an_unexpected_http_status_is_a_failure_not_a_refusal(void **state)
 {
     struct party *party = alone(state);
     int listening = impostor(party);
@@ -496,7 +496,7 @@ static unsigned sum(const unsigned counts[PEER_CHANNELS])
     return all;
 }
 
-static void a_listener_may_send_no_data(void **state)
+static void a_listener_must_not_send_data(void **state)
 {
     struct party *party = alone(state);
     int listening = impostor(party);
@@ -534,7 +534,7 @@ static struct stranger *befriend(struct party *party, int listening, enum peer_c
     return listener;
 }
 
-static void only_control_counts_as_the_node(void **state)
+static void only_a_lost_control_channel_marks_the_node_down(void **state)
 {
     struct party *party = alone(state);
     const unsigned *downs = party->members[1].downs;
@@ -584,7 +584,7 @@ static void a_listener_that_is_another_node_is_refused(void **state)
     close(listening);
 }
 
-static void a_refusal_is_made_harmless(void **state)
+static void the_text_of_a_refusal_is_sanitised(void **state)
 {
     struct party *party = alone(state);
     int listening = impostor(party);
@@ -610,12 +610,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(garbage_ends_its_connection),
-        TEST(an_http1_client_is_hung_up_on),
+        TEST(an_http1_client_is_disconnected),
         TEST(a_tool_gets_an_answer),
-        TEST(a_port_scanner_goes_unnoticed),
-        TEST(silence_ends_in_time),
-        TEST(a_trickle_ends_in_time),
-        TEST(a_crowd_is_bounded_and_the_oldest_go),
+        TEST(a_port_scan_does_no_harm),
+        TEST(a_silent_connection_times_out),
+        TEST(a_trickling_connection_times_out),
+        TEST(the_oldest_unintroduced_connections_are_closed_at_the_limit),
         TEST(a_flood_of_pings_ends_its_connection),
         TEST(a_flood_of_settings_ends_its_connection),
         TEST(a_flood_of_window_updates_ends_its_connection),
@@ -624,7 +624,7 @@ int main(void)
         TEST(rapid_resets_end_the_connection),
         TEST(endless_headers_end_the_connection),
         TEST(long_headers_end_the_connection),
-        TEST(a_reader_that_grants_no_window_holds_nothing_up),
+        TEST(a_client_that_grants_no_window_is_disconnected),
         TEST(a_damaged_introduction_ends_the_connection),
         TEST(data_before_the_introduction_ends_the_connection),
         TEST(data_before_the_answer_ends_the_connection),
@@ -632,12 +632,12 @@ int main(void)
         TEST(a_second_introduction_ends_the_connection),
         TEST(a_wrong_introduction_is_answered_with_the_reason),
         TEST(the_newer_connection_replaces_the_older),
-        TEST(a_listener_that_is_no_node_is_tried_again),
-        TEST(a_status_that_no_node_gives_is_a_failure),
-        TEST(a_listener_may_send_no_data),
-        TEST(only_control_counts_as_the_node),
+        TEST(a_listener_that_is_not_a_node_is_dialled_again),
+        TEST(an_unexpected_http_status_is_a_failure_not_a_refusal),
+        TEST(a_listener_must_not_send_data),
+        TEST(only_a_lost_control_channel_marks_the_node_down),
         TEST(a_listener_that_is_another_node_is_refused),
-        TEST(a_refusal_is_made_harmless),
+        TEST(the_text_of_a_refusal_is_sanitised),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -83,7 +83,7 @@ static void start_two(struct party *party)
     party_start(party, 2);
 }
 
-static void a_certificate_of_another_authority_does_not_get_in(void **state)
+static void a_certificate_of_another_authority_is_refused(void **state)
 {
     struct party *party = *state;
 
@@ -92,7 +92,7 @@ static void a_certificate_of_another_authority_does_not_get_in(void **state)
     assert_apart(party);
 }
 
-static void a_certificate_for_another_name_is_not_believed(void **state)
+static void a_certificate_for_another_name_is_refused(void **state)
 {
     struct party *party = *state;
 
@@ -110,7 +110,7 @@ static void plain_and_tls_do_not_mix(void **state)
     assert_apart(party);
 }
 
-static void plain_strangers_are_hung_up_on(void **state)
+static void clients_without_tls_are_disconnected(void **state)
 {
     struct party *party = *state;
 
@@ -145,7 +145,7 @@ static ssize_t push(gnutls_transport_ptr_t transport, const void *data, size_t l
 
 // In TLS 1.3 the client's side of the handshake may succeed. The client must still receive no
 // HTTP/2 data.
-static void who_shows_no_certificate_does_not_get_in(void **state)
+static void a_client_without_a_certificate_is_refused(void **state)
 {
     struct party *party = *state;
     const gnutls_datum_t h2 = {.data = (unsigned char *)(uintptr_t) "h2", .size = 2};
@@ -242,11 +242,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(frames_arrive_under_tls),
         TEST(a_lost_node_is_noticed_under_tls),
-        TEST(a_certificate_of_another_authority_does_not_get_in),
-        TEST(a_certificate_for_another_name_is_not_believed),
+        TEST(a_certificate_of_another_authority_is_refused),
+        TEST(a_certificate_for_another_name_is_refused),
         TEST(plain_and_tls_do_not_mix),
-        TEST(plain_strangers_are_hung_up_on),
-        TEST(who_shows_no_certificate_does_not_get_in),
+        TEST(clients_without_tls_are_disconnected),
+        TEST(a_client_without_a_certificate_is_refused),
         TEST(certificates_are_replaced_while_nodes_run),
         TEST(certificates_that_cannot_be_used_replace_nothing),
         TEST(unusable_files_are_named),

@@ -114,7 +114,7 @@ static void assert_chosen(struct log *chosen, struct log *other)
     paxos_free(other->paxos);
 }
 
-static void of_one_ballot_the_longer_log(void **state)
+static void the_longer_log_wins_within_a_ballot(void **state)
 {
     struct log longer, shorter;
 
@@ -128,7 +128,7 @@ static void of_one_ballot_the_longer_log(void **state)
     assert_chosen(&longer, &shorter);
 }
 
-static void a_higher_ballot_before_a_longer_log(void **state)
+static void a_higher_ballot_wins_over_a_longer_log(void **state)
 {
     struct log higher, longer;
 
@@ -145,7 +145,7 @@ static void a_higher_ballot_before_a_longer_log(void **state)
 
 // A node that was down during ballot 2 later learns decided entries. The ballot of its own log does
 // not reflect them.
-static void what_was_taught_counts_though_no_ballot_vouches_for_it(void **state)
+static void learned_entries_count_although_the_log_ballot_is_lower(void **state)
 {
     struct log taught, replaced;
 
@@ -162,7 +162,7 @@ static void what_was_taught_counts_though_no_ballot_vouches_for_it(void **state)
 }
 
 // A node that did not know that the epoch was over continued to lead in it.
-static void a_later_epoch_before_a_higher_ballot(void **state)
+static void a_later_epoch_wins_over_a_higher_ballot(void **state)
 {
     struct log later, higher;
 
@@ -184,10 +184,10 @@ static void a_later_epoch_before_a_higher_ballot(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(of_one_ballot_the_longer_log),
-        cmocka_unit_test(a_higher_ballot_before_a_longer_log),
-        cmocka_unit_test(a_later_epoch_before_a_higher_ballot),
-        cmocka_unit_test(what_was_taught_counts_though_no_ballot_vouches_for_it),
+        cmocka_unit_test(the_longer_log_wins_within_a_ballot),
+        cmocka_unit_test(a_higher_ballot_wins_over_a_longer_log),
+        cmocka_unit_test(a_later_epoch_wins_over_a_higher_ballot),
+        cmocka_unit_test(learned_entries_count_although_the_log_ballot_is_lower),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

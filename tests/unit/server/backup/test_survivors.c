@@ -202,7 +202,7 @@ static void assert_asked_for(struct stage *stage, const char *lost, const char *
     assert_non_null(strstr(stage->failure.text, node));
 }
 
-static void who_votes_now_must_be_lost_and_not_who_has_left(void **context)
+static void current_voters_must_be_declared_lost_but_not_former_members(void **context)
 {
     struct stage *stage = *context;
 
@@ -215,7 +215,7 @@ static void who_votes_now_must_be_lost_and_not_who_has_left(void **context)
     assert_int_equal(load(stage, "4,5"), ERROR_OK);
 }
 
-static void a_spare_may_know_more_too(void **context)
+static void spares_must_be_declared_lost_too(void **context)
 {
     struct stage *stage = *context;
 
@@ -227,7 +227,7 @@ static void a_spare_may_know_more_too(void **context)
 
 // Earlier undecided writes may have been acknowledged, so they are kept. The next voters do not
 // matter to the restored cluster.
-static void an_undecided_end_of_an_epoch_is_of_no_account(void **context)
+static void an_undecided_voter_change_is_ignored(void **context)
 {
     struct stage *stage = *context;
     const struct paxos_members self = {.epoch = 1, .count = 1, .node = {1}};
@@ -257,11 +257,10 @@ static void an_undecided_end_of_an_epoch_is_of_no_account(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(who_votes_now_must_be_lost_and_not_who_has_left, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(a_spare_may_know_more_too, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_undecided_end_of_an_epoch_is_of_no_account, setup,
-                                        teardown),
+        cmocka_unit_test_setup_teardown(current_voters_must_be_declared_lost_but_not_former_members,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(spares_must_be_declared_lost_too, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_undecided_voter_change_is_ignored, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

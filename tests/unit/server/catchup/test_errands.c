@@ -30,7 +30,7 @@ static bool lagging(struct errands *errands, uint16_t node, paxos_slot from)
                        &(struct errand){.kind = ERRAND_LAGGING, .node = node, .from = from}, NULL);
 }
 
-static void peer_that_is_behind_waits_once(void **state)
+static void lagging_peer_is_queued_only_once(void **state)
 {
     struct errands *errands = *state;
 
@@ -45,7 +45,7 @@ static void peer_that_is_behind_waits_once(void **state)
     assert_false(lagging(errands, 3, 21));
 }
 
-static void ticks_crowd_nobody_out(void **state)
+static void ticks_do_not_crowd_out_other_tasks(void **state)
 {
     struct errands *errands = *state;
     static const uint8_t frame[] = {1, 2, 3};
@@ -65,7 +65,7 @@ static void ticks_crowd_nobody_out(void **state)
     assert_true(errands_add(errands, &(struct errand){.kind = ERRAND_TICK}, NULL));
 }
 
-static void offers_do_not_hold_up_what_was_asked_for(void **state)
+static void offers_do_not_hold_up_requested_ranges(void **state)
 {
     struct errands *errands = *state;
     static const uint8_t offer[] = {FRAME_OFFER}, range[] = {FRAME_RANGE};
@@ -80,7 +80,7 @@ static void offers_do_not_hold_up_what_was_asked_for(void **state)
     assert_false(errands_add(errands, &errand, offer));
 }
 
-static void what_waits_is_bounded(void **state)
+static void queue_is_bounded(void **state)
 {
     struct errands *errands = *state;
     const struct errand errand = {.kind = ERRAND_RECEIVE, .length = 1};
@@ -97,10 +97,10 @@ static void what_waits_is_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(peer_that_is_behind_waits_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(ticks_crowd_nobody_out, setup, teardown),
-        cmocka_unit_test_setup_teardown(offers_do_not_hold_up_what_was_asked_for, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_waits_is_bounded, setup, teardown),
+        cmocka_unit_test_setup_teardown(lagging_peer_is_queued_only_once, setup, teardown),
+        cmocka_unit_test_setup_teardown(ticks_do_not_crowd_out_other_tasks, setup, teardown),
+        cmocka_unit_test_setup_teardown(offers_do_not_hold_up_requested_ranges, setup, teardown),
+        cmocka_unit_test_setup_teardown(queue_is_bounded, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

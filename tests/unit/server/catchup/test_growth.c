@@ -25,7 +25,7 @@ static enum growth_advice look(const struct growth_start *start, uint64_t used_m
     return growth_look(&growth, &room);
 }
 
-static void checkpoint_hurries_before_it_is_given_up(void **context)
+static void checkpoint_hurries_before_it_is_cancelled(void **context)
 {
     (void)context;
     assert_int_equal(look(&usual, 200, 300, 0), GROWTH_FINE);
@@ -34,7 +34,7 @@ static void checkpoint_hurries_before_it_is_given_up(void **context)
     assert_int_equal(look(&usual, 390, 110, 180), GROWTH_HURRY);
 }
 
-static void tree_takes_half_of_the_disk_at_most(void **context)
+static void database_grows_by_at_most_half_of_the_free_disk(void **context)
 {
     struct growth_start elsewhere = usual;
 
@@ -44,7 +44,7 @@ static void tree_takes_half_of_the_disk_at_most(void **context)
     assert_int_equal(look(&elsewhere, 401, 99, 190), GROWTH_HURRY);
 }
 
-static void tree_keeps_the_room_that_writes_need(void **context)
+static void database_keeps_the_space_that_writes_need(void **context)
 {
     struct growth_start elsewhere = usual;
 
@@ -57,7 +57,7 @@ static void tree_keeps_the_room_that_writes_need(void **context)
 
 // This node refuses writes by then. Writes through other nodes still arrive, and must not fill the
 // database.
-static void last_resort_is_given_up_before_the_tree_is_full(void **context)
+static void last_resort_checkpoint_is_cancelled_before_the_database_is_full(void **context)
 {
     struct growth_start last = usual;
 
@@ -67,7 +67,7 @@ static void last_resort_is_given_up_before_the_tree_is_full(void **context)
     assert_int_equal(look(&last, 469, 31, 260), GROWTH_GIVE_UP);
 }
 
-static void smaller_tree_of_another_node_has_not_grown(void **context)
+static void smaller_database_from_another_node_does_not_count_as_growth(void **context)
 {
     (void)context;
     assert_int_equal(look(&usual, 10, 490, 0), GROWTH_FINE);
@@ -76,11 +76,11 @@ static void smaller_tree_of_another_node_has_not_grown(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(checkpoint_hurries_before_it_is_given_up),
-        cmocka_unit_test(tree_takes_half_of_the_disk_at_most),
-        cmocka_unit_test(tree_keeps_the_room_that_writes_need),
-        cmocka_unit_test(last_resort_is_given_up_before_the_tree_is_full),
-        cmocka_unit_test(smaller_tree_of_another_node_has_not_grown),
+        cmocka_unit_test(checkpoint_hurries_before_it_is_cancelled),
+        cmocka_unit_test(database_grows_by_at_most_half_of_the_free_disk),
+        cmocka_unit_test(database_keeps_the_space_that_writes_need),
+        cmocka_unit_test(last_resort_checkpoint_is_cancelled_before_the_database_is_full),
+        cmocka_unit_test(smaller_database_from_another_node_does_not_count_as_growth),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,7 +39,7 @@ static struct state *load(struct installer *installer, paxos_slot slot)
 }
 
 // Writing a checkpoint from the first database can keep it open for any length of time.
-static void two_are_installed_while_the_first_tree_is_read(void **context)
+static void two_databases_are_installed_while_the_first_is_still_read(void **context)
 {
     struct fixture *fixture = *context;
     struct installer installer = {
@@ -68,7 +68,7 @@ static void two_are_installed_while_the_first_tree_is_read(void **context)
     disk_fake_free(installer.disk);
 }
 
-static void remains_of_a_crash_go_at_the_start(void **context)
+static void leftovers_of_a_crash_are_removed_at_startup(void **context)
 {
     struct fixture *fixture = *context;
     struct installer installer = {.identity = &identity, .map_bytes = 1 << 24};
@@ -95,9 +95,9 @@ static void remains_of_a_crash_go_at_the_start(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(two_are_installed_while_the_first_tree_is_read,
+        cmocka_unit_test_setup_teardown(two_databases_are_installed_while_the_first_is_still_read,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(remains_of_a_crash_go_at_the_start, fixture_setup,
+        cmocka_unit_test_setup_teardown(leftovers_of_a_crash_are_removed_at_startup, fixture_setup,
                                         fixture_teardown),
     };
 

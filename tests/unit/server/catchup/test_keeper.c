@@ -384,7 +384,7 @@ static void cramped_end(struct fixture *fixture, struct keeping *keeping)
     keeping_end(keeping);
 }
 
-static void checkpoint_that_takes_the_room_of_writes_is_given_up(void **context)
+static void checkpoint_that_takes_the_space_of_writes_is_cancelled(void **context)
 {
     enum { DUE_BYTES = 2048 }; // the checkpoint is due, but not overdue
     struct keeping keeping = cramped_begin(*context, DUE_BYTES);
@@ -398,7 +398,7 @@ static void checkpoint_that_takes_the_room_of_writes_is_given_up(void **context)
 }
 
 // Otherwise the journal would grow for as long as the write load lasts.
-static void checkpoint_that_is_overdue_is_written_to_its_end(void **context)
+static void overdue_checkpoint_is_completed(void **context)
 {
     struct keeping keeping = cramped_begin(*context, 1);
 
@@ -424,7 +424,7 @@ static void note_answer(struct loan_wait *wait, enum error error, struct loan *l
 }
 
 // The backup's client can retry or ask another node, but the writes cannot wait.
-static void backup_that_takes_the_room_of_writes_is_refused(void **context)
+static void backup_that_takes_the_space_of_writes_is_refused(void **context)
 {
     struct borrower borrower = {.wait = {.applied = 1, .complete = note_answer}, .error = -1};
     struct keeping keeping = cramped_begin(*context, 1 << 30);
@@ -453,7 +453,7 @@ static bool go_on(void *context, uint64_t bytes)
 // The disk counts as full, although a spare segment would fit: that space is kept for work that
 // frees more. Removing the older checkpoint frees space, however little journal precedes the newer
 // one.
-static void a_full_disk_gives_up_the_older_checkpoint(void **context)
+static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
 {
     enum { OLDER = 1, OLDER_BYTES = 2 << 20, LEFT = 20 << 20 };
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
@@ -504,7 +504,7 @@ static void go_on_from(struct keeper *keeper, paxos_slot slot)
 
 // While the core waits for its disk, another checkpoint is received, and the node writes one of its
 // own.
-static void checkpoint_that_the_core_goes_on_from_is_kept(void **context)
+static void checkpoint_that_the_core_resumes_from_is_kept(void **context)
 {
     atomic_store(&is_writing, true);
     struct keeping keeping = keeping_begin(*context);
@@ -549,7 +549,7 @@ static void accepted_checkpoint_outlives_the_one_installed_before(void **context
     keeping_end(&keeping);
 }
 
-static void received_checkpoint_that_was_overtaken_goes(void **context)
+static void obsolete_received_checkpoint_is_removed(void **context)
 {
     const struct checkpoint_info third = {.position = {.applied = THIRD}, .received = true};
     struct keeping keeping = keeping_begin(*context);
@@ -568,7 +568,7 @@ static void received_checkpoint_that_was_overtaken_goes(void **context)
 }
 
 // Removing gigabytes takes longer than a node may be silent.
-static void core_waits_for_no_removal(void **context)
+static void core_does_not_wait_for_a_removal(void **context)
 {
     atomic_store(&removal.waits, true);
     struct keeping keeping = keeping_begin(*context);
@@ -593,24 +593,25 @@ int main(void)
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(space_is_watched_while_a_checkpoint_is_written,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(checkpoint_that_takes_the_room_of_writes_is_given_up,
+        cmocka_unit_test_setup_teardown(checkpoint_that_takes_the_space_of_writes_is_cancelled,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(checkpoint_that_is_overdue_is_written_to_its_end,
-                                        fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(backup_that_takes_the_room_of_writes_is_refused,
-                                        fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(a_full_disk_gives_up_the_older_checkpoint, fixture_setup,
+        cmocka_unit_test_setup_teardown(overdue_checkpoint_is_completed, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(checkpoint_that_the_core_goes_on_from_is_kept,
+        cmocka_unit_test_setup_teardown(backup_that_takes_the_space_of_writes_is_refused,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(older_checkpoint_is_removed_when_the_disk_is_full,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(checkpoint_that_the_core_resumes_from_is_kept,
                                         fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(accepted_checkpoint_outlives_the_one_installed_before,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(received_checkpoint_that_was_overtaken_goes, fixture_setup,
+        cmocka_unit_test_setup_teardown(obsolete_received_checkpoint_is_removed, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(
             many_changes_bring_a_checkpoint_forward_unless_a_member_lags, fixture_setup,
             fixture_teardown),
-        cmocka_unit_test_setup_teardown(core_waits_for_no_removal, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(core_does_not_wait_for_a_removal, fixture_setup,
+                                        fixture_teardown),
     };
 
     alarm(240); // the waits above have no timeout

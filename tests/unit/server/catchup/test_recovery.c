@@ -179,7 +179,7 @@ static struct paxos_members members_of_state(struct fixture *fixture)
 }
 
 // The first record of an epoch shows that the previous epoch is over.
-static void who_votes_now_is_known_after_a_restart(void **context)
+static void current_voters_are_known_after_a_restart(void **context)
 {
     struct fixture *fixture = *context;
     struct paxos_change change = {.members = {.count = 3, .node = {1, 8, 9}}};
@@ -210,7 +210,7 @@ static void who_votes_now_is_known_after_a_restart(void **context)
     assert_memory_equal(members.node, status.members.node, sizeof members.node);
 }
 
-static void the_version_of_the_log_is_named_where_it_is_another(void **context)
+static void log_in_an_unknown_format_is_refused_with_the_reason(void **context)
 {
     struct fixture *fixture = *context;
     struct buffer bytes = {0};
@@ -252,7 +252,7 @@ static struct paxos_install receive_checkpoint(struct fixture *fixture)
                                   .ballot = entry.origin};
 }
 
-static void damage_behind_a_received_checkpoint_is_named(void **context)
+static void damage_after_a_received_checkpoint_is_reported(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -359,7 +359,7 @@ static void note_checkpoint(void *context, const char *name)
     snprintf(names->name[names->count++], sizeof names->name[0], "checkpoint/%s", name);
 }
 
-static void one_unreadable_place_costs_nothing_that_is_there_twice(void **context)
+static void unreadable_block_in_a_redundant_file_loses_nothing(void **context)
 {
     static const char *const identities[] = {"identity", "identity.copy"};
     struct fixture *fixture = *context;
@@ -379,7 +379,7 @@ static void one_unreadable_place_costs_nothing_that_is_there_twice(void **contex
 
 // Only blocks that the newest checkpoint does not cover are needed: the groups after it, and the
 // block where the next group would start.
-static void unreadable_journal_is_refused_only_behind_the_newest_checkpoint(void **context)
+static void unreadable_journal_is_refused_only_after_the_newest_checkpoint(void **context)
 {
     const char name[] = "journal/0000000000000001";
     struct fixture *fixture = *context;
@@ -408,15 +408,15 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(accepts_groups_whose_marks_lag_by_more_than_a_window, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(who_votes_now_is_known_after_a_restart, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_version_of_the_log_is_named_where_it_is_another, setup,
+        cmocka_unit_test_setup_teardown(current_voters_are_known_after_a_restart, setup, teardown),
+        cmocka_unit_test_setup_teardown(log_in_an_unknown_format_is_refused_with_the_reason, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(damage_behind_a_received_checkpoint_is_named, setup,
+        cmocka_unit_test_setup_teardown(damage_after_a_received_checkpoint_is_reported, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(one_unreadable_place_costs_nothing_that_is_there_twice,
-                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(unreadable_block_in_a_redundant_file_loses_nothing, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(
-            unreadable_journal_is_refused_only_behind_the_newest_checkpoint, setup, teardown),
+            unreadable_journal_is_refused_only_after_the_newest_checkpoint, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -116,7 +116,7 @@ static size_t count_ranges(struct net *net)
     return (size_t)((bytes + TRANSFER_RANGE_BYTES - 1) / TRANSFER_RANGE_BYTES);
 }
 
-static void checkpoint_is_given_where_the_journal_does_not_reach(void **context)
+static void checkpoint_is_sent_if_the_journal_is_too_short(void **context)
 {
     struct net *net = *context;
 
@@ -130,7 +130,7 @@ static void checkpoint_is_given_where_the_journal_does_not_reach(void **context)
     assert_false(receiving(net));
 }
 
-static void offer_of_what_is_here_installs_it_again(void **context)
+static void offer_of_a_checkpoint_that_is_on_disk_installs_it_again(void **context)
 {
     struct net *net = *context;
     struct node *taker = &net->nodes[TAKER];
@@ -188,7 +188,7 @@ static void node_without_a_newer_checkpoint_offers_none(void **context)
     assert_int_equal(net->count, 0);
 }
 
-static void bad_network_and_restarts_end_in_the_same_file(void **context)
+static void file_arrives_intact_despite_a_bad_network_and_restarts(void **context)
 {
     for (uint64_t seed = 1; seed <= 8; seed++) {
         net_teardown(context);
@@ -236,7 +236,7 @@ static void lost_range_is_asked_for_again(void **context)
     assert_installed(net, GIVER);
 }
 
-static void restarted_peer_goes_on_where_its_file_ends(void **context)
+static void restarted_peer_resumes_at_the_end_of_its_file(void **context)
 {
     struct net *net = *context;
 
@@ -342,7 +342,7 @@ static void checkpoint_is_not_begun_without_room(void **context)
     assert_int_equal(after, taker->reserve_bytes);
 }
 
-static void checkpoint_is_not_begun_without_room_for_its_tree(void **context)
+static void checkpoint_is_not_begun_without_database_space(void **context)
 {
     struct net *net = *context;
     struct node *taker = &net->nodes[TAKER];
@@ -359,7 +359,7 @@ static void checkpoint_is_not_begun_without_room_for_its_tree(void **context)
 }
 
 // The checkpoint is not sent again once there is space.
-static void checkpoint_is_not_installed_without_room_for_its_tree(void **context)
+static void checkpoint_is_not_installed_without_database_space(void **context)
 {
     struct net *net = *context;
     struct node *taker = &net->nodes[TAKER];
@@ -380,7 +380,7 @@ static void checkpoint_is_not_installed_without_room_for_its_tree(void **context
     assert_int_equal(net->sent_of_kind[FRAME_WANT], count_ranges(net));
 }
 
-static void disk_that_fills_up_meanwhile_gets_its_room_back(void **context)
+static void partial_file_is_removed_when_the_disk_fills_up(void **context)
 {
     struct net *net = *context;
     struct node *taker = &net->nodes[TAKER];
@@ -535,7 +535,7 @@ static void send_rubbish(struct net *net, const struct buffer *valid)
     buffer_deinit(&frame);
 }
 
-static void rubbish_of_a_peer_changes_nothing(void **context)
+static void garbage_from_a_peer_changes_nothing(void **context)
 {
     struct net *net = *context;
     struct buffer valid = {0};
@@ -560,7 +560,7 @@ static void rubbish_of_a_peer_changes_nothing(void **context)
 }
 
 // Well-formed frames with a boundary value in every number.
-static void edges_of_numbers_are_harmless(void **context)
+static void boundary_values_are_harmless(void **context)
 {
     static const uint64_t edges[] = {
         0, 1, TRANSFER_RANGE_BYTES, UINT64_C(1) << 40, UINT64_MAX - 1, UINT64_MAX};
@@ -600,24 +600,24 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(checkpoint_is_given_where_the_journal_does_not_reach),
+        TEST(checkpoint_is_sent_if_the_journal_is_too_short),
         TEST(offer_that_is_not_above_executed_is_ignored),
-        TEST(offer_of_what_is_here_installs_it_again),
+        TEST(offer_of_a_checkpoint_that_is_on_disk_installs_it_again),
         TEST(node_without_a_newer_checkpoint_offers_none),
-        TEST(bad_network_and_restarts_end_in_the_same_file),
+        TEST(file_arrives_intact_despite_a_bad_network_and_restarts),
         TEST(lost_range_is_asked_for_again),
-        TEST(restarted_peer_goes_on_where_its_file_ends),
+        TEST(restarted_peer_resumes_at_the_end_of_its_file),
         TEST(damaged_file_is_refused_and_received_again),
         TEST(unreadable_file_is_renewed),
         TEST(checkpoint_is_not_begun_without_room),
-        TEST(checkpoint_is_not_begun_without_room_for_its_tree),
-        TEST(checkpoint_is_not_installed_without_room_for_its_tree),
-        TEST(disk_that_fills_up_meanwhile_gets_its_room_back),
+        TEST(checkpoint_is_not_begun_without_database_space),
+        TEST(checkpoint_is_not_installed_without_database_space),
+        TEST(partial_file_is_removed_when_the_disk_fills_up),
         TEST(second_offer_is_taken_only_when_the_first_giver_is_silent),
         TEST(newer_checkpoint_is_taken_only_when_the_older_one_is_gone),
         TEST(frames_that_were_not_asked_for_are_ignored),
-        TEST(rubbish_of_a_peer_changes_nothing),
-        TEST(edges_of_numbers_are_harmless),
+        TEST(garbage_from_a_peer_changes_nothing),
+        TEST(boundary_values_are_harmless),
     };
 
     log_set_level(LOG_ERROR);

@@ -64,7 +64,7 @@ static uint32_t learned(struct net *net, paxos_slot from)
     return count;
 }
 
-static void entries_are_given_from_the_journal(void **context)
+static void entries_are_sent_from_the_journal(void **context)
 {
     struct net *net = *context;
     struct node *giver = &net->nodes[GIVER];
@@ -139,7 +139,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(entries_are_given_from_the_journal),
+        TEST(entries_are_sent_from_the_journal),
         TEST(learn_messages_are_bounded_in_bytes),
         TEST(damaged_journal_calls_for_a_checkpoint),
         TEST(many_peers_are_served),

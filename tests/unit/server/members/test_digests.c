@@ -78,7 +78,7 @@ static void a_difference_ends_with_a_repair_or_an_older_release(void **state)
 }
 
 // Nodes of all releases must compute the same number.
-static void the_formula_stays(void **state)
+static void the_digest_formula_does_not_change(void **state)
 {
     const struct state_position position = {
         .applied = 9, .digest = {1, 2}, .zxid = 3, .next_id = 4, .format = FORMAT_18};
@@ -95,7 +95,7 @@ int main(void)
         TEST(a_peer_that_is_behind_is_compared_while_its_slot_is_kept),
         TEST(a_peer_that_is_always_ahead_is_compared_too),
         TEST(a_difference_ends_with_a_repair_or_an_older_release),
-        TEST(the_formula_stays),
+        TEST(the_digest_formula_does_not_change),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

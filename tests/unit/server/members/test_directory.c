@@ -47,13 +47,13 @@ static uint16_t start(const char *path, const char *peers, uint16_t id, enum err
     return identity.node;
 }
 
-static void who_joins_has_no_number_yet(void **state)
+static void a_joining_node_has_no_number_yet(void **state)
 {
     assert_int_equal(start(*state, "a.invalid,b.invalid", 0, ERROR_OK), 0);
     assert_int_equal(start(*state, "a.invalid,b.invalid", 0, ERROR_OK), 0);
 }
 
-static void who_was_not_let_in_can_found_a_cluster(void **state)
+static void a_node_that_was_not_admitted_can_create_a_cluster(void **state)
 {
     start(*state, "a.invalid,b.invalid", 0, ERROR_OK);
     assert_int_equal(start(*state, "", 0, ERROR_OK), 1);
@@ -66,7 +66,7 @@ static void a_cluster_of_one_can_be_joined(void **state)
     assert_int_equal(start(*state, "a.invalid", 0, ERROR_OK), 0);
 }
 
-static void who_names_nobody_is_a_cluster_of_one(void **state)
+static void a_node_without_peers_is_a_cluster_of_one(void **state)
 {
     assert_int_equal(start(*state, "", 0, ERROR_OK), 1);
 }
@@ -76,10 +76,10 @@ static void who_names_nobody_is_a_cluster_of_one(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(who_joins_has_no_number_yet),
-        TEST(who_was_not_let_in_can_found_a_cluster),
+        TEST(a_joining_node_has_no_number_yet),
+        TEST(a_node_that_was_not_admitted_can_create_a_cluster),
         TEST(a_cluster_of_one_can_be_joined),
-        TEST(who_names_nobody_is_a_cluster_of_one),
+        TEST(a_node_without_peers_is_a_cluster_of_one),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

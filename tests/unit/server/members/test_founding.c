@@ -114,7 +114,7 @@ static int teardown(void **state)
     if (!atomic_load(&founder->done)) { // the test has failed; the thread would never end
         struct node_status status = {0};
         start_status_fill(&founder->start, &status);
-        fprintf(stderr, "the founding does not end: %s\n", status.reason);
+        fprintf(stderr, "cluster creation does not finish: %s\n", status.reason);
         _exit(EXIT_FAILURE);
     }
     pthread_join(founder->thread, NULL);
@@ -130,7 +130,7 @@ static bool says(struct founder *founder, const char *sentence)
     return strstr(status.reason, sentence) != NULL;
 }
 
-static void blank_nodes_found_a_cluster(void **state)
+static void new_nodes_create_a_cluster(void **state)
 {
     struct founder *founder = *state;
 
@@ -144,7 +144,7 @@ static void blank_nodes_found_a_cluster(void **state)
     assert_true(uv_hrtime() - began_ns >= QUIET_MS * 1000000ull);
 }
 
-static void who_is_alone_founds_a_cluster_of_one(void **state)
+static void single_node_creates_a_cluster_of_one(void **state)
 {
     struct founder *founder = *state;
 
@@ -219,7 +219,7 @@ static void let_in(struct founder *founder, uint16_t node)
                         sizeof founder->identity.cluster);
 }
 
-static void who_is_sought_by_a_cluster_founds_none(void **state)
+static void node_that_a_cluster_dials_creates_no_cluster(void **state)
 {
     struct founder *founder = *state;
     struct party *party = founder->party;
@@ -237,7 +237,7 @@ static void who_is_sought_by_a_cluster_founds_none(void **state)
 }
 
 // Otherwise the new nodes could create a cluster as soon as the last of them starts.
-static void who_is_sought_by_a_cluster_leaves_those_who_would_found_one(void **state)
+static void node_that_a_cluster_dials_disconnects_from_new_nodes(void **state)
 {
     struct founder *founder = *state;
     struct party *party = founder->party;
@@ -255,7 +255,7 @@ static void who_is_sought_by_a_cluster_leaves_those_who_would_found_one(void **s
 
 // The node was the first of a cluster that has grown since, and is started with its original
 // options.
-static void who_is_alone_and_sought_founds_none(void **state)
+static void single_node_that_a_cluster_dials_creates_no_cluster(void **state)
 {
     struct founder *founder = *state;
 
@@ -277,7 +277,7 @@ static void restore_member(struct founder *founder, uint16_t node)
     party_start(founder->party, node);
 }
 
-static void who_was_sought_by_a_cluster_joins_the_one_that_is_restored_from_it(void **state)
+static void node_joins_a_cluster_restored_from_the_one_that_dialled_it(void **state)
 {
     struct founder *founder = *state;
 
@@ -289,7 +289,7 @@ static void who_was_sought_by_a_cluster_joins_the_one_that_is_restored_from_it(v
     let_in(founder, OTHER);
 }
 
-static void who_is_still_sought_by_a_cluster_joins_no_other(void **state)
+static void node_joins_no_other_cluster_while_the_old_one_dials_it(void **state)
 {
     struct founder *founder = *state;
 
@@ -310,16 +310,18 @@ static void who_is_still_sought_by_a_cluster_joins_no_other(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(blank_nodes_found_a_cluster, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_alone_founds_a_cluster_of_one, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_sought_by_a_cluster_founds_none, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_sought_by_a_cluster_leaves_those_who_would_found_one,
-                                        setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_alone_and_sought_founds_none, setup, teardown),
-        cmocka_unit_test_setup_teardown(
-            who_was_sought_by_a_cluster_joins_the_one_that_is_restored_from_it, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_still_sought_by_a_cluster_joins_no_other, setup,
+        cmocka_unit_test_setup_teardown(new_nodes_create_a_cluster, setup, teardown),
+        cmocka_unit_test_setup_teardown(single_node_creates_a_cluster_of_one, setup, teardown),
+        cmocka_unit_test_setup_teardown(node_that_a_cluster_dials_creates_no_cluster, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(node_that_a_cluster_dials_disconnects_from_new_nodes, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(single_node_that_a_cluster_dials_creates_no_cluster, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(node_joins_a_cluster_restored_from_the_one_that_dialled_it,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(node_joins_no_other_cluster_while_the_old_one_dials_it,
+                                        setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -59,7 +59,7 @@ static struct identity founded(uint16_t node, const struct peer_list *list)
     return identity;
 }
 
-static void genesis_names_all_in_order_and_is_taken_by_them(void **state)
+static void genesis_lists_all_members_in_order_and_is_accepted(void **state)
 {
     struct peer_list list = list_of("a,b,c");
     struct genesis genesis = made_by_1(&list), taken;
@@ -108,7 +108,7 @@ static void genesis_has_the_departures_only_for_a_member_of_format_19(void **sta
     buffer_deinit(&frame);
 }
 
-static void genesis_of_others_is_not_taken(void **state)
+static void genesis_for_another_list_or_directory_is_refused(void **state)
 {
     struct peer_list list = list_of("a,b,c"), longer = list_of("a,b,c,d");
     struct genesis genesis = made_by_1(&list), taken;
@@ -163,7 +163,7 @@ static void a_spare_gets_its_number_and_the_addresses(void **state)
 }
 
 // The log begins with the initial members, which may all have left since.
-static void a_genesis_names_as_many_members_as_there_can_be(void **state)
+static void a_genesis_holds_up_to_the_maximum_number_of_members(void **state)
 {
     enum { COUNT_AT = 1 + 16 + 1 + 3 * sizeof(uint16_t), CHECKSUM = sizeof(uint64_t) };
     struct peer_list list = list_of("a,b,c");
@@ -218,7 +218,7 @@ static enum genesis_verdict judge(const struct identity *self, const struct iden
 
 // A node that has connected as a member is never sent the genesis again. A copy of its directory
 // from before the cluster was created looks new, but lacks its votes.
-static void verdicts(void **state)
+static void verdict_depends_on_cluster_incarnation_and_earlier_starts(void **state)
 {
     struct peer_list list = list_of("a,b,c");
     struct identity one = founded(1, &list), two = founded(2, &list);
@@ -266,7 +266,7 @@ static void edited_list_does_not_change_the_members(void **state)
     assert_non_null(strstr(failure.text, "--peers names no nodes"));
 }
 
-static void who_founded_alone_may_name_anybody(void **state)
+static void only_initial_member_may_have_any_list_of_peers(void **state)
 {
     struct peer_list list = list_of("a,b,c"), none = list_of("");
     struct identity one = founded(1, &list), blank_two = blank(2);
@@ -285,16 +285,16 @@ static void who_founded_alone_may_name_anybody(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(genesis_names_all_in_order_and_is_taken_by_them),
-        cmocka_unit_test(genesis_of_others_is_not_taken),
+        cmocka_unit_test(genesis_lists_all_members_in_order_and_is_accepted),
+        cmocka_unit_test(genesis_for_another_list_or_directory_is_refused),
         cmocka_unit_test(genesis_has_the_departures_only_for_a_member_of_format_19),
         cmocka_unit_test(a_spare_gets_its_number_and_the_addresses),
-        cmocka_unit_test(a_genesis_names_as_many_members_as_there_can_be),
+        cmocka_unit_test(a_genesis_holds_up_to_the_maximum_number_of_members),
         cmocka_unit_test(damaged_frame_of_any_length_is_refused),
-        cmocka_unit_test(verdicts),
+        cmocka_unit_test(verdict_depends_on_cluster_incarnation_and_earlier_starts),
         cmocka_unit_test(other_list_is_refused_whatever_the_disks_hold),
         cmocka_unit_test(edited_list_does_not_change_the_members),
-        cmocka_unit_test(who_founded_alone_may_name_anybody),
+        cmocka_unit_test(only_initial_member_may_have_any_list_of_peers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,7 @@ static void add(struct waiters *waiters, size_t at, uint16_t leader, uint64_t de
     waiters_add(waiters, &waits[at]);
 }
 
-static void wishes_come_true_one_after_the_other(void **state)
+static void handover_requests_are_served_one_after_the_other(void **state)
 {
     struct waiters waiters;
 
@@ -45,7 +45,7 @@ static void wishes_come_true_one_after_the_other(void **state)
     waiters_deinit(&waiters);
 }
 
-static void who_waits_too_long_is_told_so(void **state)
+static void wait_fails_at_its_deadline_or_at_shutdown(void **state)
 {
     struct waiters waiters;
 
@@ -91,7 +91,7 @@ static void each_kind_of_wait_ends_by_its_own_event(void **state)
 }
 
 // Node 1 leads ballot 7, and a client of node 2 wants node 3 to lead.
-static void the_leader_hears_of_wishes_in_its_ballot(void **state)
+static void leader_follows_only_handover_requests_of_its_own_ballot(void **state)
 {
     struct report own = {.role = PAXOS_LEADER, .ballot = {7, 1}};
     struct core_loop_peer peers[] = {
@@ -116,10 +116,10 @@ static void the_leader_hears_of_wishes_in_its_ballot(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(wishes_come_true_one_after_the_other),
-        cmocka_unit_test(who_waits_too_long_is_told_so),
+        cmocka_unit_test(handover_requests_are_served_one_after_the_other),
+        cmocka_unit_test(wait_fails_at_its_deadline_or_at_shutdown),
         cmocka_unit_test(each_kind_of_wait_ends_by_its_own_event),
-        cmocka_unit_test(the_leader_hears_of_wishes_in_its_ballot),
+        cmocka_unit_test(leader_follows_only_handover_requests_of_its_own_ballot),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

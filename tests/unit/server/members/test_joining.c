@@ -54,7 +54,7 @@ static void expect(const struct members *members, const struct hello *hello, boo
     expect_of(&view, hello, sentence);
 }
 
-static void who_has_a_certificate_or_an_invitation_joins(void **state)
+static void node_with_a_certificate_or_an_invitation_joins(void **state)
 {
     const struct members members = rows();
     const struct hello invited = blank("d"), other = blank("e"), nowhere = {.node = 5};
@@ -71,7 +71,7 @@ static void who_has_a_certificate_or_an_invitation_joins(void **state)
     expect(&members, &senseless, true, NOW_MS, "--peer-address");
 }
 
-static void who_is_listed_needs_no_invitation(void **state)
+static void listed_node_needs_no_invitation(void **state)
 {
     const struct peer_list list = {.count = 2,
                                    .entries = {{.node = 1, .host = "a", .port = 2190},
@@ -86,7 +86,7 @@ static void who_is_listed_needs_no_invitation(void **state)
     assert_false(joining_is_listed(&list, &hello));
 }
 
-static void a_place_must_be_free(void **state)
+static void joining_needs_a_free_address_and_room_for_a_member(void **state)
 {
     struct members members = rows();
     struct hello hello = blank("a");
@@ -128,7 +128,7 @@ static void the_refusal_says_which_numbers_are_left(void **state)
     expect(&members, &other, true, NOW_MS, NULL);
 }
 
-static void nobody_takes_the_place_of_who_is_there(void **state)
+static void member_that_answers_cannot_be_replaced(void **state)
 {
     const struct members members = rows();
     struct joining_view view = {.identity = &self, .members = &members, .expected = true};
@@ -142,7 +142,7 @@ static void nobody_takes_the_place_of_who_is_there(void **state)
     expect_of(&view, &hello, "at h:2191 has a copy of the data directory of node 8");
 }
 
-static void who_was_let_in_has_a_minute_to_come(void **state)
+static void admitted_node_has_a_minute_to_connect(void **state)
 {
     const struct members members = rows();
     struct joining_view view = {.identity = &self,
@@ -166,7 +166,7 @@ static void who_was_let_in_has_a_minute_to_come(void **state)
     expect_of(&view, &hello, NULL); // node 8 was registered with a wrong address
 }
 
-static void too_few_let_nobody_in(void **state)
+static void no_node_is_admitted_if_the_quorum_is_lost(void **state)
 {
     const struct members members = {.count = 3,
                                     .row = {{.node = 1, .role = MEMBER_VOTER, .address = "a:2190"},
@@ -186,7 +186,7 @@ static void too_few_let_nobody_in(void **state)
     expect_of(&view, &hello, NULL);
 }
 
-static void a_member_that_is_known_elsewhere_is_waited_for(void **state)
+static void member_that_is_not_known_here_yet_is_not_refused(void **state)
 {
     const struct members members = rows();
     struct hello hello = {.node = 10, .cluster = "ours"};
@@ -204,14 +204,14 @@ static void a_member_that_is_known_elsewhere_is_waited_for(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_has_a_certificate_or_an_invitation_joins),
-        cmocka_unit_test(who_is_listed_needs_no_invitation),
-        cmocka_unit_test(a_place_must_be_free),
+        cmocka_unit_test(node_with_a_certificate_or_an_invitation_joins),
+        cmocka_unit_test(listed_node_needs_no_invitation),
+        cmocka_unit_test(joining_needs_a_free_address_and_room_for_a_member),
         cmocka_unit_test(the_refusal_says_which_numbers_are_left),
-        cmocka_unit_test(nobody_takes_the_place_of_who_is_there),
-        cmocka_unit_test(who_was_let_in_has_a_minute_to_come),
-        cmocka_unit_test(too_few_let_nobody_in),
-        cmocka_unit_test(a_member_that_is_known_elsewhere_is_waited_for),
+        cmocka_unit_test(member_that_answers_cannot_be_replaced),
+        cmocka_unit_test(admitted_node_has_a_minute_to_connect),
+        cmocka_unit_test(no_node_is_admitted_if_the_quorum_is_lost),
+        cmocka_unit_test(member_that_is_not_known_here_yet_is_not_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -50,7 +50,7 @@ static const char *reason(struct fixture *fixture)
     return fixture->status.reason;
 }
 
-static void a_follower_that_is_level_is_ready(void **state)
+static void a_follower_that_is_caught_up_is_ready(void **state)
 {
     struct fixture fixture;
 
@@ -80,7 +80,7 @@ static void a_leader_that_executes_nothing_is_not_ready(void **state)
     assert_string_equal(reason(&fixture), "");
 }
 
-static void who_is_always_slow_does_not_hang(void **state)
+static void a_disk_that_is_always_slow_does_not_count_as_hanging(void **state)
 {
     struct fixture fixture;
 
@@ -121,7 +121,7 @@ static void a_refusal_is_the_reason_why_there_is_no_leader(void **state)
     assert_string_equal(reason(&fixture), "two addresses are swapped");
 }
 
-static void a_long_heartbeat_makes_nobody_old(void **state)
+static void a_long_heartbeat_raises_the_age_limit(void **state)
 {
     struct fixture fixture;
 
@@ -133,7 +133,7 @@ static void a_long_heartbeat_makes_nobody_old(void **state)
     assert_string_equal(reason(&fixture), "");
 }
 
-static void a_full_disk_is_told_of(void **state)
+static void a_full_disk_is_reported(void **state)
 {
     struct fixture fixture;
 
@@ -149,7 +149,7 @@ static void a_full_disk_is_told_of(void **state)
     assert_true(fixture.status.members[2].disk_full);
 }
 
-static void who_is_many_slots_behind_is_not_ready(void **state)
+static void a_node_that_is_many_slots_behind_is_not_ready(void **state)
 {
     struct fixture fixture;
 
@@ -161,7 +161,7 @@ static void who_is_many_slots_behind_is_not_ready(void **state)
     assert_string_equal(reason(&fixture), "the node is catching up: 10001 slots behind the leader");
 }
 
-static void who_is_a_little_behind_for_long_is_not_ready(void **state)
+static void a_node_that_is_slightly_behind_for_long_is_not_ready(void **state)
 {
     struct fixture fixture;
 
@@ -175,7 +175,7 @@ static void who_is_a_little_behind_for_long_is_not_ready(void **state)
                         "the node is behind: its data is 12 s old, 2041 slots behind the leader");
 }
 
-static void who_has_not_caught_up_since_its_start_is_not_ready(void **state)
+static void a_node_that_has_not_caught_up_since_its_start_is_not_ready(void **state)
 {
     struct fixture fixture;
 
@@ -190,7 +190,7 @@ static void who_has_not_caught_up_since_its_start_is_not_ready(void **state)
         "the node has just started to follow and is waiting for the leader's next heartbeat");
 }
 
-static void a_leader_is_behind_nobody(void **state)
+static void a_leader_never_counts_as_behind(void **state)
 {
     struct fixture fixture;
 
@@ -219,7 +219,7 @@ static void a_leader_that_hears_no_majority_is_not_ready(void **state)
     assert_non_null(strstr(reason(&fixture), "no quorum: this node reaches 1 of 3 voters"));
 }
 
-static void who_hears_nothing_of_the_leader_is_not_ready(void **state)
+static void a_node_that_does_not_hear_the_leader_is_not_ready(void **state)
 {
     struct fixture fixture;
 
@@ -260,7 +260,7 @@ static void each_member_says_why_it_is_not_ready(void **state)
 }
 
 // Node 8 is a spare: it does not vote.
-static void spares_count_for_no_quorum(void **state)
+static void spares_do_not_count_for_the_quorum(void **state)
 {
     struct fixture fixture;
     struct members *members = &fixture.facts.members;
@@ -288,7 +288,7 @@ static uint64_t replaced_in_ms(struct fixture *fixture)
 }
 
 // Node 3 votes and has been silent for 12 s; node 8 is the spare.
-static void it_is_told_when_a_spare_takes_a_place(void **state)
+static void the_time_until_a_spare_replaces_a_voter_is_reported(void **state)
 {
     struct fixture fixture;
     struct members *members = &fixture.facts.members;
@@ -343,7 +343,7 @@ static void the_voters_of_the_present_epoch_count(void **state)
                         "no quorum: this node reaches 1 of 2 voters, and 2 are needed");
 }
 
-static void who_was_removed_says_so(void **state)
+static void a_removed_node_reports_its_removal(void **state)
 {
     struct fixture fixture;
 
@@ -355,7 +355,7 @@ static void who_was_removed_says_so(void **state)
     assert_string_equal(reason(&fixture), "node 9 was removed from the cluster: stop it");
 }
 
-static void who_takes_a_place_is_ready_when_it_votes(void **state)
+static void a_replacement_for_a_voter_is_ready_when_it_votes(void **state)
 {
     struct fixture fixture;
 
@@ -378,25 +378,25 @@ static void who_takes_a_place_is_ready_when_it_votes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_follower_that_is_level_is_ready),
+        cmocka_unit_test(a_follower_that_is_caught_up_is_ready),
         cmocka_unit_test(a_leader_that_executes_nothing_is_not_ready),
-        cmocka_unit_test(who_is_always_slow_does_not_hang),
+        cmocka_unit_test(a_disk_that_is_always_slow_does_not_count_as_hanging),
         cmocka_unit_test(a_node_that_cannot_follow_yet_names_the_leader),
         cmocka_unit_test(a_refusal_is_the_reason_why_there_is_no_leader),
-        cmocka_unit_test(a_long_heartbeat_makes_nobody_old),
-        cmocka_unit_test(a_full_disk_is_told_of),
-        cmocka_unit_test(who_is_many_slots_behind_is_not_ready),
-        cmocka_unit_test(who_is_a_little_behind_for_long_is_not_ready),
-        cmocka_unit_test(who_has_not_caught_up_since_its_start_is_not_ready),
-        cmocka_unit_test(a_leader_is_behind_nobody),
+        cmocka_unit_test(a_long_heartbeat_raises_the_age_limit),
+        cmocka_unit_test(a_full_disk_is_reported),
+        cmocka_unit_test(a_node_that_is_many_slots_behind_is_not_ready),
+        cmocka_unit_test(a_node_that_is_slightly_behind_for_long_is_not_ready),
+        cmocka_unit_test(a_node_that_has_not_caught_up_since_its_start_is_not_ready),
+        cmocka_unit_test(a_leader_never_counts_as_behind),
         cmocka_unit_test(a_leader_that_hears_no_majority_is_not_ready),
-        cmocka_unit_test(who_hears_nothing_of_the_leader_is_not_ready),
+        cmocka_unit_test(a_node_that_does_not_hear_the_leader_is_not_ready),
         cmocka_unit_test(each_member_says_why_it_is_not_ready),
-        cmocka_unit_test(spares_count_for_no_quorum),
-        cmocka_unit_test(it_is_told_when_a_spare_takes_a_place),
+        cmocka_unit_test(spares_do_not_count_for_the_quorum),
+        cmocka_unit_test(the_time_until_a_spare_replaces_a_voter_is_reported),
         cmocka_unit_test(the_voters_of_the_present_epoch_count),
-        cmocka_unit_test(who_was_removed_says_so),
-        cmocka_unit_test(who_takes_a_place_is_ready_when_it_votes),
+        cmocka_unit_test(a_removed_node_reports_its_removal),
+        cmocka_unit_test(a_replacement_for_a_voter_is_ready_when_it_votes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -45,7 +45,7 @@ static void names_without_ids_are_numbered_in_their_order(void **state)
     assert_int_equal(parse("").count, 0);
 }
 
-static void ids_are_sorted_and_addresses_of_every_kind_taken(void **state)
+static void ids_are_sorted_and_addresses_of_every_kind_accepted(void **state)
 {
     struct peer_list list = parse("30=10.0.0.3:9,2=[2001:db8::2]:8,7=[::1]");
 
@@ -57,7 +57,7 @@ static void ids_are_sorted_and_addresses_of_every_kind_taken(void **state)
     assert_null(peer_list_find(&list, 1));
 }
 
-static void nonsense_is_refused_with_a_sentence(void **state)
+static void invalid_lists_are_refused_with_a_reason(void **state)
 {
     (void)state;
     assert_refused("1=a,1=b", "node 1 is named twice");
@@ -96,7 +96,7 @@ static void own_entry_is_found_by_host_name(void **state)
     assert_int_equal(peer_list_by_host(&list, "a"), 0);
 }
 
-static void hash_is_of_the_ids_alone(void **state)
+static void hash_covers_only_the_ids(void **state)
 {
     struct peer_list list = parse("1=a,2=b");
     struct peer_list moved = parse("2=c,1=d:7");
@@ -111,10 +111,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_without_ids_are_numbered_in_their_order),
-        cmocka_unit_test(ids_are_sorted_and_addresses_of_every_kind_taken),
-        cmocka_unit_test(nonsense_is_refused_with_a_sentence),
+        cmocka_unit_test(ids_are_sorted_and_addresses_of_every_kind_accepted),
+        cmocka_unit_test(invalid_lists_are_refused_with_a_reason),
         cmocka_unit_test(own_entry_is_found_by_host_name),
-        cmocka_unit_test(hash_is_of_the_ids_alone),
+        cmocka_unit_test(hash_covers_only_the_ids),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,7 @@ static void expect_own(const struct own_place *own, const char *host)
     assert_int_equal(place.port, host[0] == '\0' ? 0 : 1);
 }
 
-static void this_node_is_where_the_first_that_knows_it_says(void **state)
+static void own_address_comes_from_the_first_source_that_has_one(void **state)
 {
     const char *source;
     struct identity identity = {
@@ -70,7 +70,7 @@ static const struct members rows = {
             {.node = 2, .incarnation = "2", .address = "c:1", .replaces = 3},
             {.node = 3, .incarnation = "3", .address = "c:1"}}};
 
-static void who_came_in_the_place_of_another_is_there(void **state)
+static void a_replacement_takes_over_the_address(void **state)
 {
     struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};
 
@@ -83,7 +83,7 @@ static void who_came_in_the_place_of_another_is_there(void **state)
     expect_at(&identity, 3, "");
 }
 
-static void what_a_member_says_of_itself_counts_until_its_row_changes(void **state)
+static void an_announced_address_counts_until_the_row_changes(void **state)
 {
     const struct host_port place = at("c"), moved = at("d");
     struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};
@@ -124,7 +124,7 @@ static void the_list_has_newer_addresses_than_the_rows(void **state)
     expect_at(&identity, 1, "old"); // node 1 is not an initial member here
 }
 
-static void a_member_is_sought_wherever_it_may_be(void **state)
+static void all_known_addresses_of_a_member_are_tried_in_turn(void **state)
 {
     struct identity identity = {.node = 1, .founder_count = 1, .founders = {3}};
     const struct host_port moved = at("moved");
@@ -154,7 +154,7 @@ static void a_member_is_sought_wherever_it_may_be(void **state)
 }
 
 // The member is being dialled at an old address, and another node uses the one in its row.
-static void a_member_that_has_no_known_place_is_sought_where_the_list_says(void **state)
+static void a_member_without_a_usable_address_is_dialled_at_the_listed_one(void **state)
 {
     struct identity identity = {.node = 1, .founder_count = 1, .founders = {3}};
     struct members old = {.count = 2,
@@ -171,7 +171,7 @@ static void a_member_that_has_no_known_place_is_sought_where_the_list_says(void 
     expect_at(&identity, 3, "c");
 }
 
-static void who_was_sought_nowhere_is_where_it_says(void **state)
+static void a_member_without_an_address_gets_the_one_that_it_announces(void **state)
 {
     const struct host_port place = at("c");
     struct identity identity = {.node = 1};
@@ -188,13 +188,13 @@ static void who_was_sought_nowhere_is_where_it_says(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(this_node_is_where_the_first_that_knows_it_says),
-        cmocka_unit_test(who_came_in_the_place_of_another_is_there),
-        cmocka_unit_test(what_a_member_says_of_itself_counts_until_its_row_changes),
+        cmocka_unit_test(own_address_comes_from_the_first_source_that_has_one),
+        cmocka_unit_test(a_replacement_takes_over_the_address),
+        cmocka_unit_test(an_announced_address_counts_until_the_row_changes),
         cmocka_unit_test(the_list_has_newer_addresses_than_the_rows),
-        cmocka_unit_test(a_member_is_sought_wherever_it_may_be),
-        cmocka_unit_test(a_member_that_has_no_known_place_is_sought_where_the_list_says),
-        cmocka_unit_test(who_was_sought_nowhere_is_where_it_says),
+        cmocka_unit_test(all_known_addresses_of_a_member_are_tried_in_turn),
+        cmocka_unit_test(a_member_without_a_usable_address_is_dialled_at_the_listed_one),
+        cmocka_unit_test(a_member_without_an_address_gets_the_one_that_it_announces),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

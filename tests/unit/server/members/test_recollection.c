@@ -50,7 +50,7 @@ static void copy_of_a_running_node_is_refused(void **state)
     assert_true(is_refused(&hello));
 }
 
-static void nobody_else_is_refused(void **state)
+static void all_other_hellos_are_accepted(void **state)
 {
     struct hello hello = next_start();
 
@@ -78,7 +78,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(copy_of_a_running_node_is_refused),
-        cmocka_unit_test(nobody_else_is_refused),
+        cmocka_unit_test(all_other_hellos_are_accepted),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,7 +77,7 @@ static struct members await_rows(struct fixture *fixture, size_t count)
     return members;
 }
 
-static void the_leader_enters_the_founders_once(void **state)
+static void the_leader_registers_the_initial_members_once(void **state)
 {
     struct fixture *fixture = open_fixture();
     struct members told;
@@ -98,7 +98,7 @@ static void the_leader_enters_the_founders_once(void **state)
     close_fixture(fixture);
 }
 
-static void who_asks_becomes_a_spare(void **state)
+static void a_joining_node_becomes_a_spare(void **state)
 {
     const struct joiner joiner = {.incarnation = "c", .wish = 3, .address = "c:1"};
     struct fixture *fixture = open_fixture();
@@ -155,8 +155,8 @@ static void the_only_voter_gets_an_address_later(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_leader_enters_the_founders_once),
-        cmocka_unit_test(who_asks_becomes_a_spare),
+        cmocka_unit_test(the_leader_registers_the_initial_members_once),
+        cmocka_unit_test(a_joining_node_becomes_a_spare),
         cmocka_unit_test(the_only_voter_gets_an_address_later),
     };
 

@@ -48,7 +48,7 @@ static void an_impossible_echo_is_no_round_trip(void **state)
     assert_int_equal(report_round_trip_us(&long_held, 1999), 0);
 }
 
-static void a_report_comes_back_as_it_was(void **state)
+static void a_report_survives_encoding_and_decoding(void **state)
 {
     struct report report = {.role = PAXOS_LEADER,
                             .ballot = {.round = 7, .node = 2},
@@ -149,7 +149,7 @@ int main(void)
         cmocka_unit_test(age_grows_with_time),
         cmocka_unit_test(a_round_trip_leaves_out_how_long_the_peer_held_it),
         cmocka_unit_test(an_impossible_echo_is_no_round_trip),
-        cmocka_unit_test(a_report_comes_back_as_it_was),
+        cmocka_unit_test(a_report_survives_encoding_and_decoding),
         cmocka_unit_test(the_tail_may_be_missing_or_longer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

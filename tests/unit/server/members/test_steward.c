@@ -155,7 +155,7 @@ static void first_step_that_applies_is_taken(void **state)
     }
 }
 
-static void without_a_time_nobody_is_replaced(void **state)
+static void no_voter_is_replaced_if_replace_after_is_zero(void **state)
 {
     struct steward_view view = read_view("1v+ 2v+ 3vx 4s+");
     struct steward_step step;
@@ -206,7 +206,7 @@ static void check_change(const struct steward_view *view, const struct paxos_mem
 }
 
 // For random views: every step is safe, and the steps come to an end if nothing else changes.
-static void every_way_is_safe_and_ends(void **state)
+static void every_sequence_of_steps_is_safe_and_ends(void **state)
 {
     enum { VIEWS = 20000, STEPS_MAX = 2 * PAXOS_NODES_MAX };
     struct steward_step step;
@@ -243,7 +243,7 @@ static void look(struct steward_watch *watch, uint64_t *now_ns, uint64_t seconds
     }
 }
 
-static void level_is_who_was_it_for_five_seconds(void **state)
+static void node_counts_as_caught_up_after_five_seconds(void **state)
 {
     struct steward_watch watch = {0};
     uint64_t now_ns = 100 * S;
@@ -264,7 +264,7 @@ static void level_is_who_was_it_for_five_seconds(void **state)
     assert_false(steward_is_level(NULL));
 }
 
-static void time_without_a_look_counts_for_nobody(void **state)
+static void time_without_observations_does_not_count(void **state)
 {
     struct steward_watch watch = {0};
     uint64_t now_ns = 100 * S;
@@ -281,10 +281,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(first_step_that_applies_is_taken),
-        cmocka_unit_test(without_a_time_nobody_is_replaced),
-        cmocka_unit_test(every_way_is_safe_and_ends),
-        cmocka_unit_test(level_is_who_was_it_for_five_seconds),
-        cmocka_unit_test(time_without_a_look_counts_for_nobody),
+        cmocka_unit_test(no_voter_is_replaced_if_replace_after_is_zero),
+        cmocka_unit_test(every_sequence_of_steps_is_safe_and_ends),
+        cmocka_unit_test(node_counts_as_caught_up_after_five_seconds),
+        cmocka_unit_test(time_without_observations_does_not_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -153,7 +153,7 @@ static void next_voters_follow_from_the_newest_state(void **state)
     assert_int_equal(stage->asked, 3);
 }
 
-static void writes_go_on_when_it_takes_too_long(void **state)
+static void writes_resume_if_a_voter_change_takes_too_long(void **state)
 {
     struct stage *stage = *state;
 
@@ -180,7 +180,7 @@ static void voters_change_although_disks_are_slow(void **state)
     assert_int_equal(stage->taken.members.count, 5);
 }
 
-static void only_who_leads_counts_and_from_the_beginning_of_its_ballot(void **state)
+static void observation_starts_again_with_each_leadership_and_ballot(void **state)
 {
     struct stage *stage = *state;
 
@@ -198,7 +198,7 @@ static void only_who_leads_counts_and_from_the_beginning_of_its_ballot(void **st
 
 // Each of these conditions keeps spare 5 from voting, and spare 4 alone would make the number of
 // voters even.
-static void who_is_not_fit_does_not_become_a_voter(void **state)
+static void an_unfit_spare_does_not_become_a_voter(void **state)
 {
     struct stage *stage = *state;
     struct member_status *last = &stage->status.members[4];
@@ -232,7 +232,7 @@ static void a_voter_that_is_lost_is_replaced(void **state)
     assert_false(paxos_members_name(&stage->taken.members, 2));
 }
 
-static void who_is_to_leave_is_dismissed_once_it_votes_no_more(void **state)
+static void a_leaving_member_is_removed_once_it_does_not_vote(void **state)
 {
     struct stage *stage = *state;
     struct op op = op_on_member(OP_MEMBER_WISH, 3, "");
@@ -250,7 +250,7 @@ static void who_is_to_leave_is_dismissed_once_it_votes_no_more(void **state)
     assert_int_equal(stage->dismissed, 5);
 }
 
-static void nobody_leaves_behind_one_who_may_have_died(void **state)
+static void no_voter_leaves_while_another_may_have_died(void **state)
 {
     struct stage *stage = *state;
     struct op op = op_on_member(OP_MEMBER_WISH, 3, "");
@@ -273,15 +273,16 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(next_voters_follow_from_the_newest_state, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(writes_go_on_when_it_takes_too_long, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(voters_change_although_disks_are_slow, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(only_who_leads_counts_and_from_the_beginning_of_its_ballot,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_is_not_fit_does_not_become_a_voter, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_voter_that_is_lost_is_replaced, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_is_to_leave_is_dismissed_once_it_votes_no_more, set_up,
+        cmocka_unit_test_setup_teardown(writes_resume_if_a_voter_change_takes_too_long, set_up,
                                         tear_down),
-        cmocka_unit_test_setup_teardown(nobody_leaves_behind_one_who_may_have_died, set_up,
+        cmocka_unit_test_setup_teardown(voters_change_although_disks_are_slow, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(observation_starts_again_with_each_leadership_and_ballot,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_unfit_spare_does_not_become_a_voter, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_voter_that_is_lost_is_replaced, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_leaving_member_is_removed_once_it_does_not_vote, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(no_voter_leaves_while_another_may_have_died, set_up,
                                         tear_down),
     };
 

@@ -43,7 +43,7 @@ static eventfd_t wakes(void)
     return eventfd_read(core_loop_wake_fd(loop), &count) == 0 ? count : 0;
 }
 
-static void whoever_asks_at_once_is_told_who_votes(void **state)
+static void status_shows_the_voters_before_the_first_iteration(void **state)
 {
     struct core_loop_status status;
 
@@ -93,7 +93,7 @@ static void note(struct read_wait *wait, enum error error)
     answer = error;
 }
 
-static void a_read_that_no_turn_takes_is_answered(void **state)
+static void a_read_left_in_the_inbox_is_answered_at_shutdown(void **state)
 {
     struct read_wait wait = {.barrier = true, .complete = note};
 
@@ -107,10 +107,12 @@ static void a_read_that_no_turn_takes_is_answered(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(whoever_asks_at_once_is_told_who_votes, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(status_shows_the_voters_before_the_first_iteration, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(events_wake_once_and_are_taken_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(executed_slots_wake_only_in_a_burst, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_read_that_no_turn_takes_is_answered, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_read_left_in_the_inbox_is_answered_at_shutdown, set_up,
+                                        tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

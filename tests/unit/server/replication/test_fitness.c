@@ -5,7 +5,7 @@
 
 enum { MS = 1000000 };
 
-static void nothing_was_done_yet(void **state)
+static void usual_delay_is_zero_before_the_first_completion(void **state)
 {
     struct fitness fitness = {0};
 
@@ -16,7 +16,7 @@ static void nothing_was_done_yet(void **state)
     assert_int_equal(flush.waiting_us, 5000);
 }
 
-static void what_is_expected_counts_until_it_is_known(void **state)
+static void expected_delay_counts_until_one_is_measured(void **state)
 {
     struct fitness fitness = {0};
 
@@ -28,7 +28,7 @@ static void what_is_expected_counts_until_it_is_known(void **state)
     assert_int_equal(fitness_health(&fitness, 13 * MS).flush.usual_us, 2001);
 }
 
-static void longest_of_the_last_counts(void **state)
+static void longest_recent_delay_counts(void **state)
 {
     struct fitness fitness = {0};
     uint64_t now_ns = MS;
@@ -50,7 +50,7 @@ static uint64_t flush_waits_us(const struct fitness *fitness, uint64_t now_ns)
 }
 
 // The time that a job spends queued after others is not part of its own delay.
-static void what_is_queued_counts_from_when_the_one_before_is_done(void **state)
+static void queued_job_counts_from_the_end_of_the_previous_one(void **state)
 {
     struct fitness fitness = {0};
 
@@ -65,7 +65,7 @@ static void what_is_queued_counts_from_when_the_one_before_is_done(void **state)
     assert_int_equal(flush_waits_us(&fitness, 40 * MS), 0);
 }
 
-static void loop_that_does_not_come_round_delays_everything(void **state)
+static void stalled_loop_delays_flushes_and_execution(void **state)
 {
     struct fitness fitness = {0};
 
@@ -82,11 +82,11 @@ static void loop_that_does_not_come_round_delays_everything(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_was_done_yet),
-        cmocka_unit_test(what_is_expected_counts_until_it_is_known),
-        cmocka_unit_test(longest_of_the_last_counts),
-        cmocka_unit_test(what_is_queued_counts_from_when_the_one_before_is_done),
-        cmocka_unit_test(loop_that_does_not_come_round_delays_everything),
+        cmocka_unit_test(usual_delay_is_zero_before_the_first_completion),
+        cmocka_unit_test(expected_delay_counts_until_one_is_measured),
+        cmocka_unit_test(longest_recent_delay_counts),
+        cmocka_unit_test(queued_job_counts_from_the_end_of_the_previous_one),
+        cmocka_unit_test(stalled_loop_delays_flushes_and_execution),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -30,7 +30,7 @@ static struct fifo queue_steps(void)
     return jobs;
 }
 
-static void all_that_waits_is_flushed_at_once(void **state)
+static void all_queued_steps_share_one_flush(void **state)
 {
     struct fifo jobs = queue_steps();
     struct flush_group group = {0};
@@ -46,7 +46,7 @@ static void all_that_waits_is_flushed_at_once(void **state)
     flush_group_deinit(&group);
 }
 
-static void group_ends_before_the_step_that_would_be_too_much(void **state)
+static void group_ends_before_the_step_that_would_exceed_a_limit(void **state)
 {
     static const size_t limits[][2] = {{5, MANY}, {MANY, 2 * VALUE_BYTES + 1}};
 
@@ -64,7 +64,7 @@ static void group_ends_before_the_step_that_would_be_too_much(void **state)
     }
 }
 
-static void step_is_never_torn(void **state)
+static void step_is_never_split(void **state)
 {
     struct fifo jobs = queue_steps();
     struct flush_group group = {0};
@@ -79,9 +79,9 @@ static void step_is_never_torn(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_that_waits_is_flushed_at_once),
-        cmocka_unit_test(group_ends_before_the_step_that_would_be_too_much),
-        cmocka_unit_test(step_is_never_torn),
+        cmocka_unit_test(all_queued_steps_share_one_flush),
+        cmocka_unit_test(group_ends_before_the_step_that_would_exceed_a_limit),
+        cmocka_unit_test(step_is_never_split),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@ static uint64_t lost_after_ns(struct flying *flying, uint64_t heartbeats)
     return now_ns;
 }
 
-static void silence_is_a_loss_sooner_than_a_log_that_goes_on(void **state)
+static void batches_are_lost_sooner_if_the_log_does_not_advance(void **state)
 {
     struct flying silent = {0}, moving = {0};
 
@@ -36,7 +36,7 @@ static void silence_is_a_loss_sooner_than_a_log_that_goes_on(void **state)
     assert_true(lost_after_ns(&moving, 3) >= 5 * silent_ns);
 }
 
-static void patience_grows_with_what_is_under_way_and_with_each_repetition(void **state)
+static void timeout_grows_with_the_bytes_in_flight_and_with_each_retry(void **state)
 {
     struct flying few = {0}, many = {0};
 
@@ -51,7 +51,7 @@ static void patience_grows_with_what_is_under_way_and_with_each_repetition(void 
     assert_true(lost_after_ns(&few, 0) >= 2 * first_ns - HEARTBEAT_NS);
 }
 
-static void what_was_executed_makes_room_and_ends_the_wait(void **state)
+static void executed_batches_make_room_and_end_the_wait(void **state)
 {
     struct flying flying = {0};
     uint64_t end = 0;
@@ -70,9 +70,9 @@ static void what_was_executed_makes_room_and_ends_the_wait(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(silence_is_a_loss_sooner_than_a_log_that_goes_on),
-        cmocka_unit_test(patience_grows_with_what_is_under_way_and_with_each_repetition),
-        cmocka_unit_test(what_was_executed_makes_room_and_ends_the_wait),
+        cmocka_unit_test(batches_are_lost_sooner_if_the_log_does_not_advance),
+        cmocka_unit_test(timeout_grows_with_the_bytes_in_flight_and_with_each_retry),
+        cmocka_unit_test(executed_batches_make_room_and_end_the_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

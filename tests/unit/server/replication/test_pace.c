@@ -52,7 +52,7 @@ static struct model begin(uint64_t own_per_ms)
         .sample = {.node = 2, .members = 2}, .own_per_ms = own_per_ms, .missing = MISSING};
 }
 
-static void member_that_is_behind_gains_and_then_the_limit_ends(void **state)
+static void lagging_member_catches_up_and_then_the_limit_ends(void **state)
 {
     struct model model = begin(LINK_PER_MS);
     uint64_t seconds = 60;
@@ -72,7 +72,7 @@ static void member_that_is_behind_gains_and_then_the_limit_ends(void **state)
 }
 
 // Six other members each have a whole window queued, on a link that needs seconds to send that.
-static void limit_has_time_until_what_was_written_before_has_left(void **state)
+static void limit_is_kept_until_earlier_writes_have_been_sent(void **state)
 {
     struct model model = begin(LINK_PER_MS);
 
@@ -84,7 +84,7 @@ static void limit_has_time_until_what_was_written_before_has_left(void **state)
     }
 }
 
-static void nobody_waits_for_long_for_a_member_whose_own_link_is_narrow(void **state)
+static void member_with_a_slow_link_of_its_own_rarely_limits_writes(void **state)
 {
     enum { MINUTES = 10 };
     struct model model = begin(LINK_PER_MS / 50);
@@ -111,7 +111,7 @@ static void limit_leaves_the_clients_a_share(void **state)
 }
 
 // Only the member's heartbeats get through, so it gains nothing from a limit on writes.
-static void nobody_waits_for_a_member_that_gets_nothing(void **state)
+static void member_that_receives_nothing_rarely_limits_writes(void **state)
 {
     enum { MINUTES = 10 };
     struct model model = begin(0);
@@ -162,11 +162,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(member_that_is_furthest_behind_counts),
-        cmocka_unit_test(nobody_waits_for_a_member_that_gets_nothing),
+        cmocka_unit_test(member_that_receives_nothing_rarely_limits_writes),
         cmocka_unit_test(clients_that_were_idle_are_not_stopped),
-        cmocka_unit_test(member_that_is_behind_gains_and_then_the_limit_ends),
-        cmocka_unit_test(limit_has_time_until_what_was_written_before_has_left),
-        cmocka_unit_test(nobody_waits_for_long_for_a_member_whose_own_link_is_narrow),
+        cmocka_unit_test(lagging_member_catches_up_and_then_the_limit_ends),
+        cmocka_unit_test(limit_is_kept_until_earlier_writes_have_been_sent),
+        cmocka_unit_test(member_with_a_slow_link_of_its_own_rarely_limits_writes),
         cmocka_unit_test(limit_leaves_the_clients_a_share),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -47,7 +47,7 @@ static void every_submission_is_answered_once_under_any_delay(void **state)
     }
 }
 
-static void what_was_never_proposed_ends_as_not_applied(void **state)
+static void unproposed_command_times_out_as_not_applied(void **state)
 {
     struct fixture *fixture = *state;
     struct test_submission test;
@@ -66,7 +66,7 @@ static void what_was_never_proposed_ends_as_not_applied(void **state)
     blob_unref(test.submission.command);
 }
 
-static void what_was_proposed_ends_as_unknown_and_is_not_answered_again(void **state)
+static void proposed_command_times_out_as_unknown_and_is_answered_once(void **state)
 {
     struct fixture *fixture = *state;
     struct test_submission test;
@@ -88,7 +88,7 @@ static void what_was_proposed_ends_as_unknown_and_is_not_answered_again(void **s
 }
 
 // A node that has left the cluster knows that its later commands have no effect.
-static void who_has_left_says_that_nothing_was_done(void **state)
+static void removed_node_answers_that_nothing_was_applied(void **state)
 {
     struct fixture *fixture = *state;
     struct test_submission sent, waiting, late;
@@ -124,7 +124,7 @@ static void await_answer(struct fixture *fixture, struct test_submission *test)
 
 // A voter change that was computed from an older state is refused. Proposals then pause, so that
 // the next attempt can succeed.
-static void change_of_voters_finds_the_log_where_it_was_left(void **state)
+static void refused_voter_change_pauses_proposals_until_its_retry(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_change change = {.members = {.count = 1, .node = {NODE}}};
@@ -146,7 +146,7 @@ static void change_of_voters_finds_the_log_where_it_was_left(void **state)
 }
 
 // The voter change is not retried within 50 ms.
-static void log_goes_on_if_no_voters_come(void **state)
+static void proposals_resume_if_the_voter_change_is_not_retried(void **state)
 {
     struct fixture *fixture = *state;
     struct paxos_change change = {.members = {.count = 1, .node = {NODE}}};
@@ -164,7 +164,7 @@ static void log_goes_on_if_no_voters_come(void **state)
     await_answer(fixture, &test);
 }
 
-static void what_waits_for_a_slow_pace_goes_on_at_a_faster_one(void **state)
+static void command_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one(void **state)
 {
     enum { COUNT = 3, LONG = 900000, SLOW_PER_MS = 250, FAST_PER_MS = 4000 };
     struct fixture *fixture = *state;
@@ -212,7 +212,7 @@ static unsigned executed_of_others(struct fixture *fixture)
     return fixture->of_others;
 }
 
-static void what_is_forwarded_again_is_proposed_once(void **state)
+static void command_that_is_forwarded_twice_is_proposed_once(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -240,7 +240,7 @@ static void more_nodes_forward_in_a_ballot_than_are_members_at_a_time(void **sta
 }
 
 // Execution has skipped the commands that came after the gap.
-static void what_was_forwarded_behind_a_gap_is_proposed_again(void **state)
+static void command_that_was_forwarded_after_a_gap_is_proposed_again(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -349,7 +349,7 @@ static void no_more_is_forwarded_than_the_leader_has_room_for(void **state)
     settle(fixture, tests, COUNT);
 }
 
-static void full_disk_takes_only_what_shrinks(void **state)
+static void full_disk_accepts_only_commands_that_free_space(void **state)
 {
     struct fixture *fixture = *state;
     struct test_submission waits, grows, shrinks;
@@ -389,7 +389,7 @@ static void complete_read(struct read_wait *read, enum error error)
     test->error = error;
 }
 
-static void reads_of_a_burst_share_the_question_of_the_turn(void **state)
+static void reads_of_one_iteration_share_a_barrier(void **state)
 {
     enum { BURST = 3 };
     struct fixture *fixture = *state;
@@ -410,7 +410,7 @@ static void reads_of_a_burst_share_the_question_of_the_turn(void **state)
     }
 }
 
-static void late_answer_to_a_question_that_was_repeated_counts(void **state)
+static void late_reply_to_a_repeated_read_request_counts(void **state)
 {
     struct fixture *fixture = *state;
     struct test_read early = {.read = {.complete = complete_read, .deadline_ns = UINT64_MAX}};
@@ -436,7 +436,7 @@ static void late_answer_to_a_question_that_was_repeated_counts(void **state)
     assert_int_equal(late.answers, 1);
 }
 
-static void read_wakes_the_loop_only_when_it_can_be_asked(void **state)
+static void read_wakes_the_loop_only_when_a_request_can_be_sent(void **state)
 {
     struct fixture *fixture = *state;
     struct test_read early = {.read = {.complete = complete_read, .deadline_ns = UINT64_MAX}};
@@ -501,21 +501,21 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(every_submission_is_answered_once_under_any_delay),
-        TEST(what_was_never_proposed_ends_as_not_applied),
-        TEST(who_has_left_says_that_nothing_was_done),
-        TEST(change_of_voters_finds_the_log_where_it_was_left),
-        TEST(log_goes_on_if_no_voters_come),
-        TEST(what_was_proposed_ends_as_unknown_and_is_not_answered_again),
-        TEST(what_waits_for_a_slow_pace_goes_on_at_a_faster_one),
+        TEST(unproposed_command_times_out_as_not_applied),
+        TEST(removed_node_answers_that_nothing_was_applied),
+        TEST(refused_voter_change_pauses_proposals_until_its_retry),
+        TEST(proposals_resume_if_the_voter_change_is_not_retried),
+        TEST(proposed_command_times_out_as_unknown_and_is_answered_once),
+        TEST(command_delayed_by_a_slow_pace_leaves_sooner_at_a_faster_one),
         TEST(forwarded_commands_wait_for_room_in_the_window),
-        TEST(what_is_forwarded_again_is_proposed_once),
-        TEST(what_was_forwarded_behind_a_gap_is_proposed_again),
+        TEST(command_that_is_forwarded_twice_is_proposed_once),
+        TEST(command_that_was_forwarded_after_a_gap_is_proposed_again),
         TEST(more_nodes_forward_in_a_ballot_than_are_members_at_a_time),
         TEST(no_more_is_forwarded_than_the_leader_has_room_for),
-        TEST(full_disk_takes_only_what_shrinks),
-        TEST(reads_of_a_burst_share_the_question_of_the_turn),
-        TEST(late_answer_to_a_question_that_was_repeated_counts),
-        TEST(read_wakes_the_loop_only_when_it_can_be_asked),
+        TEST(full_disk_accepts_only_commands_that_free_space),
+        TEST(reads_of_one_iteration_share_a_barrier),
+        TEST(late_reply_to_a_repeated_read_request_counts),
+        TEST(read_wakes_the_loop_only_when_a_request_can_be_sent),
         TEST(removed_node_refuses_reads_at_the_next_tick),
         TEST(queue_is_bounded),
     };

@@ -9,7 +9,7 @@
 #include "server/replication/core_loop.h"
 #include "tests/unit/server/replication/replica_fixture.h"
 
-static void what_comes_during_a_round_rides_in_the_next(void **state)
+static void commands_that_arrive_during_a_round_share_the_next(void **state)
 {
     enum { COUNT = 4 };
     struct fixture *fixture = *state;
@@ -286,7 +286,7 @@ static void follower_holds_back_only_what_exceeds_its_share(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(what_comes_during_a_round_rides_in_the_next),
+        TEST(commands_that_arrive_during_a_round_share_the_next),
         TEST(round_that_takes_long_is_not_waited_for),
         TEST(full_batch_waits_for_no_round),
         TEST(leader_gathers_most_of_the_last_round),

@@ -90,7 +90,7 @@ static uint64_t answer(struct stage *stage, enum error error)
     return session;
 }
 
-static void departures_without_grace_are_proposed_at_once(void **state)
+static void departures_without_grace_are_proposed_immediately(void **state)
 {
     struct stage *stage = *state;
 
@@ -119,7 +119,7 @@ static void departures_wait_for_their_grace(void **state)
     assert_int_equal(answer(stage, ERROR_OK), 1);
 }
 
-static void grace_does_not_pass_while_nobody_is_heard(void **state)
+static void grace_does_not_pass_while_clients_cannot_be_heard(void **state)
 {
     struct stage *stage = *state;
 
@@ -173,7 +173,7 @@ static void departures_are_proposed_a_part_at_a_time(void **state)
     assert_int_equal(stage->submitted, MANY);
 }
 
-static void those_that_wait_are_bounded(void **state)
+static void number_of_waiting_departures_is_bounded(void **state)
 {
     struct stage *stage = *state;
 
@@ -211,12 +211,12 @@ static void departures_are_dropped_while_draining(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(departures_without_grace_are_proposed_at_once),
+        TEST(departures_without_grace_are_proposed_immediately),
         TEST(departures_wait_for_their_grace),
-        TEST(grace_does_not_pass_while_nobody_is_heard),
+        TEST(grace_does_not_pass_while_clients_cannot_be_heard),
         TEST(departures_are_proposed_again_for_a_while),
         TEST(departures_are_proposed_a_part_at_a_time),
-        TEST(those_that_wait_are_bounded),
+        TEST(number_of_waiting_departures_is_bounded),
         TEST(departures_are_dropped_while_draining),
     };
 

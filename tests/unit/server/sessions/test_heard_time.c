@@ -34,7 +34,7 @@ static void time_counts_while_clients_are_heard(void **state)
     assert_int_equal(heard_time_spared_ns(&time), 0);
 }
 
-static void a_look_that_is_late_counts_for_a_step(void **state)
+static void a_late_clock_check_counts_as_one_step(void **state)
 {
     struct heard_time time = {0};
 
@@ -44,7 +44,7 @@ static void a_look_that_is_late_counts_for_a_step(void **state)
     assert_int_equal(heard_time_passed_ns(&time), SESSION_STEP_NS);
 }
 
-static void a_turn_keeps_clients_from_being_heard_unless_it_is_short_or_hangs(void **state)
+static void an_iteration_counts_as_busy_unless_it_is_short_or_hangs(void **state)
 {
     (void)state;
     assert_false(heard_time_is_busy(0));
@@ -67,7 +67,7 @@ static void look_at_turns(struct heard_time *time, uint64_t *now_ns, uint64_t le
     }
 }
 
-static void turns_are_spared_by_the_longest_since_a_client_was_heard(void **state)
+static void spared_time_depends_on_the_longest_iteration_since_last_heard(void **state)
 {
     struct heard_time time = {0};
     uint64_t now_ns = begin_ns, long_ns = 10 * second_ns, short_ns = second_ns / 5;
@@ -88,7 +88,7 @@ static void turns_are_spared_by_the_longest_since_a_client_was_heard(void **stat
 
 // If there are more long iterations than fit into the list, each is covered by an entry that is at
 // least as long.
-static void no_turn_is_forgotten(void **state)
+static void no_long_iteration_is_forgotten(void **state)
 {
     struct heard_time time = {0};
     uint64_t heard[3 * HEARD_LONG_TURNS], now_ns = begin_ns;
@@ -185,7 +185,7 @@ static uint64_t keep_busy(struct threads *threads, uint64_t duration_ms)
     return died_ms;
 }
 
-static void busy_nodes_keep_the_living_and_let_go_of_the_dead(void **state)
+static void busy_nodes_keep_live_sessions_and_expire_dead_ones(void **state)
 {
     static const uint64_t lengths_ms[] = {20, 60, 90, 100, 130, 300, 1000, 2500, 12000};
 
@@ -202,11 +202,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(time_counts_while_clients_are_heard),
-        cmocka_unit_test(a_look_that_is_late_counts_for_a_step),
-        cmocka_unit_test(a_turn_keeps_clients_from_being_heard_unless_it_is_short_or_hangs),
-        cmocka_unit_test(turns_are_spared_by_the_longest_since_a_client_was_heard),
-        cmocka_unit_test(no_turn_is_forgotten),
-        cmocka_unit_test(busy_nodes_keep_the_living_and_let_go_of_the_dead),
+        cmocka_unit_test(a_late_clock_check_counts_as_one_step),
+        cmocka_unit_test(an_iteration_counts_as_busy_unless_it_is_short_or_hangs),
+        cmocka_unit_test(spared_time_depends_on_the_longest_iteration_since_last_heard),
+        cmocka_unit_test(no_long_iteration_is_forgotten),
+        cmocka_unit_test(busy_nodes_keep_live_sessions_and_expire_dead_ones),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

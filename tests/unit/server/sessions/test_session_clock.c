@@ -52,7 +52,7 @@ static int teardown(void **state)
     return 0;
 }
 
-static void silent_session_ends_after_its_timeout_and_soon(void **state)
+static void silent_session_ends_soon_after_its_timeout(void **state)
 {
     struct ended ended = {0};
 
@@ -70,7 +70,7 @@ static void silent_session_ends_after_its_timeout_and_soon(void **state)
     assert_int_equal(ended.count[2], 1);
 }
 
-static void touched_session_lives_on(void **state)
+static void touched_session_stays_alive(void **state)
 {
     struct ended ended = {0};
 
@@ -85,7 +85,7 @@ static void touched_session_lives_on(void **state)
     assert_false(session_clock_touch(*state, 2));
 }
 
-static void stopped_process_ends_nobody_early(void **state)
+static void suspended_process_ends_no_session_early(void **state)
 {
     struct ended ended = {0};
 
@@ -99,7 +99,7 @@ static void stopped_process_ends_nobody_early(void **state)
     assert_int_equal(ended.count[1], 0);
 }
 
-static void new_leader_gives_everybody_the_full_time(void **state)
+static void new_leader_gives_every_session_its_full_timeout(void **state)
 {
     struct ended ended = {0};
 
@@ -115,7 +115,7 @@ static void new_leader_gives_everybody_the_full_time(void **state)
     assert_int_equal(ended.count[2], 0);
 }
 
-static void ended_session_is_named_again_until_it_is_gone(void **state)
+static void expired_session_is_reported_again_until_it_is_removed(void **state)
 {
     struct ended ended = {0};
 
@@ -168,7 +168,7 @@ static void count_ended(void *context, uint64_t id, uint64_t generation)
 }
 
 // All sessions are due at the same time, as on a node that begins to lead.
-static void many_that_are_silent_end_in_several_steps(void **state)
+static void many_silent_sessions_end_in_several_steps(void **state)
 {
     size_t ended = 0;
 
@@ -184,7 +184,7 @@ static void many_that_are_silent_end_in_several_steps(void **state)
     assert_int_equal(ended, 2 * SESSIONS_LOOKED_AT);
 }
 
-static void bound_again_session_gets_its_full_time(void **state)
+static void rebound_session_gets_its_full_timeout(void **state)
 {
     struct ended ended = {0};
 
@@ -221,16 +221,16 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(silent_session_ends_after_its_timeout_and_soon),
-        TEST(touched_session_lives_on),
-        TEST(stopped_process_ends_nobody_early),
-        TEST(new_leader_gives_everybody_the_full_time),
-        TEST(ended_session_is_named_again_until_it_is_gone),
+        TEST(silent_session_ends_soon_after_its_timeout),
+        TEST(touched_session_stays_alive),
+        TEST(suspended_process_ends_no_session_early),
+        TEST(new_leader_gives_every_session_its_full_timeout),
+        TEST(expired_session_is_reported_again_until_it_is_removed),
         TEST(removed_session_takes_no_memory_where_no_time_passes),
         TEST(removed_sessions_leave_the_others_where_they_are),
-        TEST(many_that_are_silent_end_in_several_steps),
+        TEST(many_silent_sessions_end_in_several_steps),
         TEST(only_its_own_secret_proves_a_session),
-        TEST(bound_again_session_gets_its_full_time),
+        TEST(rebound_session_gets_its_full_timeout),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -310,7 +310,7 @@ static void only_a_leader_in_contact_lets_time_pass(void **state)
     assert_int_equal(stage->submitted, 1);
 }
 
-static void new_leadership_gives_the_full_time(void **state)
+static void new_leadership_gives_the_full_timeout(void **state)
 {
     struct stage *stage = *state;
 
@@ -346,7 +346,7 @@ static void ends_are_proposed_a_few_at_a_time(void **state)
     assert_int_equal(position_of(stage->fixture).session_count, 0);
 }
 
-static void what_was_not_proposed_is_given_up_with_the_leadership(void **state)
+static void unproposed_expiries_are_dropped_with_the_leadership(void **state)
 {
     struct stage *stage = *state;
 
@@ -379,7 +379,7 @@ static void proposal_without_effect_is_made_again(void **state)
     execute(stage);
 }
 
-static void drained_keeper_ends_nobody(void **state)
+static void draining_node_expires_no_session(void **state)
 {
     struct stage *stage = *state;
     struct client client;
@@ -395,7 +395,7 @@ static void drained_keeper_ends_nobody(void **state)
     assert_int_equal(client.error, ERROR_DRAINING);
 }
 
-static void another_state_takes_the_place_of_all_sessions(void **state)
+static void loading_another_state_replaces_all_sessions(void **state)
 {
     struct stage *stage = *state;
 
@@ -410,7 +410,7 @@ static void another_state_takes_the_place_of_all_sessions(void **state)
 
 // ---- Touches ------------------------------------------------------------------------------------
 
-static void follower_tells_the_leader_with_the_next_tick(void **state)
+static void follower_reports_touches_at_the_next_tick(void **state)
 {
     static uint64_t ids[TOUCH_IDS_MAX];
     struct stage *stage = *state;
@@ -435,7 +435,7 @@ static void follower_tells_the_leader_with_the_next_tick(void **state)
     assert_int_equal(stage->frames, 1);
 }
 
-static void leader_hears_what_followers_tell(void **state)
+static void touches_from_followers_keep_a_session_alive(void **state)
 {
     struct stage *stage = *state;
 
@@ -456,7 +456,7 @@ static void leader_hears_what_followers_tell(void **state)
 
 // ---- Renewals -----------------------------------------------------------------------------------
 
-static void leader_takes_note_before_the_barrier(void **state)
+static void leader_records_a_renewal_before_the_barrier(void **state)
 {
     struct stage *stage = *state;
     struct client client;
@@ -477,7 +477,7 @@ static void leader_takes_note_before_the_barrier(void **state)
 
 // Otherwise a leader with a stuck disk confirms a renewal, and its earlier proposal then ends the
 // session.
-static void renewal_waits_for_an_end_that_is_under_way(void **state)
+static void renewal_waits_for_an_expiry_in_flight(void **state)
 {
     struct stage *stage = *state;
     struct client client;
@@ -534,7 +534,7 @@ static void follower_asks_the_leader_before_the_barrier(void **state)
     assert_int_equal(client.error, ERROR_OK);
 }
 
-static void lost_renewal_is_asked_again_and_a_late_answer_is_none(void **state)
+static void lost_renewal_is_resent_and_a_late_answer_is_ignored(void **state)
 {
     struct stage *stage = *state;
     struct buffer first = {0};
@@ -580,7 +580,7 @@ static void renewal_noted_by_one_leader_is_not_proven_by_another(void **state)
     assert_int_equal(client.error, ERROR_OK);
 }
 
-static void renewal_that_was_asked_is_asked_of_the_next_leader_at_once(void **state)
+static void pending_renewal_is_sent_to_the_next_leader_immediately(void **state)
 {
     struct stage *stage = *state;
     struct client client;
@@ -597,7 +597,7 @@ static void renewal_that_was_asked_is_asked_of_the_next_leader_at_once(void **st
     assert_int_equal(client.error, ERROR_OK);
 }
 
-static void renewal_without_a_leader_is_given_up_in_time(void **state)
+static void renewal_without_a_leader_fails_at_its_deadline(void **state)
 {
     struct stage *stage = *state;
     struct client fresh, asked;
@@ -661,21 +661,21 @@ int main(void)
         TEST(leader_proposes_the_end_of_a_silent_session),
         TEST(touched_session_is_left_alone),
         TEST(only_a_leader_in_contact_lets_time_pass),
-        TEST(new_leadership_gives_the_full_time),
+        TEST(new_leadership_gives_the_full_timeout),
         TEST(ends_are_proposed_a_few_at_a_time),
-        TEST(what_was_not_proposed_is_given_up_with_the_leadership),
+        TEST(unproposed_expiries_are_dropped_with_the_leadership),
         TEST(proposal_without_effect_is_made_again),
-        TEST(drained_keeper_ends_nobody),
-        TEST(another_state_takes_the_place_of_all_sessions),
-        TEST(follower_tells_the_leader_with_the_next_tick),
-        TEST(leader_hears_what_followers_tell),
-        TEST(leader_takes_note_before_the_barrier),
-        TEST(renewal_waits_for_an_end_that_is_under_way),
+        TEST(draining_node_expires_no_session),
+        TEST(loading_another_state_replaces_all_sessions),
+        TEST(follower_reports_touches_at_the_next_tick),
+        TEST(touches_from_followers_keep_a_session_alive),
+        TEST(leader_records_a_renewal_before_the_barrier),
+        TEST(renewal_waits_for_an_expiry_in_flight),
         TEST(follower_asks_the_leader_before_the_barrier),
-        TEST(lost_renewal_is_asked_again_and_a_late_answer_is_none),
+        TEST(lost_renewal_is_resent_and_a_late_answer_is_ignored),
         TEST(renewal_noted_by_one_leader_is_not_proven_by_another),
-        TEST(renewal_that_was_asked_is_asked_of_the_next_leader_at_once),
-        TEST(renewal_without_a_leader_is_given_up_in_time),
+        TEST(pending_renewal_is_sent_to_the_next_leader_immediately),
+        TEST(renewal_without_a_leader_fails_at_its_deadline),
         TEST(removed_node_refuses_renewals_at_the_next_tick),
         TEST(many_renewals_go_in_frames_that_fit),
     };

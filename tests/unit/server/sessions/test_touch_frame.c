@@ -34,7 +34,7 @@ static void check_round_trip(const struct touch_frame *frame, const uint64_t *fr
     buffer_deinit(&bytes);
 }
 
-static void frames_come_back(void **state)
+static void frames_survive_encoding_and_decoding(void **state)
 {
     static uint64_t many[TOUCH_IDS_MAX];
     struct touch_frame frame = frame_of(3);
@@ -100,7 +100,7 @@ static void damage_is_noticed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(frames_come_back),
+        cmocka_unit_test(frames_survive_encoding_and_decoding),
         cmocka_unit_test(malformed_frames_are_refused),
         cmocka_unit_test(damage_is_noticed),
     };

@@ -351,7 +351,7 @@ static void make_user(struct fixture *fixture)
     fixture->who = asker;
 }
 
-static void sessions_deadlines_and_history_come_along(void **context)
+static void checkpoint_keeps_sessions_deadlines_and_history(void **context)
 {
     struct fixture *fixture = *context, *loaded;
     struct plain_disk *disk = disk_make();
@@ -523,7 +523,7 @@ static void every_flipped_byte_is_noticed(void **context)
     disk_free(disk);
 }
 
-static void every_other_length_is_noticed(void **context)
+static void truncated_or_extended_file_is_refused(void **context)
 {
     struct plain_disk *disk = disk_make();
     struct checkpoint_info info;
@@ -624,7 +624,7 @@ static void list_is_newest_first_and_removes_leftovers(void **context)
 }
 
 // The newest file is not always kept, because it may be a damaged one that recovery skipped.
-static void prune_keeps_what_is_named(void **context)
+static void prune_keeps_only_the_listed_slots(void **context)
 {
     const paxos_slot kept[] = {3, 1, 0};
     struct plain_disk *disk = disk_make();
@@ -738,7 +738,7 @@ static void rows_out_of_order_are_refused(void **context)
     assert_int_equal(state_load_row(fixture->state, 3, "\0\3", 2, value, 16), ERROR_OK);
 }
 
-static void load_of_another_state_than_named_is_refused(void **context)
+static void load_that_does_not_match_its_position_is_refused(void **context)
 {
     struct fixture *fixture = *context;
     struct state_position position = position_of(fixture);
@@ -752,20 +752,20 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(round_trip_gives_the_same_state),
-        TEST(sessions_deadlines_and_history_come_along),
+        TEST(checkpoint_keeps_sessions_deadlines_and_history),
         TEST(ephemerals_without_their_session_are_refused),
         TEST(verify_reads_without_loading),
         TEST(every_flipped_byte_is_noticed),
-        TEST(every_other_length_is_noticed),
+        TEST(truncated_or_extended_file_is_refused),
         TEST(chunk_of_another_file_is_noticed),
         TEST(file_under_another_slot_is_refused),
         TEST(checkpoint_of_another_cluster_is_foreign),
         TEST(list_is_newest_first_and_removes_leftovers),
-        TEST(prune_keeps_what_is_named),
+        TEST(prune_keeps_only_the_listed_slots),
         TEST(rows_of_a_wrong_shape_are_refused),
         TEST(nodes_without_a_root_are_refused),
         TEST(rows_out_of_order_are_refused),
-        TEST(load_of_another_state_than_named_is_refused),
+        TEST(load_that_does_not_match_its_position_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

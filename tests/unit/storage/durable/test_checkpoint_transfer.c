@@ -149,7 +149,7 @@ static void checkpoint_of_another_node_is_verified_and_loaded(void **context)
     pair_free(&pair);
 }
 
-static void files_of_one_slot_are_told_apart(void **context)
+static void different_files_of_one_slot_have_different_tags(void **context)
 {
     struct pair pair = pair_make(*context);
     struct checkpoint_file again = write_checkpoint(*context, pair.from, &giver);
@@ -181,7 +181,7 @@ static void reading_ends_where_the_file_does(void **context)
     pair_free(&pair);
 }
 
-static void interrupted_part_goes_on_where_it_ends(void **context)
+static void interrupted_transfer_resumes_at_the_end_of_the_part(void **context)
 {
     struct pair pair = pair_make(*context);
     struct checkpoint_part *part;
@@ -202,7 +202,7 @@ static void interrupted_part_goes_on_where_it_ends(void **context)
     pair_free(&pair);
 }
 
-static void part_of_another_file_is_not_gone_on_with(void **context)
+static void part_of_another_file_is_not_resumed(void **context)
 {
     struct pair pair = pair_make(*context);
     struct checkpoint_file other = pair.file;
@@ -279,7 +279,7 @@ static void damaged_part_is_removed(void **context)
     pair_free(&pair);
 }
 
-static void full_disk_is_answered_and_its_room_given_back(void **context)
+static void full_disk_is_reported_and_dropping_the_part_frees_its_space(void **context)
 {
     struct pair pair = pair_make(*context);
     struct checkpoint_part *part;
@@ -314,7 +314,7 @@ static void lose_power(const struct pair *pair, struct disk *to, bool done, uint
     assert_true(is_whole(to, pair->file.slot));
 }
 
-static void power_loss_leaves_the_whole_or_nothing(void **context)
+static void power_loss_leaves_an_intact_checkpoint_or_none(void **context)
 {
     struct pair pair = pair_make(*context);
     bool done = false;
@@ -339,14 +339,14 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(checkpoint_of_another_node_is_verified_and_loaded),
-        TEST(files_of_one_slot_are_told_apart),
+        TEST(different_files_of_one_slot_have_different_tags),
         TEST(reading_ends_where_the_file_does),
-        TEST(interrupted_part_goes_on_where_it_ends),
-        TEST(part_of_another_file_is_not_gone_on_with),
+        TEST(interrupted_transfer_resumes_at_the_end_of_the_part),
+        TEST(part_of_another_file_is_not_resumed),
         TEST(part_is_no_checkpoint_and_survives_listing),
         TEST(damaged_part_is_removed),
-        TEST(full_disk_is_answered_and_its_room_given_back),
-        TEST(power_loss_leaves_the_whole_or_nothing),
+        TEST(full_disk_is_reported_and_dropping_the_part_frees_its_space),
+        TEST(power_loss_leaves_an_intact_checkpoint_or_none),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

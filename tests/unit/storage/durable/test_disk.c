@@ -61,7 +61,7 @@ static int teardown_real(void **state)
     return 0;
 }
 
-static void second_opener_is_told_who_holds_the_directory(void **state)
+static void second_open_reports_the_process_that_holds_the_directory(void **state)
 {
     struct real *real = *state;
     struct disk *second = NULL;
@@ -78,7 +78,7 @@ static void second_opener_is_told_who_holds_the_directory(void **state)
 }
 
 // If an operator deletes the lock file as a leftover, the journal must still have only one writer.
-static void removed_lock_file_lets_no_second_one_in(void **state)
+static void directory_stays_locked_after_its_lock_file_is_removed(void **state)
 {
     struct real *real = *state;
     struct disk *second = NULL;
@@ -98,7 +98,7 @@ static void data_directory_is_private(void **state)
     assert_int_equal(status.st_mode & 07777, 0700);
 }
 
-static void directory_of_another_user_names_both(void **state)
+static void error_for_a_directory_of_another_user_names_both_users(void **state)
 {
     enum { NOBODY = 65534 };
     struct real *real = *state;
@@ -177,7 +177,7 @@ static void directory_lists_its_names(void **state)
 }
 
 // The reader already has the file's old blocks in the page cache when the new ones are written.
-static void blocks_are_seen_by_whoever_reads(void **state)
+static void block_writes_are_visible_to_an_open_reader(void **state)
 {
     enum { BLOCK = 4096 };
     struct disk *disk = ((struct real *)*state)->disk;
@@ -226,7 +226,7 @@ static void written_out_file_can_grow(void **state)
 
 // A large file is truncated before it is removed, but not if it is still open or has another hard
 // link.
-static void removed_file_stays_whole_for_who_has_it(void **state)
+static void removed_file_stays_intact_for_readers_and_hard_links(void **state)
 {
     enum { LENGTH = 3 * DISK_BULK_BYTES };
     struct real *real = *state;
@@ -255,7 +255,7 @@ static void removed_file_stays_whole_for_who_has_it(void **state)
 }
 
 // This happens on a device with larger blocks than ours, or on a file system without direct I/O.
-static void what_is_no_block_is_written_all_the_same(void **state)
+static void unaligned_write_to_a_block_file_succeeds(void **state)
 {
     struct disk *disk = ((struct real *)*state)->disk;
     struct disk_file *file;
@@ -284,7 +284,7 @@ int __wrap_fsync(int descriptor)
 }
 
 // The kernel reports the error only once, so it would otherwise be lost.
-static void failed_sync_of_a_removal_is_told(void **state)
+static void failed_sync_during_a_removal_is_reported(void **state)
 {
     enum { LENGTH = 2 * DISK_BULK_BYTES };
     struct disk *disk = ((struct real *)*state)->disk;
@@ -455,18 +455,18 @@ int main(void)
 #define REAL(name) cmocka_unit_test_setup_teardown(name, setup_real, teardown_real)
 #define FAKE(name) cmocka_unit_test_setup_teardown(name, setup_fake, teardown_fake)
     const struct CMUnitTest tests[] = {
-        REAL(second_opener_is_told_who_holds_the_directory),
-        REAL(removed_lock_file_lets_no_second_one_in),
+        REAL(second_open_reports_the_process_that_holds_the_directory),
+        REAL(directory_stays_locked_after_its_lock_file_is_removed),
         REAL(data_directory_is_private),
-        REAL(directory_of_another_user_names_both),
+        REAL(error_for_a_directory_of_another_user_names_both_users),
         cmocka_unit_test(unusable_data_directory_is_named),
         REAL(file_holds_what_was_written),
         REAL(directory_lists_its_names),
-        REAL(blocks_are_seen_by_whoever_reads),
+        REAL(block_writes_are_visible_to_an_open_reader),
         REAL(written_out_file_can_grow),
-        REAL(removed_file_stays_whole_for_who_has_it),
-        REAL(what_is_no_block_is_written_all_the_same),
-        REAL(failed_sync_of_a_removal_is_told),
+        REAL(removed_file_stays_intact_for_readers_and_hard_links),
+        REAL(unaligned_write_to_a_block_file_succeeds),
+        REAL(failed_sync_during_a_removal_is_reported),
         REAL(replace_works_on_the_real_disk),
         FAKE(replace_leaves_old_or_new_at_every_crash),
         FAKE(crash_loses_what_was_not_synced),

@@ -63,7 +63,7 @@ static void assert_boot_fails(struct context *context, uint16_t node, enum error
 
     assert_int_equal(identity_boot(context->disk, node, &identity, &context->failure), expected);
     if (strstr(context->failure.text, sentence) == NULL)
-        fail_msg("\"%s\" does not say \"%s\"", context->failure.text, sentence);
+        fail_msg("\"%s\" does not contain \"%s\"", context->failure.text, sentence);
 }
 
 // Removes "identity.copy", so that a test sees only the contents of the first file.
@@ -81,7 +81,7 @@ static void every_boot_is_counted(void **state)
         assert_int_equal(boot(context), i);
 }
 
-static void note_of_the_journal_stays_and_costs_no_boot(void **state)
+static void journal_note_persists_and_does_not_count_as_a_boot(void **state)
 {
     struct context *context = *state;
     struct identity identity;
@@ -95,7 +95,7 @@ static void note_of_the_journal_stays_and_costs_no_boot(void **state)
     assert_int_equal(identity.boot_count, 2);
 }
 
-static void two_formats_differ(void **state)
+static void each_formatted_directory_gets_its_own_incarnation(void **state)
 {
     struct context *context = *state;
     struct disk *other = disk_fake_new();
@@ -132,7 +132,7 @@ static struct identity founded(struct context *context)
     return identity;
 }
 
-static void members_are_known_from_genesis_on(void **state)
+static void members_are_known_after_the_cluster_is_created(void **state)
 {
     struct context *context = *state;
 
@@ -146,7 +146,7 @@ static void members_are_known_from_genesis_on(void **state)
 }
 
 // After the loss of a disk, the new node is admitted under another number than it has in the list.
-static void who_is_let_in_has_the_number_that_it_was_given(void **state)
+static void joining_node_keeps_the_number_it_was_given(void **state)
 {
     struct context *context = *state;
     struct identity identity = booted(context);
@@ -162,7 +162,7 @@ static void who_is_let_in_has_the_number_that_it_was_given(void **state)
     assert_int_equal(booted(context).node, 12);
 }
 
-static void genesis_stands_in_both_copies(void **state)
+static void initial_members_are_stored_in_both_copies(void **state)
 {
     struct context *context = *state;
 
@@ -202,7 +202,7 @@ static void rolled_back_member_is_refused_however_often_it_starts(void **state)
 }
 
 // An earlier run is not an older copy of the directory, even if it is seen after a later run.
-static void earlier_run_of_the_same_directory_is_known(void **state)
+static void earlier_run_of_the_same_directory_is_recognized(void **state)
 {
     struct node_met newest = {.node = 9, .boot = 20}, met = {.node = 9, .boot = 18};
 
@@ -220,7 +220,7 @@ static void earlier_run_of_the_same_directory_is_known(void **state)
     assert_false(identity_ran_before(&met, &newest));
 }
 
-static void member_that_was_away_for_many_runs_is_believed(void **state)
+static void member_that_was_away_for_many_runs_is_accepted(void **state)
 {
     struct context *context = *state;
     struct identity identity = founded(context);
@@ -241,7 +241,7 @@ static void runs_are_remembered_and_differ(void **state)
                          first.runs.of[first.boot_count % PAXOS_RUNS_KEPT]);
 }
 
-static void stranger_and_blank_disk_are_refused(void **state)
+static void unknown_peer_and_member_with_a_new_disk_are_refused(void **state)
 {
     struct context *context = *state;
     struct identity identity = founded(context);
@@ -256,7 +256,7 @@ static void stranger_and_blank_disk_are_refused(void **state)
     assert_non_null(strstr(context->failure.text, "another data directory"));
 }
 
-static void blank_directory_is_missing_and_a_second_format_refused(void **state)
+static void empty_directory_has_no_identity_and_second_format_is_refused(void **state)
 {
     struct context *context = *state;
     struct identity identity;
@@ -268,7 +268,7 @@ static void blank_directory_is_missing_and_a_second_format_refused(void **state)
     assert_boot_fails(context, 7, ERROR_MISSING, "is empty");
 }
 
-static void journal_without_identity_is_not_blank(void **state)
+static void journal_without_identity_is_corrupt_not_empty(void **state)
 {
     struct context *context = *state;
     struct disk *disk = context->disk;
@@ -345,7 +345,7 @@ static void one_damaged_copy_skips_a_boot_and_is_repaired(void **state)
 
 // The file is empty, truncated, zeroed or missing. No boot_count is used twice, and no peer that
 // the node has met is forgotten.
-static void lost_file_is_made_from_the_second(void **state)
+static void lost_file_is_rebuilt_from_the_second_file(void **state)
 {
     static const uint8_t zeros[2 * COPY_BYTES];
     struct context *context = *state;
@@ -366,7 +366,7 @@ static void lost_file_is_made_from_the_second(void **state)
 }
 
 // A running node writes to the file when it meets a peer.
-static void unreadable_file_is_made_anew_while_the_node_runs(void **state)
+static void unreadable_file_is_rebuilt_while_the_node_runs(void **state)
 {
     struct context *context = *state;
     struct identity identity = founded(context);
@@ -399,7 +399,7 @@ static void both_files_survive_every_crash(void **state)
 }
 
 // A peer that reconnects must not stop a node whose disk is full.
-static void full_disk_has_room_to_note_who_is_met(void **state)
+static void peer_is_recorded_even_on_a_full_disk(void **state)
 {
     struct context *context = *state;
     struct identity identity = founded(context);
@@ -484,26 +484,26 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         TEST(every_boot_is_counted),
-        TEST(note_of_the_journal_stays_and_costs_no_boot),
-        TEST(two_formats_differ),
-        TEST(members_are_known_from_genesis_on),
-        TEST(who_is_let_in_has_the_number_that_it_was_given),
-        TEST(genesis_stands_in_both_copies),
+        TEST(journal_note_persists_and_does_not_count_as_a_boot),
+        TEST(each_formatted_directory_gets_its_own_incarnation),
+        TEST(members_are_known_after_the_cluster_is_created),
+        TEST(joining_node_keeps_the_number_it_was_given),
+        TEST(initial_members_are_stored_in_both_copies),
         TEST(rolled_back_member_is_refused_however_often_it_starts),
-        TEST(earlier_run_of_the_same_directory_is_known),
-        TEST(member_that_was_away_for_many_runs_is_believed),
+        TEST(earlier_run_of_the_same_directory_is_recognized),
+        TEST(member_that_was_away_for_many_runs_is_accepted),
         TEST(runs_are_remembered_and_differ),
-        TEST(stranger_and_blank_disk_are_refused),
-        TEST(blank_directory_is_missing_and_a_second_format_refused),
-        TEST(journal_without_identity_is_not_blank),
+        TEST(unknown_peer_and_member_with_a_new_disk_are_refused),
+        TEST(empty_directory_has_no_identity_and_second_format_is_refused),
+        TEST(journal_without_identity_is_corrupt_not_empty),
         TEST(other_node_number_is_foreign),
         TEST(boot_count_is_never_used_twice_over_crashes),
         TEST(format_leaves_nothing_or_everything_at_every_crash),
         TEST(one_damaged_copy_skips_a_boot_and_is_repaired),
-        TEST(lost_file_is_made_from_the_second),
-        TEST(unreadable_file_is_made_anew_while_the_node_runs),
+        TEST(lost_file_is_rebuilt_from_the_second_file),
+        TEST(unreadable_file_is_rebuilt_while_the_node_runs),
         TEST(both_files_survive_every_crash),
-        TEST(full_disk_has_room_to_note_who_is_met),
+        TEST(peer_is_recorded_even_on_a_full_disk),
         TEST(two_damaged_copies_are_refused),
         TEST(every_single_flip_is_noticed_or_harmless),
         TEST(newer_format_is_foreign),

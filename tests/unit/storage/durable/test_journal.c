@@ -270,7 +270,7 @@ static void *housekeep(void *context)
     return NULL;
 }
 
-static void housekeeping_runs_beside_appends(void **state)
+static void housekeeping_runs_concurrently_with_appends(void **state)
 {
     struct fixture *fixture = *state;
     pthread_t thread;
@@ -376,7 +376,7 @@ int main(void)
         TEST(trimmed_journal_starts_with_the_scalars_before_it),
         TEST(sync_below_the_trimmed_part_is_recovered),
         TEST(bytes_since_counts_segments_above_the_slot),
-        TEST(housekeeping_runs_beside_appends),
+        TEST(housekeeping_runs_concurrently_with_appends),
         TEST(failed_write_is_final),
         TEST(failed_flush_is_final),
         TEST(full_disk_at_a_roll_over_is_final),

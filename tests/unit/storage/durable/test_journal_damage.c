@@ -21,7 +21,8 @@ static void assert_refuses(struct fixture *fixture, enum error error, const char
     assert_int_equal(fixture_open(fixture), error);
     if (strstr(fixture->failure.text, name) == NULL ||
         strstr(fixture->failure.text, sentence) == NULL)
-        fail_msg("\"%s\" does not say \"%s\" and \"%s\"", fixture->failure.text, name, sentence);
+        fail_msg("\"%s\" does not contain \"%s\" and \"%s\"", fixture->failure.text, name,
+                 sentence);
     // The groups recovered before the damage must be correct. Discard the damaged, unfinished
     // group.
     for (size_t i = 0; i < recovered->open_count; i++)
@@ -93,7 +94,7 @@ static void assert_zero(struct fixture *fixture, const char *name, uint64_t at)
     buffer_deinit(&content);
 }
 
-static void bad_place_behind_the_end_is_made_anew(void **state)
+static void damage_after_the_last_group_is_repaired(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -111,7 +112,7 @@ static void bad_place_behind_the_end_is_made_anew(void **state)
 }
 
 // The next group would begin at this sector, so the journal cannot know whether one was lost.
-static void bad_place_at_the_end_is_corrupt(void **state)
+static void bad_sector_directly_after_the_last_group_is_corrupt(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -160,7 +161,7 @@ static void bad_sector_in_a_torn_tail_is_corrupt(void **state)
     assert_int_equal(fixture->recovered.count, 2);
 }
 
-static void damage_names_the_slots_that_are_hit(void **state)
+static void error_names_the_damaged_slots(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -210,7 +211,7 @@ static void poke_heads(struct fixture *fixture, uint64_t group_at, uint64_t sect
                 sectors * JOURNAL_PAYLOAD_BYTES - JOURNAL_FOOTER_BYTES - head + head_at, value);
 }
 
-static void well_sealed_nonsense_is_corrupt(void **state)
+static void invalid_head_with_a_valid_checksum_is_corrupt(void **state)
 {
     static const struct {
         uint64_t head_at; // in the heads of the second group: two APPENDs in 32 sectors
@@ -240,7 +241,7 @@ static void well_sealed_nonsense_is_corrupt(void **state)
         poke_heads(&trial, 8192, 32, 2, cases[i].head_at, cases[i].value);
         assert_int_equal(fixture_open(&trial), ERROR_CORRUPT);
         if (strstr(trial.failure.text, cases[i].sentence) == NULL)
-            fail_msg("\"%s\" does not say \"%s\"", trial.failure.text, cases[i].sentence);
+            fail_msg("\"%s\" does not contain \"%s\"", trial.failure.text, cases[i].sentence);
         assert_non_null(strstr(trial.failure.text, "byte 8192: flush 2"));
         fixture_deinit(&trial);
     }
@@ -460,7 +461,7 @@ static void segment_under_another_name_is_corrupt(void **state)
 }
 
 // The groups end at byte 12288. Only zeros after them prove that no further group was lost.
-static void truncated_segment_is_corrupt_unless_it_ends_behind_its_groups(void **state)
+static void truncated_segment_is_corrupt_unless_zeros_follow_its_groups(void **state)
 {
     struct fixture *fixture = *state;
     struct buffer content = {0};
@@ -489,7 +490,7 @@ static void truncated_segment_is_corrupt_unless_it_ends_behind_its_groups(void *
 }
 
 // A segment that follows one without a group cannot have held any data.
-static void damaged_file_that_was_never_used_is_made_anew(void **state)
+static void damaged_segment_that_was_never_used_is_recreated(void **state)
 {
     struct fixture *fixture = *state;
     struct buffer content = {0};
@@ -573,7 +574,7 @@ static void journal_of_a_later_boot_than_the_identity_is_refused(void **state)
     }
 }
 
-static void journal_that_went_missing_is_not_made_anew(void **state)
+static void missing_journal_is_not_recreated(void **state)
 {
     struct fixture *fixture = *state;
     struct disk *disk = fixture->disk;
@@ -616,15 +617,15 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(journal_that_went_missing_is_not_made_anew),
+        TEST(missing_journal_is_not_recreated),
         TEST(flipped_bit_in_any_byte_is_corrupt),
         TEST(damaged_header_is_not_needed),
-        TEST(bad_place_behind_the_end_is_made_anew),
-        TEST(bad_place_at_the_end_is_corrupt),
+        TEST(damage_after_the_last_group_is_repaired),
+        TEST(bad_sector_directly_after_the_last_group_is_corrupt),
         TEST(hole_before_a_later_group_is_corrupt),
         TEST(bad_sector_in_a_torn_tail_is_corrupt),
-        TEST(damage_names_the_slots_that_are_hit),
-        TEST(well_sealed_nonsense_is_corrupt),
+        TEST(error_names_the_damaged_slots),
+        TEST(invalid_head_with_a_valid_checksum_is_corrupt),
         TEST(heads_that_differ_are_corrupt),
         TEST(value_that_does_not_match_its_hash_is_corrupt),
         TEST(bytes_between_values_and_second_head_are_corrupt),
@@ -636,12 +637,12 @@ int main(void)
         TEST(torn_sectors_of_two_sizes_or_starts_are_corrupt),
         TEST(group_in_the_next_segment_that_would_have_fitted_is_corrupt),
         TEST(torn_sectors_in_two_segments_are_corrupt),
-        TEST(damaged_file_that_was_never_used_is_made_anew),
+        TEST(damaged_segment_that_was_never_used_is_recreated),
         TEST(missing_middle_segment_is_corrupt),
         TEST(missing_first_segment_is_taken_for_trimmed_only_with_scalars),
         TEST(torn_first_group_of_a_trimmed_journal_is_corrupt),
         TEST(segment_under_another_name_is_corrupt),
-        TEST(truncated_segment_is_corrupt_unless_it_ends_behind_its_groups),
+        TEST(truncated_segment_is_corrupt_unless_zeros_follow_its_groups),
         TEST(older_copy_of_the_newest_segment_is_refused),
         TEST(foreign_files_are_refused),
         TEST(other_format_version_is_foreign),

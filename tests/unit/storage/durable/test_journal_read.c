@@ -114,7 +114,7 @@ static void reads_from_any_slot_over_segments(void **state)
     assert_int_equal(read_all(fixture, 17, 60, BATCH_MAX, SIZE_MAX), 1);
 }
 
-static void batches_are_bounded_by_bytes_but_for_the_first_entry(void **state)
+static void batch_is_limited_by_bytes_except_for_its_first_entry(void **state)
 {
     struct fixture *fixture = *state;
 
@@ -216,7 +216,7 @@ static void repeated_entries_are_handed_out_once(void **state)
     assert_int_equal(read_all(fixture, 5, 7, BATCH_MAX, SIZE_MAX), 1);
 }
 
-static void entries_that_a_checkpoint_stands_for_are_missing(void **state)
+static void entries_replaced_by_a_checkpoint_are_missing(void **state)
 {
     struct fixture *fixture = *state;
     struct journal_reader *reader;
@@ -563,13 +563,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(reads_from_any_slot_over_segments, setup, teardown),
-        cmocka_unit_test_setup_teardown(batches_are_bounded_by_bytes_but_for_the_first_entry, setup,
+        cmocka_unit_test_setup_teardown(batch_is_limited_by_bytes_except_for_its_first_entry, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(nothing_above_executed_is_handed_out, setup, teardown),
         cmocka_unit_test_setup_teardown(replaced_entries_are_never_handed_out, setup, teardown),
         cmocka_unit_test_setup_teardown(reading_begins_where_the_final_entry_is, setup, teardown),
         cmocka_unit_test_setup_teardown(repeated_entries_are_handed_out_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(entries_that_a_checkpoint_stands_for_are_missing, setup,
+        cmocka_unit_test_setup_teardown(entries_replaced_by_a_checkpoint_are_missing, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(trimmed_entries_are_missing, setup, teardown),
         cmocka_unit_test_setup_teardown(journal_without_entries_has_none_before_its_end, setup,

@@ -209,7 +209,7 @@ static void nothing_acknowledged_is_lost_wherever_a_crash_hits(void **state)
 }
 
 // If a process dies between write and flush, the group may be complete only in the page cache.
-static void what_recovery_reports_survives_a_later_power_loss(void **state)
+static void recovered_groups_survive_a_later_power_loss(void **state)
 {
     struct subset none = {0};
     struct fixture *fixture = *state;
@@ -237,7 +237,7 @@ static enum error note_settled(void *context, paxos_slot settled, struct failure
 }
 
 // The decided mark of a group also covers the entries with which the group itself replaces others.
-static void group_settles_nothing_that_it_replaces(void **state)
+static void slots_that_a_group_replaces_are_not_settled_before_it(void **state)
 {
     struct fixture *fixture = *state;
     struct history history = {0};
@@ -270,8 +270,8 @@ int main(void)
         TEST(flush_number_is_used_again_by_later_boots),
         TEST(repair_may_be_interrupted),
         TEST(nothing_acknowledged_is_lost_wherever_a_crash_hits),
-        TEST(group_settles_nothing_that_it_replaces),
-        TEST(what_recovery_reports_survives_a_later_power_loss),
+        TEST(slots_that_a_group_replaces_are_not_settled_before_it),
+        TEST(recovered_groups_survive_a_later_power_loss),
     };
 
     log_set_level(LOG_ERROR);

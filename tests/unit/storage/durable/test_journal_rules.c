@@ -74,7 +74,7 @@ static void assert_wrong(const char *complaint, const char *expected)
 {
     assert_non_null(complaint);
     if (strstr(complaint, expected) == NULL)
-        fail_msg("\"%s\" does not say \"%s\"", complaint, expected);
+        fail_msg("\"%s\" does not contain \"%s\"", complaint, expected);
 }
 
 static void entry_must_be_the_next_slot(void **state)
@@ -118,7 +118,7 @@ static void seal(struct journal_rules *rules)
     assert_true(rules->scalars.sealed);
 }
 
-static void epoch_begins_only_behind_the_last_entry_of_the_one_before(void **state)
+static void epoch_begins_only_after_the_last_entry_of_the_previous_one(void **state)
 {
     struct journal_rules *rules = *state;
     struct paxos_record early = promise_of(2, 5, 1);
@@ -138,7 +138,7 @@ static void epoch_begins_only_behind_the_last_entry_of_the_one_before(void **sta
     assert_wrong(journal_rules_record(rules, &back), "before the one before it has ended");
 }
 
-static void nothing_stands_behind_the_last_entry_of_an_epoch(void **state)
+static void no_entry_follows_the_last_entry_of_an_epoch(void **state)
 {
     struct paxos_record more = append_of(7);
 
@@ -153,7 +153,7 @@ static void nothing_stands_behind_the_last_entry_of_an_epoch(void **state)
     assert_null(journal_rules_record(*state, &more));
 }
 
-static void head_may_be_the_first_to_tell_of_an_epoch(void **state)
+static void head_must_agree_with_the_records_about_the_epoch(void **state)
 {
     struct journal_rules *rules = *state;
     struct paxos_scalars next = rules->scalars;
@@ -224,7 +224,7 @@ static void sync_may_shorten_the_log(void **state)
     assert_null(journal_rules_record(rules, &entry));
 }
 
-static void sync_must_keep_what_is_there(void **state)
+static void sync_must_match_the_existing_log(void **state)
 {
     struct paxos_record beyond = sync_of(6, 6, 0);
     struct paxos_record other_last = sync_of(6, 5, 0);
@@ -240,7 +240,7 @@ static void sync_must_keep_what_is_there(void **state)
 }
 
 // The hashes before the oldest segment are unknown. After such a SYNC, hashes are checked again.
-static void sync_below_what_is_known_is_trusted_once(void **state)
+static void sync_below_the_known_hashes_is_trusted_once(void **state)
 {
     struct paxos_record sync = sync_of(6, 1, 2);
     struct paxos_record second = append_of(2);
@@ -263,7 +263,7 @@ static void sync_is_not_interrupted(void **state)
     assert_wrong(journal_rules_record(*state, &promise), "interrupted");
 }
 
-static void installed_checkpoint_starts_the_log_anew(void **state)
+static void installed_checkpoint_restarts_the_log(void **state)
 {
     struct journal_rules *rules = *state;
     struct paxos_record record = {
@@ -309,7 +309,7 @@ static void head_must_agree_with_the_records_before(void **state)
     assert_wrong(journal_rules_begin(rules, &scalars, false, true), "last slot");
 }
 
-static void first_head_of_all_starts_from_nothing(void **state)
+static void first_head_of_a_journal_must_describe_an_empty_log(void **state)
 {
     struct journal_rules rules = {0};
     struct paxos_scalars scalars = {.epoch = 1, .last = 1};
@@ -343,20 +343,20 @@ int main(void)
         TEST(entry_must_be_the_next_slot),
         TEST(entry_must_continue_the_hash_chain),
         TEST(promise_never_goes_back),
-        TEST(epoch_begins_only_behind_the_last_entry_of_the_one_before),
-        TEST(nothing_stands_behind_the_last_entry_of_an_epoch),
-        TEST(head_may_be_the_first_to_tell_of_an_epoch),
+        TEST(epoch_begins_only_after_the_last_entry_of_the_previous_one),
+        TEST(no_entry_follows_the_last_entry_of_an_epoch),
+        TEST(head_must_agree_with_the_records_about_the_epoch),
         TEST(checkpoint_leads_into_any_later_epoch),
         TEST(sync_replaces_the_tail_and_promises),
         TEST(sync_may_shorten_the_log),
-        TEST(sync_must_keep_what_is_there),
-        TEST(sync_below_what_is_known_is_trusted_once),
+        TEST(sync_must_match_the_existing_log),
+        TEST(sync_below_the_known_hashes_is_trusted_once),
         TEST(sync_is_not_interrupted),
-        TEST(installed_checkpoint_starts_the_log_anew),
+        TEST(installed_checkpoint_restarts_the_log),
         TEST(unknown_record_is_refused),
         TEST(head_must_agree_with_the_records_before),
         TEST(hashes_of_a_long_log_are_kept),
-        cmocka_unit_test(first_head_of_all_starts_from_nothing),
+        cmocka_unit_test(first_head_of_a_journal_must_describe_an_empty_log),
         cmocka_unit_test(journal_may_begin_at_the_end_of_an_epoch),
     };
 

@@ -207,7 +207,7 @@ static void admin_of_a_subtree_manages_no_users(void **context)
     assert_int_equal(run(fixture, user_put("he", "/=admin")), ERROR_NO_AUTH);
 }
 
-static void the_longest_grant_decides_for_all_that_is_touched(void **context)
+static void longest_matching_grant_decides_for_every_affected_znode(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/a=write /a/secret=read /b/c=write");
@@ -232,7 +232,7 @@ static void the_longest_grant_decides_for_all_that_is_touched(void **context)
     assert_int_equal(run_as(fixture, he, op_check("/missing", -1)), ERROR_NO_AUTH);
 }
 
-static void a_sequential_name_may_be_closed_as_well(void **context)
+static void grants_apply_to_the_generated_sequential_name(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/q=write /q/n-0000000001=none");
@@ -254,7 +254,7 @@ static void a_multi_with_one_forbidden_operation_changes_nothing(void **context)
 }
 
 // Guards against code that builds a client's command and forgets to set the requester.
-static void a_command_of_nobody_does_only_what_nodes_do(void **context)
+static void command_without_a_requester_can_only_do_maintenance(void **context)
 {
     struct fixture *fixture = *context;
     const struct who nobody = {0};
@@ -277,7 +277,7 @@ static void a_command_of_nobody_does_only_what_nodes_do(void **context)
 
 // ---- Tokens ------------------------------------------------------------------------------------
 
-static void no_write_of_a_token_follows_its_end(void **context)
+static void write_after_its_token_is_revoked_is_refused(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/=write");
@@ -303,7 +303,7 @@ static void no_write_of_a_token_follows_its_end(void **context)
     assert_int_equal(run_as(fixture, he, op_create("/behind", "")), ERROR_OK);
 }
 
-static void a_change_of_grants_counts_at_once(void **context)
+static void changed_grants_apply_immediately(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/=write");
@@ -315,7 +315,7 @@ static void a_change_of_grants_counts_at_once(void **context)
     assert_int_equal(run_as(fixture, he, op_set("/a", "", -1)), ERROR_NO_AUTH);
 }
 
-static void a_token_of_ones_own_can_do_no_more(void **context)
+static void token_made_by_a_user_has_no_more_rights_than_its_maker(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/a=write /b=write");
@@ -356,7 +356,7 @@ static void a_token_ends_with_the_one_that_made_it(void **context)
     read_token(fixture, "he", ERROR_OK);
 }
 
-static void what_a_certificate_has_made_ends_with_it(void **context)
+static void tokens_made_with_a_certificate_end_when_the_subject_changes(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = user_put("he", "/=write");
@@ -426,7 +426,7 @@ static uint64_t first_expired(struct fixture *fixture, uint64_t log_time_us)
     return id;
 }
 
-static void a_token_is_good_until_its_time_is_over(void **context)
+static void token_is_valid_until_it_expires(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/=write");
@@ -480,7 +480,7 @@ static void nothing_is_left_of_a_deleted_user(void **context)
     assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_OK);
 }
 
-static void users_have_preconditions(void **context)
+static void user_operations_check_their_preconditions(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -518,7 +518,7 @@ static void anonymous_has_no_credentials(void **context)
     assert_int_equal(run_as(fixture, root, op), ERROR_BAD_ARGUMENTS);
 }
 
-static void names_are_safe_everywhere(void **context)
+static void user_names_have_limited_characters_and_length(void **context)
 {
     static const char *const bad[] = {"", "root", "Web", ".a", "-a", "a b", "a/b", "\xc3\xa4"};
     char longest[USER_NAME_MAX + 2];
@@ -534,7 +534,7 @@ static void names_are_safe_everywhere(void **context)
         assert_false(user_name_valid(bad[i], strlen(bad[i])));
 }
 
-static void there_is_a_limit_of_users_and_tokens(void **context)
+static void numbers_of_users_and_tokens_are_limited(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/=write");
@@ -573,7 +573,7 @@ static void a_restored_state_can_leave_out_the_tokens(void **context)
 
 // ---- Sessions ----------------------------------------------------------------------------------
 
-static void a_session_is_of_no_use_to_another_user(void **context)
+static void session_cannot_be_used_by_another_user(void **context)
 {
     struct fixture *fixture = *context;
     struct who he = enter(fixture, "he", "/=write"), thief = enter(fixture, "thief", "/=write");
@@ -620,7 +620,7 @@ static bool see_token(void *context, const struct token *token)
     return --seen->left > 0;
 }
 
-static void lists_go_on_behind_a_cursor(void **context)
+static void listings_resume_after_a_cursor(void **context)
 {
     struct fixture *fixture = *context;
     struct seen all = {.left = 9}, two = {.left = 2}, rest = {.left = 9}, tokens = {.left = 9};
@@ -649,25 +649,25 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(each_operation_needs_its_level),
         TEST(admin_of_a_subtree_manages_no_users),
-        TEST(the_longest_grant_decides_for_all_that_is_touched),
-        TEST(a_sequential_name_may_be_closed_as_well),
+        TEST(longest_matching_grant_decides_for_every_affected_znode),
+        TEST(grants_apply_to_the_generated_sequential_name),
         TEST(a_multi_with_one_forbidden_operation_changes_nothing),
-        TEST(a_command_of_nobody_does_only_what_nodes_do),
-        TEST(no_write_of_a_token_follows_its_end),
-        TEST(a_change_of_grants_counts_at_once),
-        TEST(a_token_of_ones_own_can_do_no_more),
+        TEST(command_without_a_requester_can_only_do_maintenance),
+        TEST(write_after_its_token_is_revoked_is_refused),
+        TEST(changed_grants_apply_immediately),
+        TEST(token_made_by_a_user_has_no_more_rights_than_its_maker),
         TEST(a_token_ends_with_the_one_that_made_it),
-        TEST(what_a_certificate_has_made_ends_with_it),
+        TEST(tokens_made_with_a_certificate_end_when_the_subject_changes),
         TEST(the_same_text_again_is_the_same_token),
-        TEST(a_token_is_good_until_its_time_is_over),
+        TEST(token_is_valid_until_it_expires),
         TEST(nothing_is_left_of_a_deleted_user),
-        TEST(users_have_preconditions),
+        TEST(user_operations_check_their_preconditions),
         TEST(anonymous_has_no_credentials),
-        TEST(names_are_safe_everywhere),
-        TEST(there_is_a_limit_of_users_and_tokens),
+        TEST(user_names_have_limited_characters_and_length),
+        TEST(numbers_of_users_and_tokens_are_limited),
         TEST(a_restored_state_can_leave_out_the_tokens),
-        TEST(a_session_is_of_no_use_to_another_user),
-        TEST(lists_go_on_behind_a_cursor),
+        TEST(session_cannot_be_used_by_another_user),
+        TEST(listings_resume_after_a_cursor),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -119,7 +119,7 @@ static void entries_are_checked_as_zookeeper_does(void **context)
     buffer_deinit(&list);
 }
 
-static void auth_stands_for_what_was_shown(void **context)
+static void auth_scheme_expands_to_the_identities_of_the_requester(void **context)
 {
     struct principal web = {.who = {.kind = WHO_USER, .digests = shown, .digests_length = 35},
                             .name = "web"};
@@ -145,7 +145,7 @@ static void auth_stands_for_what_was_shown(void **context)
 }
 
 // Such bytes could come from the log or a checkpoint.
-static void bytes_that_are_no_list_are_refused(void **context)
+static void malformed_encoded_lists_are_refused(void **context)
 {
     static const struct {
         const char *bytes;
@@ -229,7 +229,7 @@ static void a_list_has_a_version_and_changes_nothing_else(void **context)
 }
 
 // A recursive delete needs the delete permission on every znode whose children it removes.
-static void a_tree_goes_as_far_as_all_lists_permit(void **context)
+static void recursive_delete_goes_only_as_far_as_the_lists_permit(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = op_tree("/t", 100, 0), part = op_tree("/t", 100, OP_PARTIAL);
@@ -249,7 +249,7 @@ static void a_tree_goes_as_far_as_all_lists_permit(void **context)
     assert_false(exists(fixture, "/t"));
 }
 
-static void a_refused_condition_tells_no_stat_of_what_is_hidden(void **context)
+static void failed_condition_returns_no_stat_of_an_unreadable_znode(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -286,7 +286,7 @@ static size_t count_lists(struct fixture *fixture)
     return lists;
 }
 
-static void equal_lists_are_one_and_unused_ones_go(void **context)
+static void equal_lists_are_shared_and_unused_ones_are_removed(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = op_create("/c", "");
@@ -403,7 +403,7 @@ static bool note_child(void *context, const struct znode *node)
     return true;
 }
 
-static void a_view_reads_for_a_stranger_until_it_is_told(void **context)
+static void view_reads_as_an_unauthenticated_client_by_default(void **context)
 {
     struct fixture *fixture = *context;
     char names[100] = "";
@@ -639,18 +639,18 @@ int main(void)
 #define WITH_STATE(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_are_checked_as_zookeeper_does),
-        cmocka_unit_test(auth_stands_for_what_was_shown),
-        cmocka_unit_test(bytes_that_are_no_list_are_refused),
+        cmocka_unit_test(auth_scheme_expands_to_the_identities_of_the_requester),
+        cmocka_unit_test(malformed_encoded_lists_are_refused),
         WITH_STATE(each_operation_needs_one_permission_of_one_znode),
         WITH_STATE(a_list_has_a_version_and_changes_nothing_else),
-        WITH_STATE(a_tree_goes_as_far_as_all_lists_permit),
-        WITH_STATE(a_refused_condition_tells_no_stat_of_what_is_hidden),
-        WITH_STATE(equal_lists_are_one_and_unused_ones_go),
+        WITH_STATE(recursive_delete_goes_only_as_far_as_the_lists_permit),
+        WITH_STATE(failed_condition_returns_no_stat_of_an_unreadable_znode),
+        WITH_STATE(equal_lists_are_shared_and_unused_ones_are_removed),
         WITH_STATE(lists_are_part_of_a_checkpoint),
         WITH_STATE(a_multi_that_sets_a_list_needs_format_19),
         WITH_STATE(later_operations_of_a_multi_obey_the_new_list),
         WITH_STATE(a_failed_multi_restores_lists_and_their_counts),
-        WITH_STATE(a_view_reads_for_a_stranger_until_it_is_told),
+        WITH_STATE(view_reads_as_an_unauthenticated_client_by_default),
         WITH_STATE(the_history_hides_what_a_list_hid_then_or_hides_now),
         WITH_STATE(a_change_in_a_multi_keeps_the_list_of_its_operation),
         WITH_STATE(random_lists_answer_as_the_naive_evaluator),

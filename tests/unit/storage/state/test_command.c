@@ -123,7 +123,7 @@ static enum error decode_one(const struct command *command, const struct op *op)
     return error;
 }
 
-static void command_decode_refuses_what_it_does_not_know(void **context)
+static void command_decode_refuses_unknown_or_inconsistent_fields(void **context)
 {
     const struct command one = {.op_count = 1};
     const struct command two = {.op_count = 2};
@@ -230,7 +230,7 @@ static void operations_on_members_keep_every_field(void **context)
     buffer_deinit(&bytes);
 }
 
-static void members_without_an_address_are_founders_alone(void **context)
+static void member_operations_are_validated_and_joining_needs_an_address(void **context)
 {
     const struct command one = {.op_count = 1}, multi = {.op_count = 1, .multi = true};
     struct op op = {.type = OP_MEMBER_FOUND, .member.node = 1};
@@ -307,7 +307,7 @@ static void operations_that_stand_alone_keep_every_field(void **context)
     }
 }
 
-static void names_of_sessions_have_bounds(void **context)
+static void session_names_are_limited_in_length_and_contain_no_nul(void **context)
 {
     const struct command one = {.op_count = 1};
     char name[SESSION_NAME_MAX + 1];
@@ -336,7 +336,7 @@ static void only_operations_on_znodes_go_into_a_multi(void **context)
     }
 }
 
-static void kinds_belong_to_operations(void **context)
+static void each_operation_accepts_only_its_znode_kinds(void **context)
 {
     const struct command one = {.op_count = 1};
     struct op reap = {
@@ -506,13 +506,13 @@ int main(void)
         cmocka_unit_test(command_round_trip_keeps_every_field),
         cmocka_unit_test(command_decode_refuses_every_truncation),
         cmocka_unit_test(command_decode_refuses_every_trailing_byte),
-        cmocka_unit_test(command_decode_refuses_what_it_does_not_know),
+        cmocka_unit_test(command_decode_refuses_unknown_or_inconsistent_fields),
         cmocka_unit_test(operations_that_stand_alone_keep_every_field),
         cmocka_unit_test(operations_on_members_keep_every_field),
-        cmocka_unit_test(members_without_an_address_are_founders_alone),
-        cmocka_unit_test(names_of_sessions_have_bounds),
+        cmocka_unit_test(member_operations_are_validated_and_joining_needs_an_address),
+        cmocka_unit_test(session_names_are_limited_in_length_and_contain_no_nul),
         cmocka_unit_test(only_operations_on_znodes_go_into_a_multi),
-        cmocka_unit_test(kinds_belong_to_operations),
+        cmocka_unit_test(each_operation_accepts_only_its_znode_kinds),
         cmocka_unit_test(result_round_trip_keeps_every_field),
         cmocka_unit_test(result_decode_refuses_truncation_and_trailing_bytes),
         cmocka_unit_test(batch_round_trip_keeps_parts_and_commands),

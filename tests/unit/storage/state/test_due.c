@@ -69,7 +69,7 @@ static bool reaped(struct fixture *fixture)
 // ---- Creation ----------------------------------------------------------------------------------
 
 // A container cannot be sequential, and a TTL must be from 1 to TTL_MAX_MS.
-static void kinds_that_do_not_exist_are_refused(void **context)
+static void invalid_containers_and_ttls_are_refused(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -149,7 +149,7 @@ static void container_is_due_without_its_last_child(void **context)
 }
 
 // A client that returns within the container's `ttl_ms` still finds it.
-static void container_stays_for_its_time(void **context)
+static void empty_container_is_kept_for_its_ttl(void **context)
 {
     struct fixture *fixture = *context;
     struct op container = op_container("/c");
@@ -167,7 +167,7 @@ static void container_stays_for_its_time(void **context)
 
 // A container that is created with a sequence number counts as having had children, so it expires
 // after its `ttl_ms` unless it gets a child.
-static void container_with_a_count_waits_for_its_children(void **context)
+static void container_with_a_sequence_number_expires_unless_it_gets_a_child(void **context)
 {
     struct fixture *fixture = *context;
     struct op container = op_flagged(op_container("/c"), OP_NUMBERED);
@@ -333,7 +333,7 @@ static void failed_multi_leaves_deadlines_alone(void **context)
 }
 
 // Deadlines of idempotency keys and of znodes share a table. Neither kind blocks the other.
-static void keys_are_reaped_beside_what_is_due(void **context)
+static void keys_expire_independently_of_due_znodes(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -356,11 +356,11 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(kinds_that_do_not_exist_are_refused),
+        TEST(invalid_containers_and_ttls_are_refused),
         TEST(nodes_of_every_kind_keep_their_data),
         TEST(container_is_due_without_its_last_child),
-        TEST(container_stays_for_its_time),
-        TEST(container_with_a_count_waits_for_its_children),
+        TEST(empty_container_is_kept_for_its_ttl),
+        TEST(container_with_a_sequence_number_expires_unless_it_gets_a_child),
         TEST(container_is_reaped_with_a_zxid_of_its_own),
         TEST(reap_checks_everything_again),
         TEST(container_of_ephemerals_is_due_when_their_session_ends),
@@ -369,7 +369,7 @@ int main(void)
         TEST(wall_clock_does_not_matter),
         TEST(due_items_come_in_order),
         TEST(failed_multi_leaves_deadlines_alone),
-        TEST(keys_are_reaped_beside_what_is_due),
+        TEST(keys_expire_independently_of_due_znodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -96,7 +96,7 @@ static void check_then(struct fixture *fixture, const char *path, uint64_t zxid,
     view_close(view);
 }
 
-static void values_go_and_changes_stay(void **context)
+static void erasing_values_keeps_the_changes(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -245,7 +245,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(values_go_and_changes_stay),
+        TEST(erasing_values_keeps_the_changes),
         TEST(two_values_with_one_version_are_marked),
         TEST(kept_histories_lose_only_these_values),
         TEST(small_steps_erase_the_same_as_one),

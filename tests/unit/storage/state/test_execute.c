@@ -62,7 +62,7 @@ static void origin_commands_run_once_and_in_order(void **context)
     assert_int_equal(position_of(fixture).applied, 2);
 }
 
-static void origin_command_behind_a_gap_has_no_effect(void **context)
+static void origin_command_after_a_gap_has_no_effect(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -168,7 +168,7 @@ static struct entry members_entry(struct fixture *fixture, struct paxos_members 
     return entry;
 }
 
-static void last_entry_of_an_epoch_names_who_decides_behind_it(void **context)
+static void last_entry_of_an_epoch_names_the_next_voters(void **context)
 {
     struct fixture *fixture = *context;
     const struct paxos_members founders = {.epoch = 3, .count = 1, .node = {1}};
@@ -228,7 +228,7 @@ static void aborted_entries_leave_no_trace(void **context)
 
 // ---- Rollback and digest -----------------------------------------------------------------------
 
-static void rollback_leaves_digest_and_counters(void **context)
+static void rollback_restores_values_and_counters(void **context)
 {
     struct fixture *fixture = *context;
     char *big = memory_zalloc(5001);
@@ -373,7 +373,7 @@ static void repeated_key_gets_the_first_outcome(void **context)
     assert_int_equal(position_of(fixture).zxid, 1);
 }
 
-static void kept_errors_are_those_the_log_decided(void **context)
+static void key_stores_a_no_node_error_but_not_a_bad_path(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -421,7 +421,7 @@ static void full_table_of_keys_refuses_new_ones(void **context)
     assert_int_equal(position_of(fixture).key_count, 3);
 }
 
-static void key_is_forgotten_when_its_time_is_over(void **context)
+static void key_expires_after_its_retention(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -438,7 +438,7 @@ static void key_is_forgotten_when_its_time_is_over(void **context)
 }
 
 // Stores more keys than one entry reaps, so the expired key still exists when it is used again.
-static void expired_key_that_was_not_reaped_is_not_answered(void **context)
+static void expired_key_that_was_not_reaped_is_not_replayed(void **context)
 {
     struct fixture *fixture = *context;
     char key[8];
@@ -519,24 +519,24 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(origin_commands_run_once_and_in_order),
-        TEST(origin_command_behind_a_gap_has_no_effect),
+        TEST(origin_command_after_a_gap_has_no_effect),
         TEST(origin_of_a_new_boot_starts_at_zero),
         TEST(state_of_another_history_lacks_commands),
         TEST(the_format_rises_with_a_batch_and_never_falls),
         TEST(leader_start_only_moves_the_position),
-        TEST(last_entry_of_an_epoch_names_who_decides_behind_it),
+        TEST(last_entry_of_an_epoch_names_the_next_voters),
         TEST(entry_that_does_not_follow_is_refused),
         TEST(aborted_entries_leave_no_trace),
-        TEST(rollback_leaves_digest_and_counters),
+        TEST(rollback_restores_values_and_counters),
         TEST(rollback_equals_never_having_tried),
         TEST(deleting_takes_back_what_creating_added),
         TEST(digest_does_not_depend_on_batching),
         TEST(repeated_key_gets_the_first_outcome),
-        TEST(kept_errors_are_those_the_log_decided),
+        TEST(key_stores_a_no_node_error_but_not_a_bad_path),
         TEST(key_of_another_request_is_refused),
         TEST(full_table_of_keys_refuses_new_ones),
-        TEST(key_is_forgotten_when_its_time_is_over),
-        TEST(expired_key_that_was_not_reaped_is_not_answered),
+        TEST(key_expires_after_its_retention),
+        TEST(expired_key_that_was_not_reaped_is_not_replayed),
         TEST(expired_keys_are_reaped_by_later_entries),
         TEST(view_key_finds_the_kept_outcome),
     };

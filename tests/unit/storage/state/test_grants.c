@@ -250,7 +250,7 @@ static enum error write_paths(const char *const *paths, size_t count, const char
     return error;
 }
 
-static void lists_that_say_nothing_clear_are_refused(void **context)
+static void duplicate_invalid_or_too_many_paths_are_refused(void **context)
 {
     static const char *const twice[] = {"/a", "/b", "/a"}, *const final_slash[] = {"/a/"};
     const char *many[GRANTS_MAX + 1], *reason = NULL;
@@ -271,7 +271,7 @@ static void lists_that_say_nothing_clear_are_refused(void **context)
 }
 
 // Such bytes could come from the log or a checkpoint.
-static void bytes_that_are_no_list_are_refused(void **context)
+static void malformed_encoded_lists_are_refused(void **context)
 {
     static const struct {
         const char *bytes;
@@ -287,7 +287,7 @@ static void bytes_that_are_no_list_are_refused(void **context)
             grants_plausible((struct grants){(const uint8_t *)bad[i].bytes, bad[i].length}));
 }
 
-static void the_grant_that_decides_is_told(void **context)
+static void lookup_returns_the_deciding_grant(void **context)
 {
     static const struct grants list = {(const uint8_t *)"\1\1\0/\0\4\0/web", 11};
     struct grant because;
@@ -303,7 +303,7 @@ static void the_grant_that_decides_is_told(void **context)
     assert_null(because.path);
 }
 
-static void levels_have_words(void **context)
+static void level_names_round_trip(void **context)
 {
     (void)context;
     for (unsigned level = LEVEL_NONE; level < LEVEL_COUNT; level++) {
@@ -318,10 +318,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_lists_answer_as_the_naive_evaluator),
-        cmocka_unit_test(lists_that_say_nothing_clear_are_refused),
-        cmocka_unit_test(bytes_that_are_no_list_are_refused),
-        cmocka_unit_test(the_grant_that_decides_is_told),
-        cmocka_unit_test(levels_have_words),
+        cmocka_unit_test(duplicate_invalid_or_too_many_paths_are_refused),
+        cmocka_unit_test(malformed_encoded_lists_are_refused),
+        cmocka_unit_test(lookup_returns_the_deciding_grant),
+        cmocka_unit_test(level_names_round_trip),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

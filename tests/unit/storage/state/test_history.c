@@ -233,7 +233,7 @@ static bool check_user(void *context, const struct change *change)
     return true;
 }
 
-static void changes_tell_who_made_them(void **context)
+static void changes_record_their_user(void **context)
 {
     struct fixture *fixture = *context;
     struct view *view;
@@ -293,7 +293,7 @@ static void changes_are_found_by_their_time(void **context)
 
 // Sessions can use millions of zxids without a change. A page of the history has to skip them in
 // one step, or it would block its HTTP worker.
-static void the_last_change_is_found_behind_zxids_without_any(void **context)
+static void last_change_is_found_across_zxids_without_changes(void **context)
 {
     static const uint64_t expected[] = {0, 1, 1, 1, 4, 4, 4};
     struct fixture *fixture = *context;
@@ -310,7 +310,7 @@ static void the_last_change_is_found_behind_zxids_without_any(void **context)
     view_close(view);
 }
 
-static void a_shorter_history_is_told(void **context)
+static void time_before_the_start_of_the_history_is_reported_incomplete(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -418,7 +418,7 @@ static bool check_chain(void *context, const struct change *change)
 }
 
 // The full paths would take 400 MB. The history stores only how each differs from the previous one.
-static void deep_tree_is_kept_in_little_room(void **context)
+static void deep_tree_takes_little_space_in_the_history(void **context)
 {
     enum { LEVELS = 20000 };
     struct fixture *fixture = *context;
@@ -451,7 +451,7 @@ static bool look_around(void *context, const struct change *change)
     return true;
 }
 
-static void visitor_may_use_the_view(void **context)
+static void callback_may_read_from_the_same_view(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = op_make(OP_PUT, "/big");
@@ -467,7 +467,7 @@ static void visitor_may_use_the_view(void **context)
     free((void *)(uintptr_t)op.data);
 }
 
-static void changes_start_behind_and_stop_when_told(void **context)
+static void changes_start_after_a_zxid_and_stop_on_request(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -499,7 +499,7 @@ static void check_kept_from(struct fixture *fixture, uint64_t start, uint64_t zx
     free(seen);
 }
 
-static void oldest_go_when_there_are_too_many(void **context)
+static void oldest_changes_are_dropped_above_the_zxid_limit(void **context)
 {
     enum { AT_ONCE = 1000 };
     struct fixture *fixture = *context;
@@ -518,7 +518,7 @@ static void oldest_go_when_there_are_too_many(void **context)
 }
 
 // The limit counts the bytes of the rows, and the history keeps as many changes as fit.
-static void oldest_go_when_they_are_too_long(void **context)
+static void oldest_changes_are_dropped_above_the_byte_limit(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = op_make(OP_PUT, "/a");
@@ -578,17 +578,17 @@ int main(void)
         TEST(ends_of_sessions_and_reaps_are_deletes),
         TEST(change_carries_stats_of_node_and_parent),
         TEST(multi_carries_the_stats_of_each_step),
-        TEST(changes_tell_who_made_them),
+        TEST(changes_record_their_user),
         TEST(changes_are_found_by_their_time),
-        TEST(the_last_change_is_found_behind_zxids_without_any),
-        TEST(a_shorter_history_is_told),
+        TEST(last_change_is_found_across_zxids_without_changes),
+        TEST(time_before_the_start_of_the_history_is_reported_incomplete),
         TEST(data_is_kept_up_to_its_bound),
         TEST(changes_survive_any_split_into_parts),
-        TEST(deep_tree_is_kept_in_little_room),
-        TEST(visitor_may_use_the_view),
-        TEST(changes_start_behind_and_stop_when_told),
-        TEST(oldest_go_when_there_are_too_many),
-        TEST(oldest_go_when_they_are_too_long),
+        TEST(deep_tree_takes_little_space_in_the_history),
+        TEST(callback_may_read_from_the_same_view),
+        TEST(changes_start_after_a_zxid_and_stop_on_request),
+        TEST(oldest_changes_are_dropped_above_the_zxid_limit),
+        TEST(oldest_changes_are_dropped_above_the_byte_limit),
         TEST(change_that_is_too_long_leaves_a_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -98,7 +98,7 @@ static void move(struct fixture *fixture, uint16_t node, const char *address)
     join(fixture, 0, address, node);
 }
 
-static void founders_come_in_together_and_once(void **context)
+static void initial_members_are_added_atomically_and_only_once(void **context)
 {
     struct members members = members_now(*context);
 
@@ -120,12 +120,12 @@ static void members_take_no_zxid(void **context)
     assert_int_equal(position_of(*context).zxid, 0);
 }
 
-static void nobody_joins_before_the_founders(void **context)
+static void no_node_joins_before_the_initial_members(void **context)
 {
     assert_int_equal(join(*context, 'x', "x:1", 1), 0);
 }
 
-static void who_joins_gets_a_number_of_its_own(void **context)
+static void joining_node_gets_a_number_that_no_member_has(void **context)
 {
     assert_int_equal(join(*context, 'd', "d:1", 5), 5); // its position in the list of peers
     assert_int_equal(join(*context, 'e', "e:1", 2), 8); // number 2 is taken
@@ -134,7 +134,7 @@ static void who_joins_gets_a_number_of_its_own(void **context)
     assert_int_equal(members_find(&members, 9)->role, MEMBER_SPARE);
 }
 
-static void a_member_moves(void **context)
+static void member_can_change_its_address(void **context)
 {
     assert_int_equal(join(*context, 'd', "d:1", 0), 8);
     assert_int_equal(join(*context, 'd', "d:1", 0), 8);
@@ -148,7 +148,7 @@ static void a_member_moves(void **context)
     assert_int_equal(members_find(&members, 2)->role, MEMBER_VOTER);
 }
 
-static void a_copy_of_a_blank_disk_is_another_member(void **context)
+static void copy_of_a_new_disk_becomes_another_member(void **context)
 {
     assert_int_equal(join(*context, 'd', "d:1", 0), 8);
     assert_int_equal(join(*context, 'd', "e:1", 0), 9);
@@ -171,7 +171,7 @@ static uint16_t replaced(const struct members *members, uint16_t node)
     return before != NULL ? before->node : 0;
 }
 
-static void a_blank_disk_is_to_take_the_place_of_who_was_at_its_address(void **context)
+static void new_disk_is_to_replace_the_member_at_its_address(void **context)
 {
     assert_int_equal(join(*context, 'd', "c:1", 3), 8);
     assert_int_equal(join(*context, 'e', "e:1", 0), 9);
@@ -186,7 +186,7 @@ static void a_blank_disk_is_to_take_the_place_of_who_was_at_its_address(void **c
     assert_int_equal(replaced(&members, 8), 0);
 }
 
-static void of_those_who_want_one_place_the_newest_is_there(void **context)
+static void only_the_newest_replacement_for_an_address_stays(void **context)
 {
     assert_int_equal(join(*context, 'd', "c:1", 3), 8);
     assert_int_equal(join(*context, 'e', "c:1", 3), 9);
@@ -202,7 +202,7 @@ static void of_those_who_want_one_place_the_newest_is_there(void **context)
     assert_int_equal(members.count, 4);
 }
 
-static void there_are_so_many_spares_at_most(void **context)
+static void number_of_spares_is_limited(void **context)
 {
     static const char *const addresses[] = {"d:1", "e:1", "f:1", "g:1", "h:1"};
 
@@ -218,7 +218,7 @@ static void there_are_so_many_spares_at_most(void **context)
     assert_int_equal(join(*context, 'z', "h:1", 0), 13); // replaces a spare
 }
 
-static void there_are_so_many_members_at_most(void **context)
+static void number_of_members_is_limited(void **context)
 {
     static const char *const addresses[] = {"a:1", "b:1", "c:1", "d:1", "e:1", "f:1", "g:1", "h:1"};
 
@@ -236,7 +236,7 @@ static void there_are_so_many_members_at_most(void **context)
 }
 
 // After 65535 would come 0, which no node can read, so the whole cluster would stop permanently.
-static void numbers_do_not_begin_again(void **context)
+static void member_numbers_do_not_wrap_around(void **context)
 {
     assert_int_equal(run(*context, op_on_member(OP_MEMBER_FOUND, 65533, 'v', "v:1")), ERROR_OK);
     assert_int_equal(join(*context, 'd', "d:1", 0), 65534);
@@ -259,7 +259,7 @@ static uint16_t join_unused(struct fixture *fixture, char disk, const char *addr
     return member != NULL ? member->node : 0;
 }
 
-static void unused_numbers_follow_the_last_one(void **context)
+static void unused_numbers_are_given_after_65535(void **context)
 {
     const struct paxos_members founders = {.count = 3, .node = {2, 9, 11}};
     struct fixture *fixture = *context;
@@ -329,7 +329,7 @@ static void numbers_of_possible_voters_are_not_given_again(void **context)
     assert_int_equal(join(fixture, 'f', "f:1", 0), 0);
 }
 
-static void who_has_left_never_comes_back(void **context)
+static void former_member_cannot_rejoin(void **context)
 {
     join(*context, 'd', "d:1", 0);
     struct op late = op_join('d', "d:1", 0);
@@ -344,7 +344,7 @@ static void who_has_left_never_comes_back(void **context)
     assert_int_equal(join(*context, 'e', "d:1", 0), 9);
 }
 
-static void voters_stay(void **context)
+static void voter_cannot_be_removed(void **context)
 {
     assert_int_equal(run(*context, op_gone(3)), ERROR_QUORUM_AT_RISK);
     assert_int_equal(members_now(*context).count, 3);
@@ -352,7 +352,7 @@ static void voters_stay(void **context)
 
 // The member may have become a voter just before the request. That refusal must not be replayed for
 // as long as the idempotency key is kept.
-static void who_asks_again_for_a_voter_to_go_is_judged_anew(void **context)
+static void refusal_to_remove_a_voter_is_not_stored_under_its_key(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -365,7 +365,7 @@ static void who_asks_again_for_a_voter_to_go_is_judged_anew(void **context)
     assert_int_equal(run(fixture, op_gone(3)), ERROR_OK);
 }
 
-static void the_last_voter_stays(void **context)
+static void last_voter_cannot_be_removed(void **context)
 {
     begin(*context, (struct paxos_members){.count = 1, .node = {1}});
     run(*context, op_on_member(OP_MEMBER_FOUND, 1, 'a', ""));
@@ -380,13 +380,13 @@ static enum error wish(struct fixture *fixture, uint16_t node, enum member_wish 
     return run(fixture, op);
 }
 
-static void founders_are_not_denied_before_they_are_entered(void **context)
+static void member_changes_report_starting_until_initial_members_exist(void **context)
 {
     assert_int_equal(wish(*context, 1, MEMBER_NEVER_VOTES), ERROR_STARTING);
     assert_int_equal(run(*context, op_gone(1)), ERROR_STARTING);
 }
 
-static void what_is_wanted_of_a_member_is_kept(void **context)
+static void preferred_role_of_a_member_is_kept(void **context)
 {
     join(*context, 'd', "d:1", 0);
     assert_int_equal(wish(*context, 8, MEMBER_NEVER_VOTES), ERROR_OK);
@@ -412,7 +412,7 @@ static void what_is_wanted_of_a_member_is_kept(void **context)
 }
 
 // Any one voter may ask to leave or stop voting, as long as another member can still vote.
-static void not_all_voters_can_be_unwanted(void **context)
+static void at_least_one_member_must_stay_willing_to_vote(void **context)
 {
     assert_int_equal(wish(*context, 1, MEMBER_LEAVES), ERROR_OK);
     assert_int_equal(wish(*context, 2, MEMBER_NEVER_VOTES), ERROR_OK);
@@ -423,7 +423,7 @@ static void not_all_voters_can_be_unwanted(void **context)
     assert_int_equal(wish(*context, 8, MEMBER_NEVER_VOTES), ERROR_LAST_VOTER);
 }
 
-static void who_votes_now_stays_and_a_founder_who_does_not_can_leave(void **context)
+static void new_voter_cannot_be_removed_but_a_former_voter_can(void **context)
 {
     join(*context, 'd', "d:1", 0);
     change_voters(*context, (struct paxos_members){.count = 3, .node = {1, 2, 8}});
@@ -438,7 +438,7 @@ static void who_votes_now_stays_and_a_founder_who_does_not_can_leave(void **cont
 }
 
 // Former voters become spares, so the number of spares can exceed the limit for joining.
-static void nobody_joins_while_there_are_more_spares_than_may(void **context)
+static void no_node_joins_while_spares_exceed_the_limit(void **context)
 {
     static const char *const addresses[] = {"d:1", "e:1", "f:1", "g:1", "h:1"};
 
@@ -504,7 +504,7 @@ static void commands_of_a_node_that_has_left_have_no_effect(void **context)
     assert_int_equal(origin_of(*context, 8), 0);
 }
 
-static void a_new_holder_inherits_nothing(void **context)
+static void new_holder_of_a_number_inherits_nothing(void **context)
 {
     struct fixture *fixture = *context;
     const struct op write = op_put("/a", "x");
@@ -537,7 +537,7 @@ static void a_new_holder_inherits_nothing(void **context)
     assert_true(members_is_former(&after, 65534, new, boot));
 }
 
-static void a_node_can_dismiss_itself_and_nothing_behind_counts(void **context)
+static void node_can_remove_itself_and_its_later_commands_have_no_effect(void **context)
 {
     const struct op ops[] = {op_put("/a", "x"), op_gone(8), op_put("/b", "x")};
 
@@ -566,7 +566,7 @@ static void an_invitation_holds_for_an_hour_or_until_it_is_used(void **context)
     assert_int_equal(members_now(fixture).invited_count, 0);
 }
 
-static void invitations_are_bounded_and_those_that_are_over_go(void **context)
+static void invitations_are_limited_and_expired_ones_are_removed(void **context)
 {
     struct fixture *fixture = *context;
     char address[] = "?:1";
@@ -591,35 +591,35 @@ int main(void)
 #define FOUNDED(test) cmocka_unit_test_setup_teardown(test, found, fixture_teardown)
 #define EMPTY(test)   cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        FOUNDED(founders_come_in_together_and_once),
+        FOUNDED(initial_members_are_added_atomically_and_only_once),
         FOUNDED(members_take_no_zxid),
-        EMPTY(nobody_joins_before_the_founders),
-        FOUNDED(who_joins_gets_a_number_of_its_own),
-        FOUNDED(a_member_moves),
-        FOUNDED(a_copy_of_a_blank_disk_is_another_member),
-        FOUNDED(a_blank_disk_is_to_take_the_place_of_who_was_at_its_address),
-        FOUNDED(of_those_who_want_one_place_the_newest_is_there),
-        FOUNDED(there_are_so_many_spares_at_most),
-        FOUNDED(there_are_so_many_members_at_most),
-        FOUNDED(numbers_do_not_begin_again),
-        FOUNDED(unused_numbers_follow_the_last_one),
+        EMPTY(no_node_joins_before_the_initial_members),
+        FOUNDED(joining_node_gets_a_number_that_no_member_has),
+        FOUNDED(member_can_change_its_address),
+        FOUNDED(copy_of_a_new_disk_becomes_another_member),
+        FOUNDED(new_disk_is_to_replace_the_member_at_its_address),
+        FOUNDED(only_the_newest_replacement_for_an_address_stays),
+        FOUNDED(number_of_spares_is_limited),
+        FOUNDED(number_of_members_is_limited),
+        FOUNDED(member_numbers_do_not_wrap_around),
+        FOUNDED(unused_numbers_are_given_after_65535),
         FOUNDED(a_join_with_an_unused_number_needs_format_19),
         FOUNDED(a_spare_that_always_starts_empty_never_runs_out_of_numbers),
         FOUNDED(numbers_of_possible_voters_are_not_given_again),
-        FOUNDED(a_new_holder_inherits_nothing),
-        FOUNDED(who_has_left_never_comes_back),
-        FOUNDED(voters_stay),
-        FOUNDED(who_asks_again_for_a_voter_to_go_is_judged_anew),
-        FOUNDED(not_all_voters_can_be_unwanted),
-        EMPTY(founders_are_not_denied_before_they_are_entered),
-        FOUNDED(what_is_wanted_of_a_member_is_kept),
-        FOUNDED(who_votes_now_stays_and_a_founder_who_does_not_can_leave),
-        FOUNDED(nobody_joins_while_there_are_more_spares_than_may),
-        EMPTY(the_last_voter_stays),
+        FOUNDED(new_holder_of_a_number_inherits_nothing),
+        FOUNDED(former_member_cannot_rejoin),
+        FOUNDED(voter_cannot_be_removed),
+        FOUNDED(refusal_to_remove_a_voter_is_not_stored_under_its_key),
+        FOUNDED(at_least_one_member_must_stay_willing_to_vote),
+        EMPTY(member_changes_report_starting_until_initial_members_exist),
+        FOUNDED(preferred_role_of_a_member_is_kept),
+        FOUNDED(new_voter_cannot_be_removed_but_a_former_voter_can),
+        FOUNDED(no_node_joins_while_spares_exceed_the_limit),
+        EMPTY(last_voter_cannot_be_removed),
         FOUNDED(commands_of_a_node_that_has_left_have_no_effect),
-        FOUNDED(a_node_can_dismiss_itself_and_nothing_behind_counts),
+        FOUNDED(node_can_remove_itself_and_its_later_commands_have_no_effect),
         FOUNDED(an_invitation_holds_for_an_hour_or_until_it_is_used),
-        FOUNDED(invitations_are_bounded_and_those_that_are_over_go),
+        FOUNDED(invitations_are_limited_and_expired_ones_are_removed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -774,7 +774,7 @@ static void run_seed(uint64_t seed, const char *big, struct reached *reached)
     free(model);
 }
 
-static void states_are_what_the_model_says(void **context)
+static void states_match_the_model(void **context)
 {
     char *big = memory_alloc(5001);
     struct reached reached = {0};
@@ -793,7 +793,7 @@ static void states_are_what_the_model_says(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(states_are_what_the_model_says),
+        cmocka_unit_test(states_match_the_model),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

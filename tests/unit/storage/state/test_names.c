@@ -25,7 +25,7 @@ static uint64_t bytes_without_past(struct fixture *fixture)
 
 static const char *text(const char *head, size_t count, const char *tail)
 {
-    static char texts[4][2 * ZNODE_LONG_NAME_MAX];
+    static char texts[4][2 * ZNODE_LONG_NAME_MAX]; // the last four results stay valid
     static unsigned next;
     char *into = texts[next++ % 4];
     size_t start = (size_t)snprintf(into, sizeof texts[0], "%s", head);
@@ -84,7 +84,7 @@ static void format_19_refuses_more_than_8192_bytes(void **context)
 }
 
 // The decoder checks grants and does not know the format, so their limit never changes.
-static void a_grant_has_no_long_name(void **context)
+static void grant_cannot_have_a_long_name(void **context)
 {
     struct grant grant = {.path = text("/", 501, ""), .path_length = 502, .level = LEVEL_READ};
     struct buffer list = {0};
@@ -181,7 +181,7 @@ static void compare_backwards(struct fixture *fixture, const struct model *model
     transaction_end_read(&transaction);
 }
 
-static void names_with_one_beginning_stay_apart_and_in_order(void **context)
+static void names_with_a_common_prefix_stay_distinct_and_in_order(void **context)
 {
     struct fixture *fixture = switched(context);
     uint64_t bytes = bytes_without_past(fixture);
@@ -217,7 +217,7 @@ static void names_with_one_beginning_stay_apart_and_in_order(void **context)
 
 // ---- Other rules -------------------------------------------------------------------------------
 
-static void a_session_ends_with_long_names_below_long_names(void **context)
+static void closing_a_session_deletes_long_names_below_long_names(void **context)
 {
     struct fixture *fixture = switched(context);
     char *parent = strdup(text("/d/", 1200, "/"));
@@ -336,9 +336,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(format_18_refuses_more_than_500_bytes),
         TEST(format_19_refuses_more_than_8192_bytes),
-        TEST(a_grant_has_no_long_name),
-        TEST(names_with_one_beginning_stay_apart_and_in_order),
-        TEST(a_session_ends_with_long_names_below_long_names),
+        TEST(grant_cannot_have_a_long_name),
+        TEST(names_with_a_common_prefix_stay_distinct_and_in_order),
+        TEST(closing_a_session_deletes_long_names_below_long_names),
         TEST(each_500_bytes_of_a_name_count_as_a_znode),
         TEST(a_quota_counts_znodes_and_no_stems),
         TEST(long_names_wait_in_the_queue_of_a_lock),

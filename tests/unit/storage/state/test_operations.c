@@ -268,7 +268,7 @@ static void check_next(struct fixture *fixture, const char *prefix, const char *
 
 // A sequential create skips names that clients chose, and later names never sort before them.
 // Otherwise a queue or lock whose next name is taken refuses every further sequential create.
-static void sequential_passes_over_names_that_exist(void **context)
+static void sequential_skips_names_that_exist(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -284,7 +284,7 @@ static void sequential_passes_over_names_that_exist(void **context)
     assert_int_equal(stat_of(fixture, "/q").cversion, 2 * 8 - 6);
 }
 
-static void sequential_passes_over_many_names(void **context)
+static void sequential_skips_many_names(void **context)
 {
     enum { MANY = 10000, AT_ONCE = 500 };
     struct fixture *fixture = *context;
@@ -303,7 +303,7 @@ static void sequential_passes_over_many_names(void **context)
     check_next(fixture, "/q/n-", "/q/n-0000020001");
 }
 
-static void a_multi_passes_over_what_it_made(void **context)
+static void sequential_skips_names_created_in_the_same_multi(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -320,7 +320,7 @@ static struct op op_numbered(struct op op, int32_t next)
     return op_flagged(op, OP_NUMBERED);
 }
 
-static void a_count_can_be_given_and_never_falls(void **context)
+static void sequence_number_can_be_set_but_never_decreases(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -487,7 +487,7 @@ static void preconditions_on_absent_nodes(void **context)
     assert_int_equal(run(fixture, op_matching(op_delete("/n/m", -1), 1)), ERROR_NO_NODE);
 }
 
-static void must_not_exist_comes_behind_a_missing_parent(void **context)
+static void missing_parent_is_reported_before_must_not_exist(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -762,10 +762,10 @@ int main(void)
         TEST(only_successful_creates_count),
         TEST(new_parent_starts_at_zero),
         TEST(sequential_creates_of_a_multi_get_distinct_numbers),
-        TEST(sequential_passes_over_names_that_exist),
-        TEST(sequential_passes_over_many_names),
-        TEST(a_multi_passes_over_what_it_made),
-        TEST(a_count_can_be_given_and_never_falls),
+        TEST(sequential_skips_names_that_exist),
+        TEST(sequential_skips_many_names),
+        TEST(sequential_skips_names_created_in_the_same_multi),
+        TEST(sequence_number_can_be_set_but_never_decreases),
         TEST(order_of_errors_of_create),
         TEST(legal_names_can_be_created),
         TEST(parents_are_made_at_the_same_zxid),
@@ -775,7 +775,7 @@ int main(void)
         TEST(put_creates_or_sets),
         TEST(preconditions_compare_the_mzxid),
         TEST(preconditions_on_absent_nodes),
-        TEST(must_not_exist_comes_behind_a_missing_parent),
+        TEST(missing_parent_is_reported_before_must_not_exist),
         TEST(order_of_errors_of_delete),
         TEST(delete_tree_removes_all_at_one_zxid),
         TEST(delete_tree_above_its_limit_changes_nothing),

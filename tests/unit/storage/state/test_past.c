@@ -76,7 +76,7 @@ static bool take_index(void *context, const struct past_change *change)
 }
 
 // Otherwise nodes would store different rows in a kept history.
-static void a_command_that_is_taken_back_leaves_no_count(void **state)
+static void rolled_back_command_does_not_advance_the_change_index(void **state)
 {
     struct fixture *fixture = *state;
     uint32_t index = UINT32_MAX;
@@ -128,7 +128,7 @@ static void changes_of_the_subtree_are_kept(void **context)
     assert_int_equal(error_then(fixture, "/cc", 5), ERROR_HISTORY_GONE);
 }
 
-static void what_fails_or_ends_with_a_session_is_not_kept(void **context)
+static void failed_commands_and_ephemerals_are_not_kept(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -147,7 +147,7 @@ static void what_fails_or_ends_with_a_session_is_not_kept(void **context)
     check_changes(fixture, "/c", 0, "6=/c ");
 }
 
-static void histories_have_bounds(void **context)
+static void kept_histories_are_limited_and_cannot_overlap(void **context)
 {
     struct fixture *fixture = *context;
     char path[16];
@@ -183,7 +183,7 @@ static void forgetting_leaves_nothing(void **context)
     assert_int_equal(bytes_of(fixture), before);
 }
 
-static void the_oldest_go_first(void **context)
+static void oldest_changes_are_dropped_first(void **context)
 {
     struct fixture *fixture = *context;
     const struct op ops[] = {op_set("/c", "x", -1), op_set("/c", "y", -1)};
@@ -199,7 +199,7 @@ static void the_oldest_go_first(void **context)
 }
 
 // One command can make more changes than the history keeps, and so evict its own.
-static void what_a_refused_command_has_driven_out_is_there(void **context)
+static void rollback_restores_the_changes_that_a_command_evicted(void **context)
 {
     enum { LEVELS = 6000 }; // their paths total 36 MB
     struct fixture *fixture = *context;
@@ -297,7 +297,7 @@ static void the_default_history_begins_with_format_19(void **context)
     assert_int_equal(error_then(fixture, "/c", 0), ERROR_HISTORY_GONE);
 }
 
-static void the_default_history_is_beside_the_chosen_ones(void **context)
+static void default_history_is_independent_of_the_kept_ones(void **context)
 {
     struct fixture *fixture = *context;
     char path[] = "/0";
@@ -362,15 +362,15 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(changes_of_the_subtree_are_kept),
-        TEST(what_fails_or_ends_with_a_session_is_not_kept),
-        TEST(a_command_that_is_taken_back_leaves_no_count),
-        TEST(histories_have_bounds),
+        TEST(failed_commands_and_ephemerals_are_not_kept),
+        TEST(rolled_back_command_does_not_advance_the_change_index),
+        TEST(kept_histories_are_limited_and_cannot_overlap),
         TEST(forgetting_leaves_nothing),
-        TEST(the_oldest_go_first),
-        TEST(what_a_refused_command_has_driven_out_is_there),
+        TEST(oldest_changes_are_dropped_first),
+        TEST(rollback_restores_the_changes_that_a_command_evicted),
         TEST(values_of_any_length_come_back),
         TEST(the_default_history_begins_with_format_19),
-        TEST(the_default_history_is_beside_the_chosen_ones),
+        TEST(default_history_is_independent_of_the_kept_ones),
         TEST(the_default_history_has_a_bound_in_changes),
         TEST(a_deletion_above_the_bound_in_bytes_leaves_a_gap),
     };

@@ -33,7 +33,7 @@ static void check_vectors(const struct vector *vectors, size_t count,
     }
 }
 
-static void path_validate_follows_P2_to_P12(void **context)
+static void path_validate_follows_the_rules_of_zookeeper(void **context)
 {
     static const struct vector vectors[] = {
         {"", 0, false},
@@ -83,7 +83,7 @@ static void path_validate_follows_P2_to_P12(void **context)
     check_vectors(vectors, sizeof vectors / sizeof *vectors, path_validate);
 }
 
-static void no_bytes_are_no_path(void **context)
+static void null_path_is_refused(void **context)
 {
     (void)context;
     assert_int_equal(path_validate(NULL, 0, FORMAT_18, NULL), ERROR_BAD_PATH);
@@ -136,7 +136,7 @@ static void parent_length_ends_before_the_last_slash(void **context)
     assert_int_equal(path_parent_length("/a/", 3), 2);
 }
 
-static void special_and_reserved_paths(void **context)
+static void special_and_reserved_paths_are_recognized(void **context)
 {
     (void)context;
     assert_true(path_is_special("/", 1));
@@ -154,13 +154,13 @@ static void special_and_reserved_paths(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(path_validate_follows_P2_to_P12),
-        cmocka_unit_test(no_bytes_are_no_path),
+        cmocka_unit_test(path_validate_follows_the_rules_of_zookeeper),
+        cmocka_unit_test(null_path_is_refused),
         cmocka_unit_test(prefix_is_checked_as_its_final_name),
         cmocka_unit_test(component_is_at_most_500_bytes),
         cmocka_unit_test(path_is_at_most_65535_bytes_and_any_depth),
         cmocka_unit_test(parent_length_ends_before_the_last_slash),
-        cmocka_unit_test(special_and_reserved_paths),
+        cmocka_unit_test(special_and_reserved_paths_are_recognized),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -94,7 +94,7 @@ static uint32_t timeout_of(struct fixture *fixture, uint64_t session)
 
 // ---- A single entry ----------------------------------------------------------------------------
 
-static void a_place_is_one_change_with_all_that_it_needs(void **context)
+static void entry_is_created_with_its_session_and_parents_at_one_zxid(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -115,7 +115,7 @@ static void a_place_is_one_change_with_all_that_it_needs(void **context)
 
 // Otherwise a node that dies before it sends the token would leave a lock that no client holds, for
 // its whole timeout.
-static void whoever_enters_is_given_little_time_until_it_is_raised(void **context)
+static void new_entry_has_a_short_timeout_until_it_is_extended(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -136,7 +136,7 @@ static void whoever_enters_is_given_little_time_until_it_is_raised(void **contex
     assert_true(has_place(fixture, second));
 }
 
-static void at_once_leaves_nothing_behind(void **context)
+static void refused_attempt_without_waiting_leaves_nothing_behind(void **context)
 {
     struct fixture *fixture = *context;
     struct op impatient = enter("/l", PLACE_WRITER);
@@ -152,7 +152,7 @@ static void at_once_leaves_nothing_behind(void **context)
     take(fixture, impatient);
 }
 
-static void a_line_counts_one_number_of_slots(void **context)
+static void entries_of_a_queue_must_agree_on_the_number_of_slots(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -170,7 +170,7 @@ static void a_line_counts_one_number_of_slots(void **context)
     assert_int_equal(run(fixture, enter_slot("/w", 1)), ERROR_LOCK_DIFFERS);
 }
 
-static void places_stand_where_znodes_may(void **context)
+static void entries_obey_the_path_rules_and_have_no_children(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -188,7 +188,7 @@ static void places_stand_where_znodes_may(void **context)
 
 // ---- Entries without a session -----------------------------------------------------------------
 
-static void a_place_with_a_time_to_live_ends_by_the_log(void **context)
+static void entry_with_a_ttl_expires_by_log_time(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -208,7 +208,7 @@ static void a_place_with_a_time_to_live_ends_by_the_log(void **context)
     take(fixture, enter_for("/nightly", 10));
 }
 
-static void no_place_outlives_a_restore(void **context)
+static void no_entry_survives_a_restore(void **context)
 {
     const struct paxos_members self = {.epoch = 1, .count = 1, .node = {5}};
     struct fixture *fixture = *context;
@@ -224,7 +224,7 @@ static void no_place_outlives_a_restore(void **context)
     assert_int_equal(stat_of(fixture, "/a").num_children + stat_of(fixture, "/b").num_children, 0);
 }
 
-static void places_are_part_of_a_checkpoint(void **context)
+static void entries_are_part_of_a_checkpoint(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -244,7 +244,7 @@ static void fence_with(struct fixture *fixture, uint64_t one, uint64_t other)
     fixture->keyed.fence[1] = other;
 }
 
-static void a_write_with_a_token_ends_with_the_place(void **context)
+static void write_with_a_fencing_token_fails_after_its_entry_ends(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -266,7 +266,7 @@ static void a_write_with_a_token_ends_with_the_place(void **context)
 }
 
 // The entry's session may outlive it for a while.
-static void a_place_ends_with_its_znode(void **context)
+static void entry_ends_when_its_znode_is_deleted(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -277,7 +277,7 @@ static void a_place_ends_with_its_znode(void **context)
 }
 
 // A client that retries with the same key gets its own entry back, however late it retries.
-static void the_key_of_a_place_is_kept_for_as_long(void **context)
+static void idempotency_key_is_kept_as_long_as_its_entry(void **context)
 {
     struct fixture *fixture = *context;
     const uint64_t minute_us = 60000000;
@@ -388,7 +388,7 @@ static void compare_with_a_naive_look(struct fixture *fixture, int32_t first)
     }
 }
 
-static void who_holds_is_what_a_naive_look_says(void **context)
+static void lock_holders_match_a_naive_evaluation(void **context)
 {
     compare_with_a_naive_look(*context, 0);
 }
@@ -523,7 +523,7 @@ static const char *for_kazoo(const char *name)
     return marked && strspn(digits, "0123456789") == 10 ? digits : "";
 }
 
-static void each_library_finds_our_places_in_its_order(void **context)
+static void each_library_sorts_our_entries_in_order_with_its_own(void **context)
 {
     static const struct {
         const char *(*sorted_by)(const char *name);
@@ -560,24 +560,24 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_place_is_one_change_with_all_that_it_needs),
-        TEST(whoever_enters_is_given_little_time_until_it_is_raised),
-        TEST(at_once_leaves_nothing_behind),
-        TEST(a_line_counts_one_number_of_slots),
-        TEST(places_stand_where_znodes_may),
-        TEST(a_place_with_a_time_to_live_ends_by_the_log),
-        TEST(no_place_outlives_a_restore),
-        TEST(places_are_part_of_a_checkpoint),
-        TEST(a_write_with_a_token_ends_with_the_place),
-        TEST(a_place_ends_with_its_znode),
-        TEST(the_key_of_a_place_is_kept_for_as_long),
-        TEST(who_holds_is_what_a_naive_look_says),
+        TEST(entry_is_created_with_its_session_and_parents_at_one_zxid),
+        TEST(new_entry_has_a_short_timeout_until_it_is_extended),
+        TEST(refused_attempt_without_waiting_leaves_nothing_behind),
+        TEST(entries_of_a_queue_must_agree_on_the_number_of_slots),
+        TEST(entries_obey_the_path_rules_and_have_no_children),
+        TEST(entry_with_a_ttl_expires_by_log_time),
+        TEST(no_entry_survives_a_restore),
+        TEST(entries_are_part_of_a_checkpoint),
+        TEST(write_with_a_fencing_token_fails_after_its_entry_ends),
+        TEST(entry_ends_when_its_znode_is_deleted),
+        TEST(idempotency_key_is_kept_as_long_as_its_entry),
+        TEST(lock_holders_match_a_naive_evaluation),
         TEST(order_of_arrival_holds_past_the_counter),
         TEST(of_two_entries_with_the_last_number_the_older_holds),
         TEST(a_queue_that_was_stuck_continues_after_the_switch),
         TEST(slots_and_members_continue_past_the_counter),
         TEST(a_queue_at_the_end_of_ten_digits_refuses_until_it_drains),
-        cmocka_unit_test(each_library_finds_our_places_in_its_order),
+        cmocka_unit_test(each_library_sorts_our_entries_in_order_with_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

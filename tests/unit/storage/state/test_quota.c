@@ -55,7 +55,7 @@ static void check_count(struct fixture *fixture, const char *path)
     assert_int_equal(quota.bytes, sum.bytes);
 }
 
-static void what_would_be_too_much_is_refused(void **context)
+static void write_that_exceeds_a_quota_is_refused(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -79,7 +79,7 @@ static void what_would_be_too_much_is_refused(void **context)
     assert_int_equal(run(fixture, op_create("/q/a", "123456")), ERROR_OK);
 }
 
-static void nothing_is_left_of_what_was_refused(void **context)
+static void refused_command_leaves_no_trace(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -131,7 +131,7 @@ static void plant(struct fixture *fixture, uint64_t nodes, uint64_t bytes)
     assert_int_equal(limit(fixture, "/q", nodes, bytes), ERROR_OK);
 }
 
-static void format_18_judges_each_operation_and_19_the_end(void **context)
+static void format_18_checks_each_operation_and_19_only_the_end_result(void **context)
 {
     struct fixture *fixture = *context;
     const struct op replace[] = {op_create("/q/b", "12345"), op_delete("/q/a", -1)};
@@ -148,7 +148,7 @@ static void format_18_judges_each_operation_and_19_the_end(void **context)
     ASSERT_REFUSED_AT(fixture, 0, op_create("/q/c", ""));
 }
 
-static void the_failed_operation_begins_the_excess_that_lasts(void **context)
+static void failed_op_is_the_one_that_starts_the_lasting_excess(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -168,7 +168,7 @@ static void the_failed_operation_begins_the_excess_that_lasts(void **context)
     check_count(fixture, "/q");
 }
 
-static void a_subtree_above_its_quota_may_end_as_it_began(void **context)
+static void multi_above_the_quota_succeeds_if_the_subtree_does_not_grow(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -183,7 +183,7 @@ static void a_subtree_above_its_quota_may_end_as_it_began(void **context)
     check_count(fixture, "/q");
 }
 
-static void room_in_one_subtree_does_not_help_another(void **context)
+static void space_freed_in_one_subtree_does_not_help_another(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -201,7 +201,7 @@ static void room_in_one_subtree_does_not_help_another(void **context)
     check_count(fixture, "/r");
 }
 
-static void none_is_inside_another(void **context)
+static void quotas_cannot_be_nested(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -289,19 +289,19 @@ static void a_large_subtree_is_counted_while_it_changes(void **context)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_would_be_too_much_is_refused, fixture_setup,
+        cmocka_unit_test_setup_teardown(write_that_exceeds_a_quota_is_refused, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(nothing_is_left_of_what_was_refused, fixture_setup,
+        cmocka_unit_test_setup_teardown(refused_command_leaves_no_trace, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(format_18_judges_each_operation_and_19_the_end,
+        cmocka_unit_test_setup_teardown(format_18_checks_each_operation_and_19_only_the_end_result,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(the_failed_operation_begins_the_excess_that_lasts,
+        cmocka_unit_test_setup_teardown(failed_op_is_the_one_that_starts_the_lasting_excess,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(a_subtree_above_its_quota_may_end_as_it_began,
+        cmocka_unit_test_setup_teardown(multi_above_the_quota_succeeds_if_the_subtree_does_not_grow,
                                         fixture_setup, fixture_teardown),
-        cmocka_unit_test_setup_teardown(room_in_one_subtree_does_not_help_another, fixture_setup,
-                                        fixture_teardown),
-        cmocka_unit_test_setup_teardown(none_is_inside_another, fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(space_freed_in_one_subtree_does_not_help_another,
+                                        fixture_setup, fixture_teardown),
+        cmocka_unit_test_setup_teardown(quotas_cannot_be_nested, fixture_setup, fixture_teardown),
         cmocka_unit_test_setup_teardown(a_large_subtree_is_counted_while_it_changes, fixture_setup,
                                         fixture_teardown),
     };

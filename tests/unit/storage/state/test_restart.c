@@ -40,7 +40,7 @@ static void sessions_end_with_their_ephemerals(void **context)
     assert_int_equal(position_of(fixture).session_count, 0);
 }
 
-static void the_position_is_above_and_the_history_empty(void **context)
+static void zxid_moves_forward_and_the_history_is_empty(void **context)
 {
     struct fixture *fixture = *context;
     struct view *view;
@@ -61,7 +61,7 @@ static void the_position_is_above_and_the_history_empty(void **context)
 
 // Node 1 of the new cluster begins with its first boot. An origin row left over from the old
 // cluster would make the state skip its commands.
-static void commands_of_a_first_start_run(void **context)
+static void commands_of_the_first_boot_are_executed(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -92,7 +92,7 @@ static void members_are_those_of_the_new_cluster(void **context)
     assert_int_equal(run(fixture, founder), ERROR_OK);
 }
 
-static void a_restored_cluster_is_above_the_old_one(void **context)
+static void zxids_of_a_restored_cluster_are_above_the_old_ones(void **context)
 {
     (void)context;
     uint64_t now_ms = 1800000000000;
@@ -103,7 +103,7 @@ static void a_restored_cluster_is_above_the_old_one(void **context)
 
 // A client with a position or fencing token from the first restore must not mistake a change after
 // the second restore for an old one.
-static void a_backup_that_is_restored_again_gives_no_position_twice(void **context)
+static void second_restore_of_a_backup_reuses_no_zxid(void **context)
 {
     (void)context;
     uint64_t now_ms = 1800000000000;
@@ -119,14 +119,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(sessions_end_with_their_ephemerals, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(the_position_is_above_and_the_history_empty, fixture_setup,
+        cmocka_unit_test_setup_teardown(zxid_moves_forward_and_the_history_is_empty, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test_setup_teardown(commands_of_a_first_start_run, fixture_setup,
+        cmocka_unit_test_setup_teardown(commands_of_the_first_boot_are_executed, fixture_setup,
                                         fixture_teardown),
         cmocka_unit_test_setup_teardown(members_are_those_of_the_new_cluster, fixture_setup,
                                         fixture_teardown),
-        cmocka_unit_test(a_restored_cluster_is_above_the_old_one),
-        cmocka_unit_test(a_backup_that_is_restored_again_gives_no_position_twice),
+        cmocka_unit_test(zxids_of_a_restored_cluster_are_above_the_old_ones),
+        cmocka_unit_test(second_restore_of_a_backup_reuses_no_zxid),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

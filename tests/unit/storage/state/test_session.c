@@ -92,7 +92,7 @@ static void check_changes(struct fixture *fixture, uint64_t after, const char *e
 
 // ---- Opening and closing -----------------------------------------------------------------------
 
-static void session_is_its_zxid_and_what_was_asked(void **context)
+static void session_has_its_zxid_as_id_and_the_requested_fields(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = op_open(12345);
@@ -115,7 +115,7 @@ static void session_is_its_zxid_and_what_was_asked(void **context)
 }
 
 // They must survive when a new ephemeral causes the session's record to be rewritten.
-static void name_and_address_stay(void **context)
+static void session_keeps_its_name_and_address(void **context)
 {
     struct fixture *fixture = *context;
     struct op op = op_open(1000);
@@ -253,7 +253,7 @@ static void expiry_needs_the_generation(void **context)
 }
 
 // A deposed leader, which has heard from no session since, may still have its proposal forwarded.
-static void expiry_needs_the_leader_that_says_so(void **context)
+static void expiry_needs_the_leader_that_proposed_it(void **context)
 {
     struct fixture *fixture = *context;
     uint64_t id = open_session(fixture);
@@ -363,7 +363,7 @@ static void actor_must_exist_and_prove_itself(void **context)
 }
 
 // When a client moves to another connection, commands still in flight on the old one are refused.
-static void fence_holds_back_who_came_before(void **context)
+static void commands_of_an_earlier_tenure_are_refused(void **context)
 {
     struct fixture *fixture = *context;
     uint64_t id = open_session(fixture);
@@ -599,18 +599,18 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(session_is_its_zxid_and_what_was_asked),
-        TEST(name_and_address_stay),
+        TEST(session_has_its_zxid_as_id_and_the_requested_fields),
+        TEST(session_keeps_its_name_and_address),
         TEST(timeout_has_bounds),
         TEST(sessions_are_limited),
         TEST(closed_session_is_gone),
         TEST(sessions_are_listed_in_order),
         TEST(expiry_needs_the_generation),
-        TEST(expiry_needs_the_leader_that_says_so),
+        TEST(expiry_needs_the_leader_that_proposed_it),
         TEST(changed_sessions_are_named),
         TEST(only_the_current_binding_closes),
         TEST(actor_must_exist_and_prove_itself),
-        TEST(fence_holds_back_who_came_before),
+        TEST(commands_of_an_earlier_tenure_are_refused),
         TEST(keyed_outcome_outlives_the_session),
         TEST(ephemeral_belongs_to_its_session),
         TEST(ephemeral_has_no_children),

@@ -131,7 +131,7 @@ static unsigned execute_random(struct random *random, struct fixture *tried, str
     return succeeded;
 }
 
-static void failed_commands_equal_ones_that_never_were(void **context)
+static void failed_commands_leave_no_trace(void **context)
 {
     uint8_t *big = memory_zalloc(BIG_BYTES);
 
@@ -152,7 +152,7 @@ static void failed_commands_equal_ones_that_never_were(void **context)
     free(big);
 }
 
-static void opening_empties_what_was_there(void **context)
+static void opening_discards_an_existing_database_file(void **context)
 {
     struct fixture *fixture = *context;
     struct failure failure;
@@ -190,7 +190,7 @@ static void damage_file(const struct fixture *fixture, const char *text)
     free(bytes);
 }
 
-static void damaged_rows_do_not_pass_for_the_state(void **context)
+static void damaged_rows_are_detected(void **context)
 {
     struct fixture *fixture = *context;
     struct tally tally = {0};
@@ -204,7 +204,7 @@ static void damaged_rows_do_not_pass_for_the_state(void **context)
     view_close(view);
 }
 
-static void opening_below_a_missing_directory_says_which(void **context)
+static void error_for_a_missing_parent_directory_names_the_path(void **context)
 {
     struct failure failure = {0};
     struct state *state = NULL;
@@ -250,7 +250,7 @@ static void second_state_in_one_directory_is_refused(void **context)
 }
 
 // The pages of a removed value count as free space, although the file does not shrink.
-static void room_comes_back_when_values_go(void **context)
+static void removing_a_value_frees_its_space(void **context)
 {
     struct fixture *fixture = *context;
     struct op big = op_make(OP_PUT, "/big");
@@ -271,7 +271,7 @@ static void room_comes_back_when_values_go(void **context)
 }
 
 // Pages that an open view still reads count as free only after the view is closed.
-static void pages_that_a_view_holds_are_no_room(void **context)
+static void pages_held_by_a_view_are_not_free(void **context)
 {
     enum { BIG = 1 << 20 };
     struct fixture *fixture = *context;
@@ -300,14 +300,14 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(failed_commands_equal_ones_that_never_were),
-        TEST(opening_empties_what_was_there),
-        TEST(opening_below_a_missing_directory_says_which),
+        TEST(failed_commands_leave_no_trace),
+        TEST(opening_discards_an_existing_database_file),
+        TEST(error_for_a_missing_parent_directory_names_the_path),
         TEST(full_map_is_disk_full),
         TEST(second_state_in_one_directory_is_refused),
-        TEST(room_comes_back_when_values_go),
-        TEST(damaged_rows_do_not_pass_for_the_state),
-        TEST(pages_that_a_view_holds_are_no_room),
+        TEST(removing_a_value_frees_its_space),
+        TEST(damaged_rows_are_detected),
+        TEST(pages_held_by_a_view_are_not_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,7 +38,7 @@ static void put_adds_to_a_number(void **context)
     check_value(fixture, "/n", "7");
 }
 
-static void what_is_no_number_stays(void **context)
+static void adding_to_a_non_number_fails_and_changes_nothing(void **context)
 {
     static const char *const values[] = {
         "x", "-", "1 ", "+1", "1.0", "9007199254740992", "--1", "0x1", "00000000000000001"};
@@ -54,7 +54,7 @@ static void what_is_no_number_stays(void **context)
     }
 }
 
-static void sums_stay_within_what_json_knows(void **context)
+static void sums_stay_within_the_safe_integers_of_json(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -89,7 +89,7 @@ static void an_addition_obeys_conditions_and_keys(void **context)
 
 // With `tries`, the same request reads the current value again and retries its merge under the same
 // key.
-static void who_tries_has_no_refusal_kept(void **context)
+static void failed_precondition_is_not_stored_if_the_command_retries(void **context)
 {
     struct fixture *fixture = *context;
 
@@ -112,10 +112,10 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, fixture_setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(put_adds_to_a_number),
-        TEST(what_is_no_number_stays),
-        TEST(sums_stay_within_what_json_knows),
+        TEST(adding_to_a_non_number_fails_and_changes_nothing),
+        TEST(sums_stay_within_the_safe_integers_of_json),
         TEST(an_addition_obeys_conditions_and_keys),
-        TEST(who_tries_has_no_refusal_kept),
+        TEST(failed_precondition_is_not_stored_if_the_command_retries),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

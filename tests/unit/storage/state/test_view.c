@@ -153,7 +153,7 @@ static void check_first_behind(struct fixture *fixture, const char *path, const 
         assert_string_equal(list.names[0], expected);
 }
 
-static void tree_resumes_behind_paths_that_are_gone(void **context)
+static void tree_resumes_after_paths_that_do_not_exist(void **context)
 {
     make_tree(*context);
     check_first_behind(*context, "/t", "/t/a/b/bb", "/t/a/b/c");
@@ -210,7 +210,7 @@ static void child_pages_of_every_size_equal_the_whole(void **context)
     }
 }
 
-static void children_resume_behind_names_that_are_gone(void **context)
+static void children_resume_after_names_that_do_not_exist(void **context)
 {
     struct list list = {.page = 1};
     struct list none = {0};
@@ -294,7 +294,7 @@ static void *read_pairs(void *context)
     return (void *)(uintptr_t)torn;
 }
 
-static void readers_beside_the_writer_see_whole_transactions(void **context)
+static void concurrent_readers_see_whole_transactions(void **context)
 {
     struct fixture *fixture = *context;
     pthread_t readers[READERS];
@@ -339,13 +339,13 @@ int main(void)
         TEST(tree_of_the_root_has_single_slashes),
         TEST(tree_stops_at_its_depth),
         TEST(tree_pages_of_every_size_equal_the_whole),
-        TEST(tree_resumes_behind_paths_that_are_gone),
+        TEST(tree_resumes_after_paths_that_do_not_exist),
         TEST(children_are_in_byte_order_with_their_parent),
         TEST(child_pages_of_every_size_equal_the_whole),
-        TEST(children_resume_behind_names_that_are_gone),
+        TEST(children_resume_after_names_that_do_not_exist),
         TEST(illegal_paths_do_not_exist),
         TEST(view_stays_as_it_was_opened),
-        TEST(readers_beside_the_writer_see_whole_transactions),
+        TEST(concurrent_readers_see_whole_transactions),
         TEST(get_names_the_last_component),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
