@@ -16,7 +16,7 @@
 enum { SHOWN_BYTES = 200 };
 
 // Returns the client's credential: the Authorization header, or else a browser's cookie.
-static const char *shown_by(const struct request *request)
+static const char *credential_of(const struct request *request)
 {
     const char *authorization = request->headers.value[HEADER_AUTHORIZATION];
 
@@ -33,7 +33,7 @@ static const struct principal *principal_of(const struct request *request)
 // The user cached on the connection may belong to an earlier request.
 const struct principal *access_principal(const struct request *request)
 {
-    return asker_is(&request->asker, request->service->entry, shown_by(request))
+    return asker_matches(&request->asker, request->service->entry, credential_of(request))
                ? principal_of(request)
                : NULL;
 }
@@ -52,7 +52,7 @@ bool access_is_admin(const struct request *request)
 // ---- Refusals -----------------------------------------------------------------------------------
 
 // Refuses a client on another machine when the port is published only for the node's own machine.
-static enum error refuse_neighbour(const struct request *request, struct problem *problem)
+static enum error refuse_other_machine(const struct request *request, struct problem *problem)
 {
     char address[INET6_ADDRSTRLEN];
 
@@ -65,7 +65,7 @@ static enum error refuse_neighbour(const struct request *request, struct problem
         address);
 }
 
-static enum error refuse_stranger(const struct request *request, struct problem *problem)
+static enum error refuse_unauthenticated(const struct request *request, struct problem *problem)
 {
     const struct entry_policy *entry = request->service->entry;
 
@@ -74,7 +74,7 @@ static enum error refuse_stranger(const struct request *request, struct problem 
                            "managing users and tokens needs admin on /; send a token (curl -u "
                            "NAME:TOKEN). `curlewd token` on this machine prints the root token");
     if (!entry->closed)
-        return refuse_neighbour(request, problem);
+        return refuse_other_machine(request, problem);
     return problem_set(problem, ERROR_UNAUTHENTICATED,
                        "this node needs a token; send one (curl -u NAME:TOKEN). `curlewd token` on "
                        "the node's machine prints the root token%s",
@@ -99,7 +99,7 @@ enum error access_refuse(const struct request *request, const char *path, size_t
     struct grant because;
 
     if (request->asker.stranger)
-        return refuse_stranger(request, problem);
+        return refuse_unauthenticated(request, problem);
     enum level has = principal_level(principal_of(request), path, length, &because);
     int shown = (int)(length < SHOWN_BYTES ? length : SHOWN_BYTES);
     int granted = (int)(because.path_length < SHOWN_BYTES ? because.path_length : SHOWN_BYTES);
@@ -183,7 +183,7 @@ static enum error check_writer(const struct request *request, struct problem *pr
     if (request->asker.found && principal_writes(principal_of(request)))
         return ERROR_OK;
     if (request->asker.stranger)
-        return refuse_stranger(request, problem);
+        return refuse_unauthenticated(request, problem);
     return problem_set(
         problem, ERROR_NO_AUTH,
         "user %s cannot use sessions: this needs write permission for at least one path",
@@ -238,7 +238,7 @@ static enum error decide(const struct request *request, struct problem *problem)
     case NEEDS_ANYBODY:
         return ERROR_OK;
     case NEEDS_USER:
-        return found ? ERROR_OK : refuse_stranger(request, problem);
+        return found ? ERROR_OK : refuse_unauthenticated(request, problem);
     case NEEDS_READ:
         return check_read(request, problem);
     case NEEDS_WRITE:
@@ -299,12 +299,12 @@ static void warn_of_proxy(struct request *request)
 static enum error find(struct request *request, struct view *view, struct problem *problem)
 {
     const struct entry_policy *entry = request->service->entry;
-    const char *authorization = shown_by(request);
+    const char *authorization = credential_of(request);
     struct asker *asker = &request->asker;
     struct who *who = &asker->principal.who;
 
     who->address_length = client_address_bytes(request->client, who->address);
-    if (asker_is(asker, entry, authorization) && view != NULL)
+    if (asker_matches(asker, entry, authorization) && view != NULL)
         return asker_renew(asker, entry, view, problem);
     warn_of_proxy(request);
     return asker_find(asker, entry, authorization, request->client, view, problem);
@@ -317,14 +317,14 @@ static enum error identify(struct request *request, struct view *view, struct pr
     return error == ERROR_OK ? check_needs(request, problem) : error;
 }
 
-static enum error look(struct request *request, struct problem *problem)
+static enum error identify_in_new_view(struct request *request, struct problem *problem)
 {
     struct live *live = request->service->live;
     struct live_view view;
 
     if (!atomic_load(&request->service->open))
         return identify(request, NULL, problem);
-    if (shown_by(request) == NULL && cookie_read(request, problem) != ERROR_OK)
+    if (credential_of(request) == NULL && cookie_read(request, problem) != ERROR_OK)
         return problem->error; // the cookie's name is unknown until api_open
     enum error error = live_acquire(live, &view);
     if (error != ERROR_OK)
@@ -343,7 +343,7 @@ void access_explain(struct request *request, struct problem *problem)
 
     if (problem->error != ERROR_NO_AUTH && problem->error != ERROR_UNAUTHENTICATED)
         return;
-    if (look(request, &fresh) != ERROR_OK)
+    if (identify_in_new_view(request, &fresh) != ERROR_OK)
         *problem = fresh;
     else if (path != NULL && access_level(request, path, length) < LEVEL_WRITE)
         access_refuse(request, path, length, LEVEL_WRITE, problem);
@@ -353,10 +353,10 @@ bool access_is_in_doubt(const struct request *request, enum error error)
 {
     const struct backend *backend = &request->service->backend;
     bool refusal = error == ERROR_UNAUTHENTICATED || error == ERROR_NO_AUTH;
-    bool nobody = request->asker.stranger && request->asker.subject == NULL;
+    bool no_credential = request->asker.stranger && request->asker.subject == NULL;
 
-    return refusal && !nobody && !request->rights_asked && atomic_load(&request->service->open) &&
-           !backend->read_at_once(backend->context);
+    return refusal && !no_credential && !request->rights_asked &&
+           atomic_load(&request->service->open) && !backend->read_at_once(backend->context);
 }
 
 static enum error postpone(struct request *request, struct problem *problem)
@@ -375,7 +375,7 @@ static enum error postpone(struct request *request, struct problem *problem)
 }
 
 // The rate limit must not make a client lose a session or lock, or keep it from releasing one.
-static bool is_paced(const struct route *route)
+static bool is_rate_limited(const struct route *route)
 {
     bool place = strncmp(route->pattern, "/v1/locks/", 10) == 0 ||
                  strncmp(route->pattern, "/v1/groups/", 11) == 0;
@@ -384,7 +384,7 @@ static bool is_paced(const struct route *route)
            !(place && (route->method == METHOD_PUT || route->method == METHOD_DELETE));
 }
 
-static bool is_in_time(const struct request *request)
+static bool is_within_rate(const struct request *request)
 {
     const struct principal *principal = principal_of(request);
 
@@ -395,14 +395,15 @@ static bool is_in_time(const struct request *request)
 
 // Counts a permitted request against the user's rate limit, once. Before refusing, looks the user
 // up again, because the limit may have changed. Errors: as for access_admit.
-static enum error keep_pace(struct request *request, struct problem *problem)
+static enum error check_rate(struct request *request, struct problem *problem)
 {
     const struct principal *principal = principal_of(request);
 
-    if (principal->requests_per_s == 0 || !is_paced(request->route) || is_in_time(request))
+    if (principal->requests_per_s == 0 || !is_rate_limited(request->route) ||
+        is_within_rate(request))
         return ERROR_OK;
-    enum error error = look(request, problem);
-    if (error != ERROR_OK || is_in_time(request))
+    enum error error = identify_in_new_view(request, problem);
+    if (error != ERROR_OK || is_within_rate(request))
         return error;
     return problem_set(problem, ERROR_RATE_LIMITED,
                        "user %s may make at most %" PRIu32 " requests per second on this node",
@@ -416,13 +417,13 @@ enum error access_check(struct request *request, struct problem *problem)
     if (request->headers.value[HEADER_AUTHORIZATION] == NULL &&
         cookie_read(request, problem) != ERROR_OK)
         return problem->error;
-    if (asker_is(&request->asker, request->service->entry, shown_by(request)) &&
+    if (asker_matches(&request->asker, request->service->entry, credential_of(request)) &&
         check_needs(request, problem) == ERROR_OK)
-        return keep_pace(request, problem);
+        return check_rate(request, problem);
     *problem = (struct problem){0};
-    enum error error = look(request, problem);
+    enum error error = identify_in_new_view(request, problem);
     if (error == ERROR_OK)
-        return keep_pace(request, problem);
+        return check_rate(request, problem);
     bool undecided = error == ERROR_STARTING || access_is_in_doubt(request, error);
     return undecided ? postpone(request, problem) : error;
 }
@@ -439,12 +440,12 @@ bool access_is_settled(const struct request *request)
 
 enum error access_admit(struct request *request, struct problem *problem)
 {
-    enum error error = look(request, problem);
+    enum error error = identify_in_new_view(request, problem);
 
     if (error != ERROR_OK || !request->postponed)
         return error;
     request->postponed = false;
-    return keep_pace(request, problem);
+    return check_rate(request, problem);
 }
 
 enum error access_renew(struct request *request, struct view *view, struct problem *problem)

@@ -30,8 +30,8 @@ void asker_deinit(struct asker *asker)
     principal_deinit(&asker->principal);
 }
 
-bool asker_is(const struct asker *asker, const struct entry_policy *entry,
-              const char *authorization)
+bool asker_matches(const struct asker *asker, const struct entry_policy *entry,
+                   const char *authorization)
 {
     size_t length = authorization != NULL ? strlen(authorization) : 0;
 
@@ -46,7 +46,7 @@ bool asker_is(const struct asker *asker, const struct entry_policy *entry,
 
 // ---- Parsing Authorization ----------------------------------------------------------------------
 
-static const char *behind_scheme(const char *authorization, const char *scheme)
+static const char *after_scheme(const char *authorization, const char *scheme)
 {
     size_t length = strlen(scheme);
 
@@ -80,8 +80,8 @@ static bool parse_basic(const char *text, struct shown *shown)
 
 static bool parse(const char *authorization, struct shown *shown)
 {
-    const char *bearer = behind_scheme(authorization, "Bearer");
-    const char *basic = behind_scheme(authorization, "Basic");
+    const char *bearer = after_scheme(authorization, "Bearer");
+    const char *basic = after_scheme(authorization, "Basic");
 
     shown->name = NULL;
     if (basic != NULL)
@@ -104,7 +104,7 @@ void asker_token(const struct asker *asker, struct buffer *into)
 
 // ---- Identifying the user -----------------------------------------------------------------------
 
-static void become(struct asker *asker, enum who_kind kind, const char *name)
+static void set_builtin_user(struct asker *asker, enum who_kind kind, const char *name)
 {
     struct principal *principal = &asker->principal;
 
@@ -182,7 +182,7 @@ static enum error find_holder(struct asker *asker, const struct entry_policy *en
     bool root = root_token_is(entry->root, shown.token, shown.token_length);
     enum error error = ERROR_OK;
     if (root && is_named(&shown, USER_ROOT))
-        become(asker, WHO_ROOT, USER_ROOT);
+        set_builtin_user(asker, WHO_ROOT, USER_ROOT);
     else if (root)
         error = refuse(&shown, problem);
     else if (view == NULL)
@@ -195,7 +195,7 @@ static enum error find_holder(struct asker *asker, const struct entry_policy *en
 
 // Finds the user whose subject equals the whole subject of the certificate. Returns NOT_FOUND if
 // there is none.
-static enum error find_certified(struct asker *asker, struct view *view)
+static enum error find_by_certificate(struct asker *asker, struct view *view)
 {
     struct user user;
 
@@ -210,11 +210,12 @@ static enum error find_certified(struct asker *asker, struct view *view)
 
 // Identifies a client without a credential. If the node is open to it, the client is admitted.
 // Otherwise it is the user `anonymous`, if that exists.
-static enum error find_stranger(struct asker *asker, struct view *view, struct problem *problem)
+static enum error find_anonymous(struct asker *asker, struct view *view, struct problem *problem)
 {
     struct user user;
 
-    become(asker, asker->closed ? WHO_USER : WHO_OPEN, asker->closed ? USER_ANONYMOUS : "");
+    set_builtin_user(asker, asker->closed ? WHO_USER : WHO_OPEN,
+                     asker->closed ? USER_ANONYMOUS : "");
     asker->found = !asker->closed;
     if (!asker->closed)
         return ERROR_OK;
@@ -230,7 +231,7 @@ static enum error find_stranger(struct asker *asker, struct view *view, struct p
     return problem->error = error;
 }
 
-static void keep_shown(struct asker *asker, const char *authorization)
+static void cache_credential(struct asker *asker, const char *authorization)
 {
     buffer_clear(&asker->shown);
     if (authorization != NULL)
@@ -239,13 +240,14 @@ static void keep_shown(struct asker *asker, const char *authorization)
     asker->shown.length--;
 }
 
-static enum error find_silent(struct asker *asker, struct view *view, struct problem *problem)
+static enum error find_without_token(struct asker *asker, struct view *view,
+                                     struct problem *problem)
 {
-    enum error error = asker->subject != NULL ? find_certified(asker, view) : ERROR_NOT_FOUND;
+    enum error error = asker->subject != NULL ? find_by_certificate(asker, view) : ERROR_NOT_FOUND;
 
     asker->stranger = error == ERROR_NOT_FOUND;
     asker->found = error == ERROR_OK;
-    return asker->stranger ? find_stranger(asker, view, problem) : (problem->error = error);
+    return asker->stranger ? find_anonymous(asker, view, problem) : (problem->error = error);
 }
 
 enum error asker_find(struct asker *asker, const struct entry_policy *entry,
@@ -260,9 +262,9 @@ enum error asker_find(struct asker *asker, const struct entry_policy *entry,
     asker->closed = authorization == NULL && entry_is_closed(entry, client);
     asker->found = true;
     asker->root_generation = root_token_generation(entry->root);
-    keep_shown(asker, authorization);
+    cache_credential(asker, authorization);
     if (authorization == NULL)
-        error = find_silent(asker, view, problem);
+        error = find_without_token(asker, view, problem);
     else
         error = find_holder(asker, entry, authorization, view, problem);
     asker->made = error == ERROR_OK;
@@ -317,7 +319,7 @@ enum error asker_renew(struct asker *asker, const struct entry_policy *entry, st
         return ERROR_OK;
     principal->grants = (struct buffer){0};
     enum error error =
-        asker->silent ? find_silent(asker, view, problem) : look_up(asker, &who, view);
+        asker->silent ? find_without_token(asker, view, problem) : look_up(asker, &who, view);
     if (found != asker->found || who.user != principal->who.user ||
         !same_bytes(&grants, &principal->grants))
         asker->changes++;

@@ -32,8 +32,8 @@ void asker_token(const struct asker *asker, struct buffer *into);
 // Returns whether the cached user belongs to this Authorization value (NULL if there is none). The
 // user's rights may have changed since the lookup. For root, true also means that the token is
 // still valid.
-bool asker_is(const struct asker *asker, const struct entry_policy *entry,
-              const char *authorization);
+bool asker_matches(const struct asker *asker, const struct entry_policy *entry,
+                   const char *authorization);
 // Identifies the user by `authorization` or, if that is NULL, by the client's certificate. `view`
 // is NULL while the node is starting. Errors: UNAUTHENTICATED, STARTING (the lookup needs the
 // state), CORRUPT.

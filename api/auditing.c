@@ -31,12 +31,12 @@ static bool is_refusal(int status, enum error error)
 // `status` is 0 if the client got no reply.
 static void note(const struct request *request, int status, enum error error, uint64_t zxid)
 {
-    static const struct principal nobody;
+    static const struct principal no_user;
     const struct principal *principal = access_principal(request);
     bool znode = request->path_length > 0 && request_path(request)[0] == '/';
     const struct audit_entry entry = {
         .operation = request->route != NULL ? request->route->operation : "",
-        .principal = principal != NULL ? principal : &nobody,
+        .principal = principal != NULL ? principal : &no_user,
         .client = request->client,
         .forwarded = forwarded_for(&request->headers),
         .command = request->submission.command,
@@ -72,7 +72,7 @@ void auditing_replied(const struct request *request)
 // Audits a change whose client got no reply. A submitted command has its outcome by now, because a
 // parked request ends only after it is completed. The outcome of an action without a command, such
 // as a leadership handover, is unknown here.
-static void note_untold(const struct request *request)
+static void note_unanswered(const struct request *request)
 {
     const struct blob *blob = request->result;
     enum error error = request->outcome;
@@ -94,5 +94,5 @@ void auditing_ended(const struct request *request)
     if (request->reply.status != STATUS_NONE)
         auditing_replied(request);
     else if (request->timing.completed_ns != 0 && is_change(request))
-        note_untold(request);
+        note_unanswered(request);
 }

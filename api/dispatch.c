@@ -172,7 +172,7 @@ bool dispatch_head(struct request *request, const char *method, const char *http
 // A request refreshes its session at most once, because a request that has waited does not prove
 // that its client is still alive. If the session is unknown, this is tried again before the handler
 // runs. A client that is not admitted yet does not refresh its session.
-void dispatch_hear(struct request *request)
+void dispatch_touch_session(struct request *request)
 {
     const struct backend *backend = &request->service->backend;
     const struct credential *session = &request->session;
@@ -197,7 +197,7 @@ bool dispatch_is_urgent(const struct request *request)
 
 static void run_handler(struct request *request)
 {
-    dispatch_hear(request);
+    dispatch_touch_session(request);
     handlers[request->route - route_at(0)](request);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks a request and routes it to its handler. The HTTP server calls dispatch_head, dispatch_hear
+// Checks a request and routes it to its handler. The HTTP server calls dispatch_head, dispatch_touch_session
 // and dispatch_run in this order, each at most once per request. Unit tests can do the same without
 // HTTP.
 #pragma once
@@ -12,7 +12,7 @@
 bool dispatch_head(struct request *request, const char *method, const char *http_version);
 // Keeps the request's session alive, if it has one. Call it as soon as the body is complete,
 // because dispatch_run may be delayed.
-void dispatch_hear(struct request *request);
+void dispatch_touch_session(struct request *request);
 // Returns whether a late reply could do harm: true for sessions, renewals of lock and group
 // entries, and routes outside /v1/, such as probes.
 bool dispatch_is_urgent(const struct request *request);

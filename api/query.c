@@ -366,7 +366,7 @@ static enum error find_parameter(struct query *query, struct buffer *text, uint6
 }
 
 // Returns the buffer for the decoded value of a parameter of this kind.
-static struct buffer *room_for(struct query *query, enum kind kind)
+static struct buffer *buffer_for(struct query *query, enum kind kind)
 {
     if (kind == TEXT)
         return &query->text;
@@ -389,7 +389,7 @@ static enum error parse_item(struct query *query, const char *item, size_t lengt
         error = find_parameter(query, scratch, allowed, &index, problem);
     if (error != ERROR_OK)
         return error;
-    struct buffer *text = room_for(query, parameters[index].kind);
+    struct buffer *text = buffer_for(query, parameters[index].kind);
     error = decode(item + length - value_length, value_length, "value", text, problem);
     if (error != ERROR_OK)
         return error;

@@ -87,7 +87,7 @@ bool read_needs_barrier(const struct request *request)
 
 // Returns whether the next step should run after the wait. If not, sets the reply to a problem.
 // BEHIND is left to the next step, which can report this node's position.
-static bool has_waited(struct request *request)
+static bool check_wait_outcome(struct request *request)
 {
     if (request->outcome == ERROR_OK || request->outcome == ERROR_BEHIND)
         return true;
@@ -113,7 +113,7 @@ static enum error session_error(const struct request *request, struct view *view
     return error;
 }
 
-static void look_after_wait(struct request *request);
+static void answer_after_wait(struct request *request);
 
 static void answer_from(struct request *request, struct view *view, bool may_wait)
 {
@@ -131,7 +131,7 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
     if (wanted_zxid(request) <= zxid) {
         problem.error = session_error(request, view);
     } else if (may_wait && is_local(request) && !is_alone(request)) {
-        read_park(request, (struct read_wait){.min_zxid = wanted_zxid(request)}, look_after_wait);
+        read_park(request, (struct read_wait){.min_zxid = wanted_zxid(request)}, answer_after_wait);
         return;
     } else {
         refuse_position(request, zxid, &problem);
@@ -144,7 +144,7 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
 
 // Opens a view and answers from it. The staleness is read first, so that the view is at least as
 // fresh as reported.
-static void look(struct request *request, bool may_wait)
+static void answer_in_new_view(struct request *request, bool may_wait)
 {
     const struct backend *backend = &request->service->backend;
     struct live *live = request->service->live;
@@ -173,19 +173,19 @@ struct live_view read_take_view(struct request *request)
     return view;
 }
 
-static void look_after_wait(struct request *request)
+static void answer_after_wait(struct request *request)
 {
-    if (has_waited(request))
-        look(request, false);
+    if (check_wait_outcome(request))
+        answer_in_new_view(request, false);
 }
 
 void read_then(struct request *request, read_answer answer)
 {
     request->answer = answer;
     if (read_needs_barrier(request))
-        read_park(request, (struct read_wait){.barrier = true}, look_after_wait);
+        read_park(request, (struct read_wait){.barrier = true}, answer_after_wait);
     else
-        look(request, true);
+        answer_in_new_view(request, true);
 }
 
 void read_if(struct request *request, bool (*may)(struct request *request), read_answer answer)
@@ -198,18 +198,18 @@ void read_if(struct request *request, bool (*may)(struct request *request), read
 void read_again(struct request *request, read_answer answer)
 {
     request->answer = answer;
-    look(request, false);
+    answer_in_new_view(request, false);
 }
 
 void read_after_renewal(struct request *request, uint64_t session, read_answer answer)
 {
     request->answer = answer;
-    read_park(request, (struct read_wait){.barrier = true, .renew = session}, look_after_wait);
+    read_park(request, (struct read_wait){.barrier = true, .renew = session}, answer_after_wait);
 }
 
 // ---- Steps without a view ----------------------------------------------------------------------
 
-static void go_on_if_session_lives(struct request *request)
+static void continue_if_session_alive(struct request *request)
 {
     struct live *live = request->service->live;
     struct live_view view;
@@ -225,16 +225,16 @@ static void go_on_if_session_lives(struct request *request)
         reply_problem(request, &(struct problem){.error = error});
 }
 
-static void go_on_after_wait(struct request *request)
+static void continue_after_wait(struct request *request)
 {
-    if (has_waited(request))
-        go_on_if_session_lives(request);
+    if (check_wait_outcome(request))
+        continue_if_session_alive(request);
 }
 
 void read_await(struct request *request, struct read_wait wait, request_step next)
 {
     request->next = next;
-    read_park(request, wait, go_on_after_wait);
+    read_park(request, wait, continue_after_wait);
 }
 
 // Waits for a zxid that no node ever reaches, so only the deadline ends the wait.
@@ -254,10 +254,10 @@ void read_check_session(struct request *request, request_step next)
     if (request->session.id != 0 && !request->session_known && read_needs_barrier(request))
         read_await(request, (struct read_wait){.barrier = true}, next);
     else
-        go_on_if_session_lives(request);
+        continue_if_session_alive(request);
 }
 
-static void go_on_if_admitted(struct request *request)
+static void continue_if_admitted(struct request *request)
 {
     struct problem problem = {.error = request->outcome};
 
@@ -273,6 +273,6 @@ bool read_ask_rights(struct request *request, request_step next)
         return false;
     request->rights_asked = true;
     request->next = next;
-    read_park(request, (struct read_wait){.barrier = true}, go_on_if_admitted);
+    read_park(request, (struct read_wait){.barrier = true}, continue_if_admitted);
     return true;
 }

@@ -55,11 +55,11 @@ struct service {
     void (*unpark)(struct request *request);
     void (*unpark_later)(struct request *request);
     // Sets how long sent data may stay unacknowledged before the connection is dropped.
-    void (*set_patience)(struct request *request, uint32_t milliseconds);
+    void (*set_ack_timeout)(struct request *request, uint32_t milliseconds);
     // Returns whether the client's host has acknowledged all sent data, or any data within the last
     // `milliseconds`. If its receive window is full, the period is at least 2 s, because only the
     // kernel's probes reach it.
-    bool (*is_answered)(struct request *request, uint32_t milliseconds);
+    bool (*is_acknowledged)(struct request *request, uint32_t milliseconds);
     // Returns whether the client's receive window is open. If not, the client is not reading, and
     // further data ends the connection once it has waited too long.
     bool (*has_room)(struct request *request);

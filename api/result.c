@@ -22,7 +22,7 @@ static void explain_format(const struct request *request, struct problem *proble
     struct node_status status = {0};
 
     request->service->backend.status(request->service->backend.context, &status);
-    upgrade_is_possible(&status, &(struct format_wish){.format = command.format}, why);
+    upgrade_is_possible(&status, &(struct format_request){.format = command.format}, why);
     if (status.format < command.format) // otherwise the cluster has just switched
         problem_set(problem, ERROR_UPGRADE_UNFINISHED,
                     "this needs format %u, and the cluster uses format %u: %s", command.format,
@@ -271,7 +271,7 @@ void result_explain(struct problem *problem, enum error error, const struct op *
 }
 
 // The result does not contain the owner, so read it from the state, which may have changed since.
-void result_tell_owner(const struct request *request, struct problem *problem)
+void result_add_owner(const struct request *request, struct problem *problem)
 {
     char owner[SESSION_ID_MAX];
     struct live_view live;

@@ -22,6 +22,6 @@ bool result_take(struct request *request, struct op_result *outcome, result_expl
 void result_explain(struct problem *problem, enum error error, const struct op *op,
                     const struct op_result *outcome, bool multi);
 // If a create failed because an ephemeral znode exists, adds the session that owns it.
-void result_tell_owner(const struct request *request, struct problem *problem);
+void result_add_owner(const struct request *request, struct problem *problem);
 // If a quota has refused a multi: names the quota, because a multi can touch several.
 void result_name_quota(const struct request *request, struct problem *problem);

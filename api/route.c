@@ -94,8 +94,8 @@ void route_find(enum method method, const char *path, size_t length, struct rout
         if (!match_pattern(route->pattern, path, length, &found))
             continue;
         match->methods |= 1u << route->method;
-        bool stands_in = method == METHOD_HEAD && route->method == METHOD_GET;
-        if (route->method != method && !(stands_in && match->route == NULL))
+        bool get_serves_head = method == METHOD_HEAD && route->method == METHOD_GET;
+        if (route->method != method && !(get_serves_head && match->route == NULL))
             continue;
         match->route = route;
         match->rest = found.rest;

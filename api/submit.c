@@ -69,7 +69,7 @@ static struct hash128 identify(const struct request *request)
 
 // Gives each user its own key space, so that no user can occupy another's keys or learn which ones
 // are in use.
-static void make_own(struct request *request, struct command *command)
+static void scope_key_to_user(struct request *request, struct command *command)
 {
     uint64_t owner = principal_owner(&request->asker.principal);
     struct buffer whole = {0};
@@ -107,7 +107,7 @@ enum error submit_prepare(struct request *request, struct command *command, stru
         command->key = NULL;
         return ERROR_OK;
     }
-    make_own(request, command);
+    scope_key_to_user(request, command);
     command->identity = identify(request);
     command->key_retention_us = limits->key_retention_ms * 1000;
     command->key_capacity = limits->key_capacity;

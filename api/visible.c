@@ -7,7 +7,7 @@
 
 #include "storage/state/path.h"
 
-#define BEHIND_ALL "/\xff" // not UTF-8
+#define AFTER_ALL_NAMES "/\xff" // not UTF-8
 
 // Finds the topmost grant that hides `path`. Returns false if there is none.
 static bool find_hiding(const struct principal *principal, size_t top_length, const char *path,
@@ -44,7 +44,7 @@ static void jump(struct buffer *next, const char *path, size_t length)
 {
     buffer_clear(next);
     buffer_append(next, path, length);
-    buffer_text(next, BEHIND_ALL);
+    buffer_text(next, AFTER_ALL_NAMES);
 }
 
 static bool visit(void *context, const struct znode *node)

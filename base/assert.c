@@ -11,7 +11,7 @@
 
 #include "base/line_queue.h"
 
-enum { FRAMES_MAX = 32, PATIENCE_S = 1 };
+enum { FRAMES_MAX = 32, REPORT_TIMEOUT_S = 1 };
 
 static _Atomic(struct line_queue *) log_lines;
 
@@ -25,7 +25,7 @@ _Noreturn void assert_failed(const char *expression, const char *file, int line,
 {
     void *frames[FRAMES_MAX];
 
-    alarm(PATIENCE_S); // ends the process even if standard error blocks
+    alarm(REPORT_TIMEOUT_S); // ends the process even if standard error blocks
     if (log_lines != NULL)
         line_queue_drain(log_lines);
     fprintf(stderr, "level=fatal msg=\"assertion failed\" expression=\"%s\" at=%s:%d function=%s\n",

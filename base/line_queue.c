@@ -52,7 +52,7 @@ static void *run(void *argument)
 {
     struct line_queue *queue = argument;
     const struct line_sink *sink = &queue->sink;
-    uint64_t untold = 0;
+    uint64_t unreported = 0;
 
     pthread_setname_np(pthread_self(), queue->name);
     for (;;) {
@@ -61,9 +61,9 @@ static void *run(void *argument)
         pthread_mutex_unlock(&queue->lock);
         uint64_t failed = sink->write(sink->context, queue->written.text, queue->written.length);
         atomic_fetch_add(&queue->lost, failed);
-        untold += failed + queue->written.lost;
-        if (untold > 0 && sink->tell_lost(sink->context, untold))
-            untold = 0;
+        unreported += failed + queue->written.lost;
+        if (unreported > 0 && sink->report_lost(sink->context, unreported))
+            unreported = 0;
     }
     return NULL;
 }

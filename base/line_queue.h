@@ -16,7 +16,7 @@ struct line_sink {
     uint64_t (*write)(void *context, const char *lines, size_t length);
     // Writes a line that reports how many lines were lost at this point. Returns false if that
     // fails too; the loss is then reported later.
-    bool (*tell_lost)(void *context, uint64_t lost);
+    bool (*report_lost)(void *context, uint64_t lost);
 };
 
 // Starts the writer thread, named `name`, with a queue of `room` bytes. Both last until the process

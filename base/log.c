@@ -121,7 +121,7 @@ static uint64_t write_lines(void *context, const char *lines, size_t length)
     return failed;
 }
 
-static bool tell_lost(void *context, uint64_t lost)
+static bool report_lost(void *context, uint64_t lost)
 {
     static const char message[] = "log lines were lost because the log was not read";
     char pairs[48], line[LOG_LINE_MAX];
@@ -133,7 +133,7 @@ static bool tell_lost(void *context, uint64_t lost)
 
 void log_start(void)
 {
-    const struct line_sink sink = {.write = write_lines, .tell_lost = tell_lost};
+    const struct line_sink sink = {.write = write_lines, .report_lost = report_lost};
 
     queue = line_queue_start("log", QUEUE_BYTES, &sink);
     ASSERT(queue != NULL);

@@ -26,8 +26,8 @@ enum {
 
 enum file { CERTIFICATE, KEY, AUTHORITY, APART };
 
-static const char for_this_program[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
-static const char for_anybody[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+static const char node_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3";
+static const char client_priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
 
 // Identifies the version of a file that was read. Stamps are zeroed first, and compared as bytes.
 struct stamp {
@@ -50,7 +50,7 @@ struct tls_context {
     gnutls_datum_t tickets; // key for session tickets; data is NULL if they are disabled
     struct stamp stamps[FILES];
     struct credentials *credentials;
-    bool complained; // the log has reported that the files on disk are unusable
+    bool error_logged; // the log has reported that the files on disk are unusable
     bool quiet;
 };
 
@@ -124,7 +124,7 @@ static void keep_earlier(struct tls_expiry *expiry, uint64_t end_s, enum tls_par
 }
 
 // Between nodes, verification stops at the first certificate that an authority has issued.
-static void find_ends(struct credentials *credentials, bool mutual)
+static void find_expiry(struct credentials *credentials, bool mutual)
 {
     gnutls_x509_crt_t *chain;
     unsigned count;
@@ -225,7 +225,7 @@ static enum error read_files(struct tls_context *context, struct failure *failur
         release(credentials);
         return error;
     }
-    find_ends(credentials, context->mutual);
+    find_expiry(credentials, context->mutual);
     release(context->credentials);
     context->credentials = credentials;
     return ERROR_OK;
@@ -242,12 +242,12 @@ void tls_context_refresh(struct tls_context *context)
         return;
     if (read_files(context, &failure) == ERROR_OK) {
         memcpy(context->stamps, stamps, sizeof stamps);
-        context->complained = false;
+        context->error_logged = false;
         if (!context->quiet)
             log_write(LOG_INFO, "a new certificate is in use", "file=%s",
                       context->paths[CERTIFICATE]);
-    } else if (!context->complained && !context->quiet) {
-        context->complained = true;
+    } else if (!context->error_logged && !context->quiet) {
+        context->error_logged = true;
         log_write(LOG_ERROR, "new TLS files cannot be used; the earlier ones stay", "reason=%s",
                   log_quote(quoted, failure.text));
     }
@@ -347,7 +347,7 @@ static int pull_timeout(gnutls_transport_ptr_t transport, unsigned timeout_ms)
 }
 
 // Sets up mutual authentication between nodes.
-static void know_each_other(struct tls *tls, const struct tls_context *context, const char *host)
+static void set_up_mutual_tls(struct tls *tls, const struct tls_context *context, const char *host)
 {
     tls->required = context->protocol;
     if (host == NULL)
@@ -372,7 +372,7 @@ static int check_client(gnutls_session_t session)
 
 // Sets up a connection from a client. Session tickets are enabled only without client certificates,
 // because a ticket could outlive the certificate.
-static void meet_whoever_comes(struct tls *tls, const struct tls_context *context)
+static void set_up_client_tls(struct tls *tls, const struct tls_context *context)
 {
     if (context->paths[AUTHORITY] == NULL) {
         ASSERT(gnutls_session_ticket_enable_server(tls->session, &context->tickets) == 0);
@@ -453,15 +453,15 @@ struct tls *tls_new(struct tls_context *context, int fd, const char *host)
     tls->credentials->references++;
     flags |= host != NULL ? GNUTLS_CLIENT : GNUTLS_SERVER;
     ASSERT(gnutls_init(&tls->session, flags) == 0);
-    ASSERT(gnutls_priority_set_direct(tls->session,
-                                      context->mutual ? for_this_program : for_anybody, NULL) == 0);
+    ASSERT(gnutls_priority_set_direct(
+               tls->session, context->mutual ? node_priorities : client_priorities, NULL) == 0);
     ASSERT(gnutls_credentials_set(tls->session, GNUTLS_CRD_CERTIFICATE, tls->credentials->gnutls) ==
            0);
     ASSERT(gnutls_alpn_set_protocols(tls->session, &protocol, 1, GNUTLS_ALPN_MANDATORY) == 0);
     if (context->mutual)
-        know_each_other(tls, context, host);
+        set_up_mutual_tls(tls, context, host);
     else
-        meet_whoever_comes(tls, context);
+        set_up_client_tls(tls, context);
     gnutls_transport_set_ptr(tls->session, tls);
     gnutls_transport_set_pull_function(tls->session, pull);
     gnutls_transport_set_push_function(tls->session, push);
@@ -519,7 +519,7 @@ static int errno_of(struct tls *tls, int code)
     return EPROTO;
 }
 
-static bool speaks_as_required(const struct tls *tls)
+static bool has_required_protocol(const struct tls *tls)
 {
     gnutls_datum_t chosen;
 
@@ -531,7 +531,7 @@ static bool speaks_as_required(const struct tls *tls)
 
 // Sends an alert, then discards pending input. Closing a socket with unread input sends a reset,
 // which could overtake the alert.
-static void complain(struct tls *tls, int code)
+static void send_alert(struct tls *tls, int code)
 {
     uint8_t ignored[4096];
 
@@ -559,7 +559,7 @@ enum tls_step tls_handshake(struct tls *tls)
         return gnutls_record_get_direction(tls->session) == 1 ? TLS_WANTS_WRITE : TLS_WANTS_READ;
     if (code == 0)
         tls->preface = 0;
-    if (code == 0 && speaks_as_required(tls))
+    if (code == 0 && has_required_protocol(tls))
         return TLS_DONE;
     if (code == 0)
         code = GNUTLS_E_NO_APPLICATION_PROTOCOL;
@@ -569,7 +569,7 @@ enum tls_step tls_handshake(struct tls *tls)
         snprintf(tls->problem, sizeof tls->problem,
                  "TLS: the other side broke off; most likely it does not accept the certificate");
     if (error == EPROTO)
-        complain(tls, code);
+        send_alert(tls, code);
     errno = error;
     return TLS_FAILED;
 }

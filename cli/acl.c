@@ -120,7 +120,7 @@ void acl_write(struct json_object *acl, struct buffer *into)
 
 // ---- Comparisons and checks ---------------------------------------------------------------------
 
-static bool means_same(const struct rule *one, const struct rule *other)
+static bool same_identity(const struct rule *one, const struct rule *other)
 {
     return one->scheme_length == other->scheme_length && one->id_length == other->id_length &&
            memcmp(one->scheme, other->scheme, one->scheme_length) == 0 &&
@@ -133,7 +133,7 @@ bool acl_same(struct json_object *a, struct json_object *b)
 
     for (size_t i = 0; i < json_length(a) && same; i++) {
         const struct rule one = entry_at(a, i), other = entry_at(b, i);
-        same = one.permissions == other.permissions && means_same(&one, &other);
+        same = one.permissions == other.permissions && same_identity(&one, &other);
     }
     return same;
 }
@@ -145,7 +145,7 @@ static bool lets_read(struct json_object *acl, const struct rule *reader)
     for (size_t i = 0; i < json_length(acl) && !lets; i++) {
         const struct rule entry = entry_at(acl, i);
         lets = (entry.permissions & PERMISSION_READ) != 0 &&
-               (means_same(&entry, &anyone) || means_same(&entry, reader));
+               (same_identity(&entry, &anyone) || same_identity(&entry, reader));
     }
     return lets;
 }

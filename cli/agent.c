@@ -20,8 +20,8 @@
 
 enum {
     POLL_MS = 10000,
-    SLACK_MS = 5000, // how late the reply to a poll may be
-    REST_MS = 1000,  // pause between two runs of the command
+    SLACK_MS = 5000,     // how late the reply to a poll may be
+    RUN_PAUSE_MS = 1000, // pause between two runs of the command
     FIRST_RETRY_MS = 5000,
     LAST_RETRY_MS = 300000,
     SETTLE_TIMES = 5,       // a change waits at most this multiple of --settle
@@ -58,13 +58,13 @@ struct agent {
     int64_t retry_at;  // when to retry a failed update; NEVER: none has failed
     int64_t retry_ms;
     int64_t doubt_until; // until then, an empty group may be due to an outage
-    int64_t believe_at;  // updates wait until then because of such a group; 0: none
+    int64_t hold_until;  // updates wait until then because of such a group; 0: none
 
     struct memo done;   // the text that was handled last
     struct memo failed; // the text whose update is retried at retry_at
     bool opened;        // this agent has opened the file before
     bool owed;          // the command must run even if the file already has the text
-    bool rests;         // the next iteration begins after REST_MS
+    bool pause_next;    // the next iteration begins after RUN_PAUSE_MS
 };
 
 static int64_t now_ms(void)
@@ -99,11 +99,11 @@ static void memo_set(struct memo *memo, const struct buffer *text)
 // ---- Signals ------------------------------------------------------------------------------------
 
 static volatile sig_atomic_t updating; // if set, the first signal waits for the update to end
-static volatile sig_atomic_t asked;    // the deferred signal; 0: none
+static volatile sig_atomic_t deferred_signal; // the deferred signal; 0: none
 
 // Ends the process with this signal. The _exit is for process 1 of a container, which survives its
 // own signal.
-static _Noreturn void end_by(int number)
+static _Noreturn void die_by_signal(int number)
 {
     signal(number, SIG_DFL);
     raise(number);
@@ -112,9 +112,9 @@ static _Noreturn void end_by(int number)
 
 static void take_signal(int number)
 {
-    if (updating == 0 || asked != 0)
-        end_by(number);
-    asked = number;
+    if (updating == 0 || deferred_signal != 0)
+        die_by_signal(number);
+    deferred_signal = number;
 }
 
 static void catch_signals(void)
@@ -141,7 +141,7 @@ static bool run_command(struct agent *agent, const struct buffer *text)
     int status = process_run(command, text, NULL);
     if (status != 0)
         notify("%s exited with status %d", command[0], status);
-    agent->rests = true;
+    agent->pause_next = true;
     return status == 0;
 }
 
@@ -197,8 +197,8 @@ static enum result use_text(struct agent *agent, const struct buffer *text)
     else if (text != NULL && !memo_is(&agent->done, text))
         run_command(agent, text);
     updating = 0;
-    if (asked != 0)
-        end_by(asked);
+    if (deferred_signal != 0)
+        die_by_signal(deferred_signal);
     if (result == DONE && text != NULL)
         memo_set(&agent->done, text);
     return result;
@@ -222,13 +222,13 @@ static void try_text(struct agent *agent, const struct buffer *text, bool is_new
     enum result result = use_text(agent, text);
 
     if (result == POSTPONED) {
-        agent->rests = true;
+        agent->pause_next = true;
         return;
     }
     bool failed = result == FAILED || (agent->usable && text == NULL);
     memo_set(&agent->failed, failed ? text : NULL);
     agent->change_at = agent->retry_at = NEVER;
-    agent->believe_at = 0;
+    agent->hold_until = 0;
     if (!failed)
         return;
     agent->retry_ms = is_new ? FIRST_RETRY_MS : smaller(2 * agent->retry_ms, LAST_RETRY_MS);
@@ -256,7 +256,7 @@ static int64_t due_at(const struct agent *agent)
 {
     int64_t at = agent->change_at != NEVER ? agent->change_at : agent->retry_at;
 
-    return at > agent->believe_at ? at : agent->believe_at;
+    return at > agent->hold_until ? at : agent->hold_until;
 }
 
 static void schedule_change(struct agent *agent, int64_t now)
@@ -311,11 +311,11 @@ static void take_value(struct agent *agent, const struct reply *reply, bool firs
     else if (!empty_group || first)
         report_lack(agent, empty_group ? LACKS_FIRST_MEMBER : LACKS_NOTHING);
     if (!empty_group || few) {
-        agent->believe_at = 0;
+        agent->hold_until = 0;
     } else if (now < agent->doubt_until && (first || agent->value.length > 0)) {
         notify("%s is empty after an outage; waiting %d s for its members", options->path,
                DOUBT_MS / 1000);
-        agent->believe_at = now + DOUBT_MS;
+        agent->hold_until = now + DOUBT_MS;
     }
     agent->had_value |= exists;
     agent->usable = exists && !few;
@@ -335,9 +335,9 @@ static void take_answer(struct agent *agent, const struct reply *reply)
 
     if (agent->troubled || restored)
         agent->doubt_until = now + DOUBT_MS;
-    if (outage_end(&agent->outage) && agent->believe_at != 0)
-        agent->believe_at = agent->doubt_until;
-    agent->rests = agent->troubled; // avoids a busy loop if a proxy refuses every long poll
+    if (outage_end(&agent->outage) && agent->hold_until != 0)
+        agent->hold_until = agent->doubt_until;
+    agent->pause_next = agent->troubled; // avoids a busy loop if a proxy refuses every long poll
     agent->troubled = false;
     memcpy(agent->zxid, reply->zxid, ZXID_MAX);
     if (reply->status != 204)
@@ -452,7 +452,7 @@ enum status agent_run(struct call *call, const struct agent_options *options)
         take_answer(&agent, &reply);
         if (now_ms() >= due_at(&agent))
             update(&agent);
-        pause_ms = agent.rests ? REST_MS : 0;
+        pause_ms = agent.pause_next ? RUN_PAUSE_MS : 0;
     }
     if (refused)
         notify("-r cannot follow the children; nothing was changed");

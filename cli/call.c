@@ -9,7 +9,13 @@
 
 #include "base/clock.h"
 
-enum { WAIT_MS = 10000, LINE_BYTES = 4096, LOOK_US = 50000, RERUN_MS = 1000, RERUN_MAX_MS = 30000 };
+enum {
+    WAIT_MS = 10000,
+    LINE_BYTES = 4096,
+    CHECK_INTERVAL_US = 50000,
+    RERUN_MS = 1000,
+    RERUN_MAX_MS = 30000
+};
 #define MS_NS 1000000ull
 
 int64_t call_start_left_ms(const struct call *call)
@@ -41,7 +47,7 @@ static bool wait_for_token(struct call *call)
     while (!settings_take_token(&call->settings)) {
         if (call_start_left_ms(call) <= 0)
             return false;
-        usleep(LOOK_US);
+        usleep(CHECK_INTERVAL_US);
         if (clock_monotonic_ns() < due_ns || !token_source_renew(source, due_ns))
             continue;
         if (token_source_origin(source) == TOKEN_COMMAND)
@@ -103,7 +109,7 @@ bool call_prepare(struct call *call)
     // survives a restart of the nodes.
     const struct client_options options = {
         .wait_ms = wait_ms < UINT_MAX ? (unsigned)wait_ms : UINT_MAX,
-        .patient = common->wait_ms >= 0 || isatty(STDERR_FILENO) == 0,
+        .retry_connect = common->wait_ms >= 0 || isatty(STDERR_FILENO) == 0,
         .agent = is_agent(call),
         .show_requests = common->show_requests};
     client_init(&call->client, &call->settings, &options);
@@ -130,7 +136,7 @@ void call_end(struct call *call)
 enum status call_fail(const struct call *call, const struct request *request,
                       const struct reply *reply)
 {
-    return problem_tell(&call->client, request, reply, call->common.json, call->common.verbose);
+    return problem_report(&call->client, request, reply, call->common.json, call->common.verbose);
 }
 
 enum status call_send(struct call *call, const struct request *request, struct reply *reply)

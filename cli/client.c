@@ -25,7 +25,7 @@ enum {
     LONG_PAUSE_MS = 1000,
     LIMITED_PAUSE_MS = 250, // after a 429 without Retry-After
     LIMITED_PAUSE_MAX_MS = 30000,
-    LOOK_MS = 20, // interval for checking `stop` during a pause
+    CHECK_INTERVAL_MS = 20, // interval for checking `stop` during a pause
 };
 #define MS_NS 1000000ull
 
@@ -122,7 +122,7 @@ static bool is_stopped(const struct client *client)
 // Sleeps for `ms`. Returns false if the client was stopped.
 static bool pause_for(const struct client *client, unsigned ms)
 {
-    const struct timespec look = {.tv_nsec = LOOK_MS * (long)MS_NS};
+    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * (long)MS_NS};
     uint64_t until_ns = clock_monotonic_ns() + ms * MS_NS;
 
     while (!is_stopped(client) && clock_monotonic_ns() < until_ns)
@@ -184,7 +184,7 @@ static bool renew_token(struct client *client, const struct request *request, ui
         return false;
     while (!take_token(client)) { // another thread may have renewed it
         if (token_source_renew(source, refused_ns) || clock_monotonic_ns() >= until_ns ||
-            !pause_for(client, LOOK_MS))
+            !pause_for(client, CHECK_INTERVAL_MS))
             return take_token(client);
     }
     return true;
@@ -208,7 +208,7 @@ bool client_send_to(struct client *client, unsigned node, const struct request *
 
 // Returns whether the service stores outcomes with this status. Only those settle a change whose
 // earlier attempt is in doubt.
-static bool is_kept(long status)
+static bool is_stored_outcome(long status)
 {
     return status < 300 || status == 400 || status == 404 || status == 409 || status == 412 ||
            status == 413 || status == 422;
@@ -224,7 +224,7 @@ static bool is_settled(const struct client *client, const struct reply *reply)
         return true;
     if (reply->status == 0 || (reply->status >= 502 && reply->status <= 504) || full)
         return false;
-    return !client->in_doubt || is_kept(reply->status);
+    return !client->in_doubt || is_stored_outcome(reply->status);
 }
 
 static void note_doubt(struct client *client, const struct request *request,
@@ -289,7 +289,7 @@ static bool wait_for_round(struct client *client, enum round round, const struct
         return false;
     if (round == ROUND_LIMITED)
         return wait_out_limit(client, reply, until_ns);
-    if (now >= until_ns || (round == ROUND_UNREACHABLE && !client->options.patient))
+    if (now >= until_ns || (round == ROUND_UNREACHABLE && !client->options.retry_connect))
         return false;
     return pause_for(client, now - began_ns < LONG_WAIT_MS * MS_NS ? PAUSE_MS : LONG_PAUSE_MS);
 }
@@ -335,7 +335,7 @@ static bool is_fenced(const struct request *request)
 
 // Sets client->fence by comparing the cluster's id with the start of $CURLEW_LOCK. Returns false if
 // the request for the id fails.
-static bool know_fence(struct client *client, struct reply *reply)
+static bool resolve_fence(struct client *client, struct reply *reply)
 {
     const struct request request = {.method = "GET", .target = "/v1/cluster"};
     const char *lock = getenv("CURLEW_LOCK");
@@ -369,7 +369,7 @@ bool client_send(struct client *client, const struct request *request, struct re
 
     if (!is_fenced(request))
         return send_until_known(client, request, reply);
-    if (!know_fence(client, reply))
+    if (!resolve_fence(client, reply))
         return false;
     snprintf(header, sizeof header, "Curlew-Lock: %s", getenv("CURLEW_FENCE"));
     if (client->fence == FENCE_OURS)

@@ -14,7 +14,7 @@ enum { KEY_MAX = 33 };
 struct client_options {
     unsigned wait_ms;        // timeout for a request, including all retries
     unsigned node_ms;        // timeout for one node while others remain; 0: the default
-    bool patient;            // keep retrying even if no node accepts a connection
+    bool retry_connect;      // keep retrying even if no node accepts a connection
     bool agent;              // with one node, do not retry after a bad URL or certificate
     const atomic_bool *stop; // cancels requests when it becomes true; may be NULL
     bool show_requests;      // print them as curl commands on standard error

@@ -20,7 +20,7 @@ bool copy_is_below(const char *path, const char *top)
     return path_is_within(path, strlen(path), top, strlen(top));
 }
 
-bool copy_can_have(const char *path)
+bool copy_is_safe_path(const char *path)
 {
     const char *at = path;
 
@@ -182,7 +182,7 @@ size_t copy_count_named(const struct copy *copy, size_t from)
     return count;
 }
 
-void copy_tell_left_out(const struct copy *copy, const char *top)
+void copy_report_left_out(const struct copy *copy, const char *top)
 {
     size_t count = 0;
 

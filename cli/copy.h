@@ -57,13 +57,13 @@ struct item *copy_parent(const struct copy *copy, const char *path);
 bool copy_is_named(const struct item *item);
 size_t copy_count_named(const struct copy *copy, size_t from);
 // Lists the items that are left out on standard error, except `live` ones.
-void copy_tell_left_out(const struct copy *copy, const char *top);
+void copy_report_left_out(const struct copy *copy, const char *top);
 
 int copy_compare(const char *a, const char *b);
 // Returns whether `path` is `top` or below it.
 bool copy_is_below(const char *path, const char *top);
 // Returns whether a path from a server is safe to use as a file name and to print at a terminal.
-bool copy_can_have(const char *path);
+bool copy_is_safe_path(const char *path);
 // Normalizes a path from the command line to "" or "/a", a prefix for item paths. Free the result.
 char *copy_top(const char *typed);
 // Writes the absolute path of an item into the buffer, and returns it.

@@ -184,9 +184,9 @@ static enum status take_export(const struct buffer *text, const char *top, struc
     bool whole = read_lines(text, "", copy) == STATUS_DONE && copy->count > 0 && copy->lack == NULL;
 
     for (size_t i = 0; i < copy->count && whole; i++)
-        whole = copy_can_have(copy->items[i].path);
+        whole = copy_is_safe_path(copy->items[i].path);
     if (!whole)
-        return complain(STATUS_NOBODY, "the node has sent a truncated or malformed export");
+        return complain(STATUS_UNAVAILABLE, "the node has sent a truncated or malformed export");
     copy->items[0].typed = top[strspn(top, "/")] != '\0'; // the root cannot be recreated
     copy->has_lists = copy->all_lists = true;
     return STATUS_DONE;

@@ -44,7 +44,8 @@ static bool leads_upwards(const struct folder *folder, const char *file)
 
 // Returns why the entry is left out, or NULL. Sets *kind to the file type, or to 0 if stat fails;
 // errno then has the reason.
-static const char *look_at(const struct folder *folder, const struct entry *entry, mode_t *kind)
+static const char *classify_entry(const struct folder *folder, const struct entry *entry,
+                                  mode_t *kind)
 {
     struct stat status;
 
@@ -71,7 +72,7 @@ static enum status read_entry(void *context, const struct entry *entry)
     const struct folder *folder = context;
     const char *file = entry->file, *name = entry->path + strlen(folder->path) + 1;
     mode_t kind = 0;
-    const char *left_out = look_at(folder, entry, &kind);
+    const char *left_out = classify_entry(folder, entry, &kind);
 
     if (left_out == NULL && kind == 0)
         return complain_of_file(file);
@@ -109,7 +110,7 @@ static const char *take_record(void *context, struct json_object *line)
     const char *own = json_text(line, "path");
 
     folder->complete = json_flag(line, "complete");
-    if (json_is_null(line, "path") || !copy_can_have(own))
+    if (json_is_null(line, "path") || !copy_is_safe_path(own))
         return json_is_null(line, "complete") ? NO_LINE : NULL;
     const char *part = folder->part != NULL ? folder->part : "", *rest = own;
     char *name = name_encode(own);

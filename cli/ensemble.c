@@ -43,11 +43,11 @@ const char *ensemble_path(const char *url)
 
 // ---- Bytes --------------------------------------------------------------------------------------
 
-static enum status break_off(struct ensemble *ensemble, const char *why)
+static enum status fail_connection(struct ensemble *ensemble, const char *why)
 {
     close(ensemble->socket);
     ensemble->socket = -1;
-    return complain(STATUS_NOBODY, "the connection to %s failed: %s", ensemble->name, why);
+    return complain(STATUS_UNAVAILABLE, "the connection to %s failed: %s", ensemble->name, why);
 }
 
 static const char *reason(ssize_t moved)
@@ -63,11 +63,11 @@ static enum status send_all(struct ensemble *ensemble)
         ssize_t moved = send(ensemble->socket, ensemble->out.data + sent,
                              ensemble->out.length - sent, MSG_NOSIGNAL);
         if (moved < 0)
-            return break_off(ensemble, reason(moved));
+            return fail_connection(ensemble, reason(moved));
         sent += (size_t)moved;
     }
     buffer_clear(&ensemble->out);
-    return ensemble->socket >= 0 ? STATUS_DONE : STATUS_NOBODY;
+    return ensemble->socket >= 0 ? STATUS_DONE : STATUS_UNAVAILABLE;
 }
 
 static enum status receive(struct ensemble *ensemble, size_t length, struct reader *into)
@@ -77,7 +77,7 @@ static enum status receive(struct ensemble *ensemble, size_t length, struct read
     for (size_t had = 0; had < length;) {
         ssize_t moved = recv(ensemble->socket, ensemble->in.data + had, length - had, 0);
         if (moved <= 0)
-            return break_off(ensemble, reason(moved));
+            return fail_connection(ensemble, reason(moved));
         had += (size_t)moved;
     }
     return STATUS_DONE;
@@ -89,7 +89,7 @@ static enum status receive_frame(struct ensemble *ensemble, struct reader *frame
     int32_t length = status == STATUS_DONE ? jute_int(frame) : 0;
 
     if (length < 0 || length > REPLY_MAX)
-        return break_off(ensemble, "it does not speak ZooKeeper's protocol");
+        return fail_connection(ensemble, "it does not speak ZooKeeper's protocol");
     return status == STATUS_DONE ? receive(ensemble, (size_t)length, frame) : status;
 }
 
@@ -128,14 +128,14 @@ enum status ensemble_reply(struct ensemble *ensemble, int32_t *error, struct rea
         jute_long(body);
         *error = jute_int(body);
         if (body->failed)
-            return break_off(ensemble, "it sent a malformed reply");
+            return fail_connection(ensemble, "it sent a malformed reply");
     }
     return status;
 }
 
 // ---- Sessions -----------------------------------------------------------------------------------
 
-static enum status greet(struct ensemble *ensemble)
+static enum status handshake(struct ensemble *ensemble)
 {
     static const uint8_t password[PASSWORD_BYTES];
     struct reader reply;
@@ -153,7 +153,7 @@ static enum status greet(struct ensemble *ensemble)
     if (status != STATUS_DONE)
         return status;
     jute_int(&reply);
-    return jute_int(&reply) > 0 ? STATUS_DONE : break_off(ensemble, "it refused the session");
+    return jute_int(&reply) > 0 ? STATUS_DONE : fail_connection(ensemble, "it refused the session");
 }
 
 static enum status authenticate(struct ensemble *ensemble)
@@ -175,7 +175,7 @@ static enum status authenticate(struct ensemble *ensemble)
     }
     if (status != STATUS_DONE || error == ENSEMBLE_OK)
         return status;
-    break_off(ensemble, "it refused the credentials in $CURLEW_ZOOKEEPER_AUTH");
+    fail_connection(ensemble, "it refused the credentials in $CURLEW_ZOOKEEPER_AUTH");
     return STATUS_DENIED;
 }
 
@@ -222,17 +222,17 @@ static void try_server(struct ensemble *ensemble, const struct host_port *server
 enum status ensemble_open(struct ensemble *ensemble, const char *url)
 {
     const char *at = url + strlen(SCHEME), *end = ensemble_path(url);
-    enum status status = STATUS_NOBODY;
+    enum status status = STATUS_UNAVAILABLE;
 
     *ensemble = (struct ensemble){.socket = -1};
-    while (status == STATUS_NOBODY && at < end) {
+    while (status == STATUS_UNAVAILABLE && at < end) {
         size_t length = strcspn(at, ",/");
         struct host_port server;
         if (!host_port_parse(at, length, PORT, &server))
             return complain(STATUS_USAGE, "\"%.*s\" is not a valid HOST:PORT", (int)length, at);
         try_server(ensemble, &server);
         if (ensemble->socket >= 0)
-            status = greet(ensemble);
+            status = handshake(ensemble);
         if (status == STATUS_DONE)
             status = authenticate(ensemble);
         at += length + (at[length] == ',');

@@ -9,7 +9,7 @@
 #include "cli/ensemble.h"
 
 enum {
-    UNDER_WAY_MAX = 48, // znodes; the server may have to keep their values in memory
+    IN_FLIGHT_MAX = 48, // znodes; the server may have to keep their values in memory
     OP_GET_DATA = 4,
     OP_GET_ACL = 6,
     OP_SYNC = 9,
@@ -55,7 +55,7 @@ static void read_children(struct walk *walk, const char *parent, struct reader *
         buffer_clear(&walk->path);
         buffer_printf(&walk->path, "%s/%.*s", parent, (int)name.length, (const char *)name.data);
         const char *path = (const char *)walk->path.data;
-        if (!copy_can_have(path))
+        if (!copy_is_safe_path(path))
             reader_fail(body);
         if (walk->top[0] != '\0' || strcmp(path, "/zookeeper") != 0)
             copy_append(walk->copy, path);
@@ -95,7 +95,7 @@ static enum status take_reply(struct walk *walk, size_t at, int32_t type)
         read_reply(walk, at, type, &body);
         return reader_done(&body)
                    ? STATUS_DONE
-                   : complain(STATUS_NOBODY, "%s sent a malformed reply", walk->ensemble.name);
+                   : complain(STATUS_UNAVAILABLE, "%s sent a malformed reply", walk->ensemble.name);
     }
     item->valued = false;
     const char *path = copy_path(&walk->path, walk->top, item->path);
@@ -118,7 +118,7 @@ static enum status walk_tree(struct walk *walk)
     enum status status = ensemble_reply(&walk->ensemble, &(int32_t){0}, &(struct reader){0});
     copy_append(copy, "");
     for (size_t at = 0, sent = 0; at < copy->count && status == STATUS_DONE; at++) {
-        size_t end = sent - at < UNDER_WAY_MAX / 2 ? at + UNDER_WAY_MAX : 0;
+        size_t end = sent - at < IN_FLIGHT_MAX / 2 ? at + IN_FLIGHT_MAX : 0;
         for (; sent < copy->count && sent < end; sent++) {
             for (size_t i = 0; i < 3; i++)
                 ask(walk, types[i], copy->items[sent].path);

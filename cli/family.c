@@ -95,7 +95,7 @@ static void add_marked(struct buffer *pids, const struct family *family)
 
 // Returns whether /proc belongs to our PID namespace. If not, its pids are those of unrelated
 // processes.
-static bool knows_proc(void)
+static bool proc_is_ours(void)
 {
     char own[NUMBER_BYTES] = "";
 
@@ -104,12 +104,12 @@ static bool knows_proc(void)
 
 void family_init(struct family *family, bool whole)
 {
-    const struct buffer nobody = {0};
+    const struct buffer none = {0};
 
     *family = (struct family){.head = getpid(), .whole = whole};
     if (whole)
         prctl(PR_SET_CHILD_SUBREAPER, 1);
-    add_children(&family->spared, family->head, &nobody);
+    add_children(&family->spared, family->head, &none);
 }
 
 void family_deinit(struct family *family)
@@ -129,9 +129,9 @@ bool family_has_group(const struct family *family)
 
 // Sends the signal, and returns whether the process exists. EPERM, as for a child of sudo(8), means
 // that it does.
-static bool reaches(pid_t whom, int number)
+static bool reaches(pid_t target, int number)
 {
-    return kill(whom, number) == 0 || errno == EPERM;
+    return kill(target, number) == 0 || errno == EPERM;
 }
 
 // Lists all processes before it signals any, because the children of a process that ends are
@@ -141,7 +141,7 @@ bool family_signal(const struct family *family, int number)
     struct buffer pids = {0};
     bool reached = false;
 
-    if (family->whole && knows_proc()) {
+    if (family->whole && proc_is_ours()) {
         add_children(&pids, family->head, &family->spared);
         if (family->marks[0] != NULL)
             add_marked(&pids, family);

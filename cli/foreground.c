@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 
-enum { LOOK_MS = 5 };
+enum { CHECK_INTERVAL_MS = 5 };
 #define MS_NS 1000000l
 
 // In a pipeline, leave the terminal to the other processes, such as a pager, until the command
@@ -38,24 +38,24 @@ bool foreground_is_front(const struct foreground *foreground)
 
 void foreground_lend(struct foreground *foreground)
 {
-    if (foreground->terminal < 0 || (!foreground->eager && !foreground->stands))
+    if (foreground->terminal < 0 || (!foreground->eager && !foreground->stopped_for_tty))
         return;
     pid_t front = tcgetpgrp(foreground->terminal);
     if (front == foreground->job) {
-        if (foreground->behind)
+        if (foreground->in_background)
             kill(0, SIGCONT); // resumes processes that stopped for the terminal
-        foreground->behind = false;
+        foreground->in_background = false;
         foreground->lent = tcsetpgrp(foreground->terminal, foreground->group) == 0;
     }
-    if (foreground->stands && foreground->lent) {
-        foreground->stands = false;
+    if (foreground->stopped_for_tty && foreground->lent) {
+        foreground->stopped_for_tty = false;
         kill(-foreground->group, SIGCONT);
     }
 }
 
 // Returns whether the terminal belongs to the command or to a dead process group. If this program
 // was stopped, the shell has taken the terminal, and would exit if it lost it.
-static bool is_out(const struct foreground *foreground)
+static bool may_take_terminal(const struct foreground *foreground)
 {
     if (!foreground->lent)
         return false;
@@ -65,18 +65,18 @@ static bool is_out(const struct foreground *foreground)
 
 void foreground_take_back(struct foreground *foreground)
 {
-    if (is_out(foreground)) {
+    if (may_take_terminal(foreground)) {
         tcsetpgrp(foreground->terminal, foreground->job);
         foreground->lent = false;
     }
     foreground->eager = false;
 }
 
-bool foreground_lacks(struct foreground *foreground, int number)
+bool foreground_handle_stop(struct foreground *foreground, int number)
 {
     if (foreground->terminal < 0 || (number != SIGTTIN && number != SIGTTOU))
         return false;
-    foreground->stands = true;
+    foreground->stopped_for_tty = true;
     foreground_lend(foreground);
     return true;
 }
@@ -97,7 +97,7 @@ static void stop(bool all)
 // not stopped with the job, and closes the job's files.
 static _Noreturn void wake(const struct foreground *foreground, uint64_t until_ns)
 {
-    const struct timespec look = {.tv_nsec = LOOK_MS * MS_NS};
+    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * MS_NS};
 
     setpgid(0, 0);
     dup2(foreground->terminal, STDIN_FILENO);
@@ -108,19 +108,19 @@ static _Noreturn void wake(const struct foreground *foreground, uint64_t until_n
     _exit(0);
 }
 
-void foreground_step_back(struct foreground *foreground, uint64_t patience_ns)
+void foreground_to_background(struct foreground *foreground, uint64_t timeout_ns)
 {
-    bool all = is_out(foreground);
+    bool all = may_take_terminal(foreground);
 
     if (all)
         tcsetpgrp(foreground->terminal, foreground->job);
     foreground->lent = false;
     if (!foreground_is_front(foreground))
         return; // no shell is waiting for the job
-    foreground->behind = true;
+    foreground->in_background = true;
     pid_t waker = fork();
     if (waker == 0)
-        wake(foreground, clock_monotonic_ns() + patience_ns);
+        wake(foreground, clock_monotonic_ns() + timeout_ns);
     if (waker < 0)
         return; // nothing would resume the job
     stop(all);

@@ -15,8 +15,8 @@ struct foreground {
     pid_t group;  // process group of the command; the caller sets it
     bool eager;   // the command gets the terminal whenever the job is in the foreground
     bool lent;
-    bool stands; // the command is stopped until it gets the terminal
-    bool behind; // the job was sent to the background
+    bool stopped_for_tty; // the command is stopped until it gets the terminal
+    bool in_background;   // the job was sent to the background
 };
 
 void foreground_init(struct foreground *foreground);
@@ -28,10 +28,10 @@ void foreground_lend(struct foreground *foreground);
 void foreground_take_back(struct foreground *foreground);
 // Handles a stop of the command by signal `number`. Returns whether the command needs the terminal;
 // if so, it continues once it has the terminal.
-bool foreground_lacks(struct foreground *foreground, int number);
+bool foreground_handle_stop(struct foreground *foreground, int number);
 // Returns the terminal to the shell by stopping the whole job. The job continues in the background
-// as soon as the shell has taken the terminal, or after `patience_ns`.
-void foreground_step_back(struct foreground *foreground, uint64_t patience_ns);
+// as soon as the shell has taken the terminal, or after `timeout_ns`.
+void foreground_to_background(struct foreground *foreground, uint64_t timeout_ns);
 // Returns whether the job is in the foreground. Call foreground_take_back first.
 bool foreground_is_front(const struct foreground *foreground);
 // Sends SIGINT to the whole job, including this program and a calling script. Ctrl-C would have

@@ -31,12 +31,12 @@ enum {
     NO_PERMISSION = 126,
     NO_PROGRAM = 127,
     SIGNALLED = 128,
-    LOOK_MS = 250,
+    CHECK_INTERVAL_MS = 250,
     CLUSTER_ID_LENGTH = 32, // a lock's name begins with the cluster id
 };
-#define MS_NS        1000000ull
-#define MERCY_NS     (2000 * MS_NS) // between SIGTERM and SIGKILL once the lock is lost
-#define LINGERING_NS (1000 * MS_NS) // wait before reporting processes that outlive the command
+#define MS_NS         1000000ull
+#define KILL_DELAY_NS (2000 * MS_NS) // between SIGTERM and SIGKILL once the lock is lost
+#define LINGERING_NS  (1000 * MS_NS) // wait before reporting processes that outlive the command
 
 static const int awaited[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGTSTP};
 
@@ -49,12 +49,12 @@ struct run {
     pid_t second;              // pid of the second guard; 0: there is none
     struct buffer lock, fence; // CURLEW_LOCK and CURLEW_FENCE, as NAME=VALUE strings
     struct foreground foreground;
-    int status;         // the command's wait status, once it has ended
-    uint64_t ended_ns;  // when the command ended; 0: it is running
-    uint64_t warned_ns; // when SIGTERM was sent because of the lock; 0: never
-    bool unwanted;      // a signal has asked this program to end
-    bool told_rest;     // the processes outside the group were sent SIGTERM
-    bool lingers;       // processes that outlive the command were reported
+    int status;          // the command's wait status, once it has ended
+    uint64_t ended_ns;   // when the command ended; 0: it is running
+    uint64_t warned_ns;  // when SIGTERM was sent because of the lock; 0: never
+    bool asked_to_end;   // a signal has asked this program to end
+    bool rest_signalled; // the processes outside the group were sent SIGTERM
+    bool lingers;        // processes that outlive the command were reported
 };
 
 // nohup(1) ignores signals, and so do shells for their background jobs.
@@ -144,16 +144,16 @@ static char **make_environment(char *lock, char *fence)
 
 // Returns the proof age at which the command is killed. That is before the timeout, because a
 // process takes time to die.
-static uint64_t last_moment(const struct run *run)
+static uint64_t kill_age_ns(const struct run *run)
 {
     return run->timeout_ns / 8 * 7;
 }
 
 // Returns how long a guard may sleep before its next check.
-static struct timespec until_next_look(const struct run *run)
+static struct timespec until_next_check(const struct run *run)
 {
-    uint64_t age = place_proof_age_ns(run->place), left = LOOK_MS * MS_NS;
-    const uint64_t deadlines[] = {run->timeout_ns / 4 * 3, last_moment(run)};
+    uint64_t age = place_proof_age_ns(run->place), left = CHECK_INTERVAL_MS * MS_NS;
+    const uint64_t deadlines[] = {run->timeout_ns / 4 * 3, kill_age_ns(run)};
 
     for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++) {
         if (age < deadlines[i] && deadlines[i] - age < left)
@@ -173,8 +173,8 @@ void guarded_exec(char *const *command, char *const *environment, const sigset_t
     _exit(status);
 }
 
-static _Noreturn void become(const struct guarded *guarded, const struct run *run, pid_t parent,
-                             char **environment, const sigset_t *mask)
+static _Noreturn void exec_child(const struct guarded *guarded, const struct run *run, pid_t parent,
+                                 char **environment, const sigset_t *mask)
 {
     int socket = place_socket(run->place);
     char opened;
@@ -189,7 +189,7 @@ static _Noreturn void become(const struct guarded *guarded, const struct run *ru
     // Wait for both guards, then check the lock again: this program may have been stopped or killed
     // since the fork. Only tests/cluster/test_lock_command.py hits that, by chance.
     if (read(run->gate[0], &opened, sizeof opened) != sizeof opened ||
-        place_proof_age_ns(run->place) >= last_moment(run))
+        place_proof_age_ns(run->place) >= kill_age_ns(run))
         raise(SIGKILL);
     guarded_exec(guarded->command, environment, mask);
 }
@@ -206,7 +206,7 @@ static pid_t start(const struct guarded *guarded, struct run *run, const sigset_
                              : make_environment((char *)run->lock.data, (char *)run->fence.data);
     pid_t child = fork();
     if (child == 0)
-        become(guarded, run, parent, environment, mask);
+        exec_child(guarded, run, parent, environment, mask);
     if (child > 0)
         setpgid(child, child); // the child does this too; either may run first
     free(environment);
@@ -227,12 +227,12 @@ static void take_over(struct run *run)
 // The second guard. It closes all files, so that it does not keep the command's pipes or connection
 // open. It has its own session, so signals for this program's group or terminal do not reach it.
 //
-// If the first guard dies, the command gets only MERCY_NS: nothing renews the lock, and the command
+// If the first guard dies, the command gets only KILL_DELAY_NS: nothing renews the lock, and the command
 // may not have the current connection. Under an enclosing lock it gets no time, because the loss of
 // that lock may be what ended the first guard.
-static _Noreturn void stand_guard(struct run *run, pid_t first)
+static _Noreturn void run_second_guard(struct run *run, pid_t first)
 {
-    const uint64_t mercy_ns = getenv("CURLEW_LOCK") != NULL ? 0 : MERCY_NS;
+    const uint64_t kill_delay_ns = getenv("CURLEW_LOCK") != NULL ? 0 : KILL_DELAY_NS;
     uint64_t alone_ns = 0;
 
     setsid();
@@ -249,8 +249,8 @@ static _Noreturn void stand_guard(struct run *run, pid_t first)
             alone_ns = now;
             take_over(run);
         }
-        if (place_proof_age_ns(run->place) >= last_moment(run) ||
-            (alone_ns != 0 && now - alone_ns >= mercy_ns)) {
+        if (place_proof_age_ns(run->place) >= kill_age_ns(run) ||
+            (alone_ns != 0 && now - alone_ns >= kill_delay_ns)) {
             atomic_store(run->cut, true);
             family_signal(&run->family, SIGKILL);
             if (alone_ns != 0)
@@ -258,25 +258,25 @@ static _Noreturn void stand_guard(struct run *run, pid_t first)
             // A stopped first guard would keep its connection open, and with it the lock.
             kill(first, SIGCONT);
         }
-        const struct timespec look = until_next_look(run);
+        const struct timespec look = until_next_check(run);
         nanosleep(&look, NULL);
     }
     _exit(0);
 }
 
-static bool post_second(struct run *run)
+static bool start_second_guard(struct run *run)
 {
     pid_t first = getpid();
 
     run->second = fork();
     if (run->second == 0)
-        stand_guard(run, first);
+        run_second_guard(run, first);
     if (run->second > 0)
         family_spare(&run->family, run->second);
     return run->second > 0;
 }
 
-static void dismiss_second(const struct run *run)
+static void stop_second_guard(const struct run *run)
 {
     if (run->second <= 0)
         return;
@@ -294,7 +294,7 @@ static bool begin(const struct guarded *guarded, struct run *run, const sigset_t
     run->foreground.group = run->family.group;
     if (run->family.group > 0)
         foreground_lend(&run->foreground);
-    bool begun = run->family.group > 0 && post_second(run);
+    bool begun = run->family.group > 0 && start_second_guard(run);
     close(run->gate[0]);
     close(run->gate[1]);
     return begun;
@@ -302,7 +302,7 @@ static bool begin(const struct guarded *guarded, struct run *run, const sigset_t
 
 // ---- While the command runs ---------------------------------------------------------------------
 
-static void warn(struct run *run, bool lost)
+static void terminate_command(struct run *run, bool lost)
 {
     if (run->warned_ns != 0)
         return;
@@ -318,16 +318,17 @@ static void warn(struct run *run, bool lost)
 // some.
 static bool was_ended(const struct run *run)
 {
-    return run->warned_ns != 0 || run->unwanted || (run->ended_ns != 0 && WIFSIGNALED(run->status));
+    return run->warned_ns != 0 || run->asked_to_end ||
+           (run->ended_ns != 0 && WIFSIGNALED(run->status));
 }
 
 // Sends SIGTERM to the descendants outside the group, but only once the group is empty. Until then
 // a process in the group, such as a nested `curlew lock`, may forward the signal.
 static void end_rest(struct run *run)
 {
-    if (run->told_rest || !was_ended(run) || family_has_group(&run->family))
+    if (run->rest_signalled || !was_ended(run) || family_has_group(&run->family))
         return;
-    run->told_rest = true;
+    run->rest_signalled = true;
     family_signal(&run->family, SIGTERM);
     family_signal(&run->family, SIGCONT);
 }
@@ -340,28 +341,29 @@ static void guard(struct run *run)
     bool lost = place_state(run->place) != PLACE_HELD;
 
     if (run->warned_ns != 0 || lost || age >= run->timeout_ns / 4 * 3)
-        warn(run, lost);
+        terminate_command(run, lost);
     if (run->warned_ns == 0)
         return;
-    bool patient = clock_monotonic_ns() - run->warned_ns < MERCY_NS;
-    if (age >= last_moment(run) || (!patient && (lost || run->ended_ns != 0)))
+    bool retry_connect = clock_monotonic_ns() - run->warned_ns < KILL_DELAY_NS;
+    if (age >= kill_age_ns(run) || (!retry_connect && (lost || run->ended_ns != 0)))
         family_signal(&run->family, SIGKILL);
 }
 
 // Resumes the stopped command, because a lock holder must not be suspended.
-static void go_on(const struct run *run)
+static void resume_command(const struct run *run)
 {
     fputs("curlew: a command that holds a lock cannot be suspended; it continues\n", stderr);
     kill(-run->family.group, SIGCONT);
 }
 
 // Handles Ctrl-Z: returns the terminal to the shell, and lets the job continue in the background.
-static void step_back(struct run *run)
+static void move_to_background(struct run *run)
 {
-    uint64_t patience_ns = run->timeout_ns / 4;
+    uint64_t timeout_ns = run->timeout_ns / 4;
 
-    foreground_step_back(&run->foreground, patience_ns < MERCY_NS ? patience_ns : MERCY_NS);
-    go_on(run);
+    foreground_to_background(&run->foreground,
+                             timeout_ns < KILL_DELAY_NS ? timeout_ns : KILL_DELAY_NS);
+    resume_command(run);
 }
 
 static void take_stop(struct run *run, pid_t stopped, int number)
@@ -369,10 +371,10 @@ static void take_stop(struct run *run, pid_t stopped, int number)
     if (getpgid(stopped) != run->family.group)
         return;
     if (number == SIGTSTP && run->foreground.lent)
-        step_back(run);
-    else if (!foreground_lacks(&run->foreground, number))
-        go_on(run);
-    else if (run->foreground.stands)
+        move_to_background(run);
+    else if (!foreground_handle_stop(&run->foreground, number))
+        resume_command(run);
+    else if (run->foreground.stopped_for_tty)
         fputs("curlew: the command needs the terminal; run `fg`\n", stderr);
 }
 
@@ -404,7 +406,7 @@ static bool is_over(const struct run *run)
     return was_ended(run) ? !family_signal(&run->family, 0) : !family_has_group(&run->family);
 }
 
-static void tell_lingering(struct run *run)
+static void report_lingering(struct run *run)
 {
     if (run->lingers || run->ended_ns == 0 || run->warned_ns != 0 ||
         clock_monotonic_ns() - run->ended_ns < LINGERING_NS)
@@ -421,12 +423,12 @@ static void pass_on(struct run *run, int number)
     bool ends = number == SIGTERM || number == SIGINT || number == SIGQUIT;
 
     if (number == SIGTSTP) {
-        step_back(run);
+        move_to_background(run);
         return;
     }
     if (ends) {
-        run->unwanted = true;
-        run->told_rest = false;
+        run->asked_to_end = true;
+        run->rest_signalled = false;
     }
     if (ends && run->ended_ns != 0)
         number = SIGTERM; // a shell's background jobs ignore SIGINT
@@ -438,7 +440,7 @@ static void pass_on(struct run *run, int number)
 static void wait_for_end(struct run *run, const sigset_t *waited)
 {
     for (;;) {
-        const struct timespec look = until_next_look(run);
+        const struct timespec look = until_next_check(run);
         int received = sigtimedwait(waited, NULL, &look);
         if (received > 0 && received != SIGCHLD && received != PLACE_SIGNAL)
             pass_on(run, received);
@@ -448,11 +450,11 @@ static void wait_for_end(struct run *run, const sigset_t *waited)
         guard(run);
         end_rest(run);
         foreground_lend(&run->foreground);
-        tell_lingering(run);
+        report_lingering(run);
     }
 }
 
-static int judge(const struct run *run)
+static int final_status(const struct run *run)
 {
     bool late = atomic_load(run->cut); // the second guard has killed the command
 
@@ -460,7 +462,7 @@ static int judge(const struct run *run)
         fputs("curlew: could not confirm the lock in time; the command was ended\n", stderr);
     if (late || run->warned_ns != 0) {
         family_signal(&run->family, SIGKILL); // kill its remaining descendants
-        return run->unwanted ? GUARDED_DISMISSED : GUARDED_LOST;
+        return run->asked_to_end ? GUARDED_DISMISSED : GUARDED_LOST;
     }
     if (WIFSIGNALED(run->status) && WTERMSIG(run->status) == SIGINT &&
         foreground_is_front(&run->foreground))
@@ -482,9 +484,9 @@ int guarded_run(const struct guarded *guarded, struct place *place, int64_t time
         wait_for_end(&run, waited);
     else
         fprintf(stderr, "curlew: cannot start a process: %s\n", strerror(errno));
-    dismiss_second(&run);
+    stop_second_guard(&run);
     foreground_take_back(&run.foreground);
-    int status = begun ? judge(&run) : GUARDED_FAILED;
+    int status = begun ? final_status(&run) : GUARDED_FAILED;
     if (run.cut != MAP_FAILED)
         munmap(run.cut, sizeof *run.cut);
     buffer_deinit(&run.lock);

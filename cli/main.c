@@ -31,7 +31,7 @@ static void print_words(FILE *to)
 static enum status run_word(const char *cluster, const struct word *word, char **arguments)
 {
     struct call call = {
-        .word = word, .cluster = cluster, .arguments = arguments, .output = output_look()};
+        .word = word, .cluster = cluster, .arguments = arguments, .output = output_detect()};
 
     enum status status = word->run(&call);
     call_end(&call);
@@ -104,7 +104,7 @@ static void word_first(char **arguments)
 
 // Fills closed standard descriptors with /dev/null, opened so that using them still fails.
 // Otherwise a socket could get such a number and receive the output.
-static void fill_gaps(void)
+static void reserve_standard_descriptors(void)
 {
     static const int useless[] = {O_WRONLY, O_RDONLY, O_WRONLY}; // stdin, stdout, stderr
 
@@ -141,7 +141,7 @@ int main(int count, char **arguments)
 
     if (getpid() == 1)
         handle_signals_as_process_one();
-    fill_gaps();
+    reserve_standard_descriptors();
     if (rest[0] == NULL) {
         print_words(stderr);
         return STATUS_USAGE;

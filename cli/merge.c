@@ -21,7 +21,7 @@ enum {
     COUNT_MAX = 10000000, // limit for count_up, which takes minutes to reach it
 };
 
-static const struct item blank = {.null = true};
+static const struct item empty_item = {.null = true};
 
 const char *merge_path(struct merge *merge, const char *path)
 {
@@ -36,7 +36,8 @@ enum status merge_conflict(const struct merge *merge, const char *whole_path)
         return STATUS_DONE;
     if (merge->done > 0)
         snprintf(before, sizeof before, "%zu changes were already made", merge->done);
-    return complain(STATUS_LATE, "%s has changed since it was compared. %s; run the import again",
+    return complain(STATUS_CONFLICT,
+                    "%s has changed since it was compared. %s; run the import again",
                     brief(whole_path).text, before);
 }
 
@@ -77,7 +78,7 @@ static enum status enqueue(struct merge *merge, const struct step *steps, size_t
 static enum status count_up(struct merge *merge, const struct step *step)
 {
     char *child = memory_format("%s/curlew-counts-up", step->path);
-    const struct step both[] = {{.kind = STEP_CREATE, .path = child, .wanted = &blank},
+    const struct step both[] = {{.kind = STEP_CREATE, .path = child, .wanted = &empty_item},
                                 {.kind = STEP_DELETE, .path = child}};
     enum status status = STATUS_DONE;
 
@@ -102,11 +103,12 @@ static enum status send_plan(struct merge *merge)
             status = count_up(merge, &merge->plan.steps[i - 1]);
     }
     status = status == STATUS_DONE ? flush(merge) : status;
-    if (merge->done > 0 && (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_LATE))
+    if (merge->done > 0 &&
+        (status == STATUS_DONE ? isatty(STDERR_FILENO) : status != STATUS_CONFLICT))
         fprintf(stderr, "%zu changes made%s\n", merge->done,
                 status != STATUS_DONE ? "; run the command again to make the rest" : "");
     if (merge->last_zxid != merge->first_zxid)
-        problem_name_undo(merge->first_zxid, merge->top);
+        problem_suggest_undo(merge->first_zxid, merge->top);
     return status;
 }
 
@@ -119,16 +121,17 @@ static enum status try_step(struct merge *merge, const struct step *step)
     const struct item *item = step->wanted;
     const struct item made = {
         .acl = item->acl, .value = item->value, .valued = item->value.length > LARGE_VALUE};
-    struct step steps[6] = {{.kind = STEP_CREATE, .path = "", .wanted = &blank}};
+    struct step steps[6] = {{.kind = STEP_CREATE, .path = "", .wanted = &empty_item}};
     size_t count = merge->there.count > 0 ? 0 : 1;
 
     steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED, .wanted = &made};
     steps[count++] = (struct step){.kind = STEP_CHECK, .path = TRIED};
     if (step->kind == STEP_SET)
-        steps[count++] = (struct step){.kind = STEP_SET, .path = TRIED, .wanted = &blank};
+        steps[count++] = (struct step){.kind = STEP_SET, .path = TRIED, .wanted = &empty_item};
     if (item->created > 0 && step->kind == STEP_CREATE)
-        steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED "/a", .wanted = &blank};
-    steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED, .wanted = &blank};
+        steps[count++] =
+            (struct step){.kind = STEP_CREATE, .path = TRIED "/a", .wanted = &empty_item};
+    steps[count++] = (struct step){.kind = STEP_CREATE, .path = TRIED, .wanted = &empty_item};
     merge->tried = item;
     enqueue(merge, steps, count);
     return flush(merge);
@@ -144,7 +147,7 @@ static bool is_same_trial(const struct step *a, const struct step *b)
 // value.
 static enum status try_plan(struct merge *merge)
 {
-    const struct step *tried[TRIALS_MAX], *largest = &(struct step){.wanted = &blank};
+    const struct step *tried[TRIALS_MAX], *largest = &(struct step){.wanted = &empty_item};
     enum status status = STATUS_DONE;
     size_t count = 0;
 
@@ -220,8 +223,8 @@ static enum status check_items(struct merge *merge)
 // Returns which part of a ZooKeeper znode (value, name or access list) the cluster cannot store, or
 // NULL. Such a znode keeps its whole subtree out of the cluster. `wanted` is the cluster's znode at
 // that path, or NULL. *format is 0 until a path needs it.
-static const char *misfit(struct merge *merge, const struct item *there, const struct item *wanted,
-                          uint32_t *format)
+static const char *unsupported_part(struct merge *merge, const struct item *there,
+                                    const struct item *wanted, uint32_t *format)
 {
     const char *path = copy_path(&merge->path, merge->source_top, there->path);
     size_t length = strlen(path);
@@ -252,7 +255,7 @@ static bool keep_list(struct merge *merge, const struct item *there, struct item
 
 // Protects data in ZooKeeper that the cluster could not store. The cluster lacks it although no
 // client deleted or replaced it, so an export back to ZooKeeper must leave it unchanged.
-static void spare_misfits(struct merge *merge)
+static void keep_unsupported(struct merge *merge)
 {
     const char *spared = NULL; // top of the last protected subtree
     uint32_t format = 0;
@@ -266,7 +269,7 @@ static void spare_misfits(struct merge *merge)
                      (!merge->deletes || (spared != NULL && copy_is_below(there->path, spared)));
         if (there->live || stays)
             continue;
-        const char *part = there->left_out = misfit(merge, there, wanted, &format);
+        const char *part = there->left_out = unsupported_part(merge, there, wanted, &format);
         if (part != NULL && (spared == NULL || !copy_is_below(there->path, spared)))
             spared = there->path;
         if (part != NULL && wanted != NULL)
@@ -317,7 +320,7 @@ static enum status compare(struct merge *merge)
         return status;
     copy_add_parents(wanted);
     if (merge->ensemble != NULL)
-        spare_misfits(merge);
+        keep_unsupported(merge);
     merge->plan = plan_make(wanted, &merge->there, merge->deletes);
     return STATUS_DONE;
 }
@@ -337,7 +340,7 @@ static enum status check_plan(struct merge *merge)
             "%s is empty, so nothing was deleted; use `curlew rm -r` to delete a subtree",
             merge->source);
     if (plan->obstacle != NULL)
-        return complain(plan->obstacle->live ? STATUS_LATE : STATUS_DENIED,
+        return complain(plan->obstacle->live ? STATUS_CONFLICT : STATUS_DENIED,
                         "%s %s, so it cannot be set",
                         brief(merge_path(merge, plan->obstacle->path)).text,
                         plan->obstacle->live ? "is ephemeral" : "may not be read");
@@ -391,7 +394,7 @@ static enum status carry_out(struct merge *merge)
 {
     const struct plan *plan = &merge->plan;
 
-    copy_tell_left_out(&merge->wanted, merge->top);
+    copy_report_left_out(&merge->wanted, merge->top);
     if (plan->withheld > 0)
         notify(
             "the input has no child counts and may be truncated. %zu znodes after %s "

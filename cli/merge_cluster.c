@@ -48,8 +48,8 @@ static void encode(struct merge *merge, const struct step *step)
 
 // Reports a failed request and returns the status. An exceeded quota does not fail a trial, because
 // the real change may still fit.
-static enum status judge(struct merge *merge, const struct request *request,
-                         const struct reply *reply, struct json_object *problem)
+static enum status report_failure(struct merge *merge, const struct request *request,
+                                  const struct reply *reply, struct json_object *problem)
 {
     const struct client *client = &merge->call->client;
     enum error error = error_by_slug(problem_slug(reply).text);
@@ -59,7 +59,7 @@ static enum status judge(struct merge *merge, const struct request *request,
 
     if (error == ERROR_BAD_JSON && strstr(json_text(problem, "detail"), "\"mzxid\"") != NULL)
         return complain(
-            STATUS_NOBODY,
+            STATUS_UNAVAILABLE,
             "%s runs 0.2.0 and cannot check what an import replaces: upgrade the nodes first",
             client->settings->nodes[client->at]);
     if (merge->tried != NULL ? conflict || error == ERROR_QUOTA_EXCEEDED
@@ -99,7 +99,7 @@ static enum status send_pending(struct merge *merge)
         merge->first_zxid = merge->first_zxid != 0 ? merge->first_zxid : merge->last_zxid;
     }
     struct json_object *problem = done ? NULL : json_read(reply.body.data, reply.body.length);
-    enum status status = done ? STATUS_DONE : judge(merge, &request, &reply, problem);
+    enum status status = done ? STATUS_DONE : report_failure(merge, &request, &reply, problem);
     json_object_put(problem);
     reply_deinit(&reply);
     buffer_deinit(&target);

@@ -78,7 +78,7 @@ static enum status make_parents(struct ensemble *ensemble, const char *top)
 }
 
 // In the reply to a transaction, either all operations have the type OP_ERROR or none.
-static enum status judge(struct merge *merge, int32_t error, struct reader *body, bool multi)
+static enum status check_reply(struct merge *merge, int32_t error, struct reader *body, bool multi)
 {
     const char *path = merge->pending[0].path;
 
@@ -127,7 +127,7 @@ static enum status send_pending(struct merge *merge)
         put_header(&ensemble->out, -1, true);
     ensemble_end(ensemble);
     status = ensemble_reply(ensemble, &error, &body);
-    return status == STATUS_DONE ? judge(merge, error, &body, multi) : status;
+    return status == STATUS_DONE ? check_reply(merge, error, &body, multi) : status;
 }
 
 const struct merge_target merge_ensemble = {900000, false, load, encode, send_pending};

@@ -22,8 +22,8 @@ static enum cause cause_of(const struct reply *reply)
 
 // Returns whether the failure may be temporary. A refusal at the start is usually a mistake. Later,
 // an operator may be changing something.
-static bool may_pass(const struct outage *outage, const struct settings *settings,
-                     const struct reply *reply)
+static bool may_be_temporary(const struct outage *outage, const struct settings *settings,
+                             const struct reply *reply)
 {
     switch (cause_of(reply)) {
     case CAUSE_SETTINGS:
@@ -46,10 +46,10 @@ int64_t outage_pause_ms(struct outage *outage, struct call *call, const struct r
     int64_t left_ms = outage->answered ? INT64_MAX : call_start_left_ms(call);
     enum cause cause = cause_of(reply);
 
-    if (left_ms <= 0 || !may_pass(outage, &call->settings, reply))
+    if (left_ms <= 0 || !may_be_temporary(outage, &call->settings, reply))
         return -1;
     if ((outage->reported & cause) == 0)
-        problem_tell_retry(&call->settings, reply);
+        problem_report_retry(&call->settings, reply);
     outage->reported |= cause;
     outage->client = &call->client;
     call->client.in_outage = true;

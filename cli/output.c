@@ -20,7 +20,7 @@
 
 static int write_error; // errno of the first failed write; libcurl changes errno before it returns
 
-struct output output_look(void)
+struct output output_detect(void)
 {
     const char *plain = getenv("NO_COLOR");
     bool terminal = isatty(STDOUT_FILENO) == 1;

@@ -21,7 +21,7 @@ struct output {
     char last; // the last byte that output_write has written
 };
 
-struct output output_look(void);
+struct output output_detect(void);
 // Writes the bytes unchanged. Usable as request.sink, with the output as its context. If the reader
 // has exited, SIGPIPE ends the process, as for any filter.
 bool output_write(void *output, const void *data, size_t length);

@@ -23,23 +23,24 @@
 
 enum {
     SILENCE_MS = 12000, // the stream sends a line every 5 s while waiting, then every second
-    BEATS_MS = 10000,   // a member gets six heartbeats in this time, or in a shorter timeout
+    HEARTBEAT_WINDOW_MS =
+        10000, // a member gets six heartbeats in this time, or in a shorter timeout
     PAUSE_MS = 100,
     REFUSED_MS = 30000,    // a member's pause after a permanent refusal
     WAIT_MAX_MS = 3600000, // the longest wait that the service accepts
     POLL_MS = 30000,
     DURATION_MAX = 999999999, // the API accepts nine digits
-    LOOK_S = 1,               // longest single wait; its clock stops while the machine sleeps
+    CHECK_INTERVAL_S = 1,     // longest single wait; its clock stops while the machine sleeps
     PROOFS = 3,               // proofs per timeout
     NODE_PART = 6, // a node gets 1/6 of the timeout, to leave time for others if it hangs
 };
 #define MS_NS 1000000ull
 
-enum finding { ENTRY_UNKNOWN, ENTRY_EXISTS, ENTRY_ENDED };
+enum existence { ENTRY_UNKNOWN, ENTRY_EXISTS, ENTRY_ENDED };
 
 struct place {
     struct call *call;
-    const struct place_wish *wish;
+    const struct place_spec *spec;
     pthread_t owner; // the thread that gets PLACE_SIGNAL
     pthread_t line, prover;
     struct client *stream, proofs, own; // for the threads `line`, `prover` and `owner`
@@ -56,9 +57,9 @@ struct place {
     uint64_t ttl_ns, taken_ns;
     bool renewed; // the ttl may have been restarted
     enum status failure;
-    bool told;     // tell_waiting has run
-    bool replaced; // a delayed request of this process has replaced the stream
-    sem_t left;    // wakes both threads
+    bool waiting_reported; // report_waiting has run
+    bool replaced;         // a delayed request of this process has replaced the stream
+    sem_t left;            // wakes both threads
     atomic_bool leaving;
     atomic_bool asked; // a kept lock was requested, and not refused
     atomic_uint state; // enum place_state
@@ -86,7 +87,7 @@ uint64_t place_proof_age_ns(const struct place *place)
 
 int place_socket(const struct place *place)
 {
-    return place->wish->keep_ms != 0 ? -1 : exchange_socket(place->stream->exchange);
+    return place->spec->keep_ms != 0 ? -1 : exchange_socket(place->stream->exchange);
 }
 
 struct client *place_client(struct place *place)
@@ -124,12 +125,12 @@ static bool is_over(const struct place *place)
     enum place_state state = place_state(place);
 
     return atomic_load(&place->leaving) ||
-           (!place->wish->member && state != PLACE_WAITS && state != PLACE_HELD);
+           (!place->spec->member && state != PLACE_WAITS && state != PLACE_HELD);
 }
 
 static void name_entries(const struct place *place, struct buffer *target)
 {
-    target_path(target, place->wish->member ? "/v1/groups" : "/v1/locks", place->wish->path);
+    target_path(target, place->spec->member ? "/v1/groups" : "/v1/locks", place->spec->path);
 }
 
 // Returns ERROR_COUNT if the reply is not a problem object of the service, such as a proxy's error
@@ -141,7 +142,7 @@ static enum error error_of(const struct reply *reply)
 
 // Checks the body, because only the service knows whether an entry exists: the status alone may
 // come from a proxy.
-static enum finding read_finding(const struct reply *reply, uint64_t token)
+static enum existence read_existence(const struct reply *reply, uint64_t token)
 {
     struct json_object *entry = json_read(reply->body.data, reply->body.length);
     bool shown = reply->status == 200 && (uint64_t)json_number(entry, "token") == token;
@@ -154,8 +155,8 @@ static enum finding read_finding(const struct reply *reply, uint64_t token)
 }
 
 // Sends a request about the entry with this token.
-static enum finding ask(struct place *place, struct client *client, const char *method,
-                        uint64_t token)
+static enum existence ask(struct place *place, struct client *client, const char *method,
+                          uint64_t token)
 {
     struct buffer target = {0};
     struct reply reply = {0};
@@ -167,10 +168,10 @@ static enum finding ask(struct place *place, struct client *client, const char *
                                     .body = strcmp(method, "PUT") == 0 ? "" : NULL};
     client_send(client, &request, &reply);
     bool deleted = reply.status == 204 && strcmp(method, "DELETE") == 0;
-    enum finding finding = deleted ? ENTRY_ENDED : read_finding(&reply, token);
+    enum existence existence = deleted ? ENTRY_ENDED : read_existence(&reply, token);
     reply_deinit(&reply);
     buffer_deinit(&target);
-    return finding;
+    return existence;
 }
 
 static void remove_stray(struct place *place, struct client *client)
@@ -186,7 +187,8 @@ static void wait_to_leave(struct place *place, uint64_t ns)
     struct timespec until;
 
     clock_gettime(CLOCK_MONOTONIC, &until);
-    ns = (ns < LOOK_S * 1000 * MS_NS ? ns : LOOK_S * 1000 * MS_NS) + (uint64_t)until.tv_nsec;
+    ns = (ns < CHECK_INTERVAL_S * 1000 * MS_NS ? ns : CHECK_INTERVAL_S * 1000 * MS_NS) +
+         (uint64_t)until.tv_nsec;
     until.tv_sec += (time_t)(ns / 1000000000u);
     until.tv_nsec = (long)(ns % 1000000000u);
     sem_clockwait(&place->left, CLOCK_MONOTONIC, &until);
@@ -206,29 +208,30 @@ static void pause_for(struct place *place, int64_t ms)
 // covers the timeout.
 static enum place_state prove(struct place *place)
 {
-    const struct place_wish *wish = place->wish;
+    const struct place_spec *spec = place->spec;
     uint64_t sent_ns = clock_monotonic_ns();
-    bool renews = wish->keep_ms == 0 ||
-                  sent_ns - place->ttl_ns >= (uint64_t)(wish->keep_ms - wish->timeout_ms) * MS_NS;
+    bool renews = spec->keep_ms == 0 ||
+                  sent_ns - place->ttl_ns >= (uint64_t)(spec->keep_ms - spec->timeout_ms) * MS_NS;
 
     place->renewed |= renews;
-    enum finding finding = ask(place, &place->proofs, renews ? "PUT" : "GET", place_token(place));
-    if (finding == ENTRY_EXISTS) {
+    enum existence existence =
+        ask(place, &place->proofs, renews ? "PUT" : "GET", place_token(place));
+    if (existence == ENTRY_EXISTS) {
         if (renews)
             place->ttl_ns = sent_ns;
         atomic_store(place->proven_ns, sent_ns);
         return PLACE_HELD;
     }
-    if (finding == ENTRY_ENDED)
+    if (existence == ENTRY_ENDED)
         return PLACE_LOST;
     wait_to_leave(place, PAUSE_MS * MS_NS); // avoids a busy loop if requests fail immediately
     return PLACE_WAITS;
 }
 
-static void *prove_on(void *context)
+static void *run_prover(void *context)
 {
     struct place *place = context;
-    const uint64_t period_ns = (uint64_t)place->wish->timeout_ms * MS_NS / PROOFS;
+    const uint64_t period_ns = (uint64_t)place->spec->timeout_ms * MS_NS / PROOFS;
 
     while (!atomic_load(&place->leaving)) {
         uint64_t age_ns = place_proof_age_ns(place);
@@ -249,7 +252,7 @@ static void take_hold(struct place *place, uint64_t token)
 {
     if (place_state(place) != PLACE_WAITS)
         return;
-    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)place->wish->timeout_ms * MS_NS;
+    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)place->spec->timeout_ms * MS_NS;
     enum place_state proven;
 
     atomic_store(&place->token, token);
@@ -261,17 +264,17 @@ static void take_hold(struct place *place, uint64_t token)
         end_place(place, PLACE_LOST);
         return;
     }
-    place->proving = pthread_create(&place->prover, NULL, prove_on, place) == 0;
+    place->proving = pthread_create(&place->prover, NULL, run_prover, place) == 0;
     change_state(place, place->proving ? PLACE_HELD : PLACE_FAILED);
 }
 
 // Prints this only once, and only at a terminal, because cron would mail it.
-static void tell_waiting(struct place *place)
+static void report_waiting(struct place *place)
 {
-    if (!place->told && isatty(STDERR_FILENO) == 1)
+    if (!place->waiting_reported && isatty(STDERR_FILENO) == 1)
         fprintf(stderr, "curlew: waiting for %s; `curlew who %s` shows who holds it\n",
-                place->wish->path, place->wish->path);
-    place->told = true;
+                place->spec->path, place->spec->path);
+    place->waiting_reported = true;
 }
 
 static void take_event(struct place *place, struct json_object *event)
@@ -282,7 +285,7 @@ static void take_event(struct place *place, struct json_object *event)
 
     if (lost && strcmp(json_text(event, "reason"), "replaced") == 0) {
         place->replaced = true;
-    } else if (place->wish->member) {
+    } else if (place->spec->member) {
         if (held) {
             atomic_store(&place->token, token);
             change_state(place, PLACE_HELD);
@@ -292,13 +295,13 @@ static void take_event(struct place *place, struct json_object *event)
     } else if (lost) {
         end_place(place, PLACE_TAKEN);
     } else if (strcmp(kind, "waiting") == 0) {
-        tell_waiting(place);
+        report_waiting(place);
     }
 }
 
 static bool holds_lock(const struct place *place)
 {
-    return !place->wish->member && place_state(place) == PLACE_HELD;
+    return !place->spec->member && place_state(place) == PLACE_HELD;
 }
 
 // Records the token of the stream's entry. Idempotency-Keys are per user, so reconnecting as
@@ -322,8 +325,8 @@ static bool take_bytes(void *context, const void *data, size_t length)
     struct place *place = context;
     const char *bytes = data;
 
-    if (place->wish->outage != NULL)
-        outage_end(place->wish->outage);
+    if (place->spec->outage != NULL)
+        outage_end(place->spec->outage);
     if (!accept_entry(place))
         return false;
     for (size_t i = 0; i < length; i++) {
@@ -361,29 +364,32 @@ static bool is_trouble(const struct place *place, const struct reply *reply)
 // Returns the pause before the next request in milliseconds, or -1 to stop retrying.
 static int64_t pause_after(struct place *place, const struct reply *reply)
 {
-    const struct place_wish *wish = place->wish;
+    const struct place_spec *spec = place->spec;
     uint64_t silent_ms = (clock_monotonic_ns() - place->heard_ns) / MS_NS;
     bool trouble = is_trouble(place, reply);
 
-    if (wish->outage == NULL) {
+    if (spec->outage == NULL) {
         // For a holder, only the proofs decide. A waiting client has the time of --wait to get a
         // new access token.
-        bool hopes = place_state(place) == PLACE_HELD || silent_ms < place->own.options.wait_ms;
-        return place->entered && (trouble || (is_denied(reply) && hopes)) ? PAUSE_MS : -1;
+        bool keeps_trying =
+            place_state(place) == PLACE_HELD || silent_ms < place->own.options.wait_ms;
+        return place->entered && (trouble || (is_denied(reply) && keeps_trying)) ? PAUSE_MS : -1;
     }
     // If a 401 is already being retried, it must not become final when --wait expires.
-    bool awaits_token = reply->status == 401 && wish->outage->pause_ms != 0;
-    wish->outage->answered |= wish->tireless && !reply->misconfigured && (trouble || awaits_token);
-    int64_t pause_ms = outage_pause_ms(wish->outage, place->call, reply);
+    bool awaits_token = reply->status == 401 && spec->outage->pause_ms != 0;
+    spec->outage->answered |=
+        spec->always_retry && !reply->misconfigured && (trouble || awaits_token);
+    int64_t pause_ms = outage_pause_ms(spec->outage, place->call, reply);
     // If the entry may still exist, reconnect well within its timeout. That timeout restarts when
     // the cluster is back.
-    int64_t most_ms = (wish->timeout_ms < BEATS_MS ? wish->timeout_ms : BEATS_MS) / 4;
-    bool may_exist = place->entered && (trouble || silent_ms < (uint64_t)wish->timeout_ms);
+    int64_t most_ms =
+        (spec->timeout_ms < HEARTBEAT_WINDOW_MS ? spec->timeout_ms : HEARTBEAT_WINDOW_MS) / 4;
+    bool may_exist = place->entered && (trouble || silent_ms < (uint64_t)spec->timeout_ms);
     return may_exist && pause_ms > most_ms ? most_ms : pause_ms;
 }
 
-static int64_t judge_failure(struct place *place, const struct request *request,
-                             const struct reply *reply)
+static int64_t handle_failure(struct place *place, const struct request *request,
+                              const struct reply *reply)
 {
     int64_t pause_ms = pause_after(place, reply);
 
@@ -396,7 +402,7 @@ static int64_t judge_failure(struct place *place, const struct request *request,
     enum status status = call_fail(place->call, request, reply);
     if (place->failure == STATUS_DONE)
         place->failure = status;
-    if (!place->wish->member) {
+    if (!place->spec->member) {
         end_place(place, PLACE_FAILED);
         return 0;
     }
@@ -410,8 +416,8 @@ static int64_t judge_failure(struct place *place, const struct request *request,
 // normally means that the entry has ended, but a holder trusts only an event or a proof. Only this
 // process knows the key, so a connection that has replaced this one is its own earlier request,
 // which a node has read late.
-static int64_t judge_end(struct place *place, const struct request *request,
-                         const struct reply *reply)
+static int64_t handle_stream_end(struct place *place, const struct request *request,
+                                 const struct reply *reply)
 {
     bool comes_back =
         place->replaced || (reply->status == 200 && (!reply->whole || holds_lock(place)));
@@ -421,15 +427,15 @@ static int64_t judge_end(struct place *place, const struct request *request,
     place->displaced = place->stray != 0;
     if (is_over(place) || comes_back || place->displaced)
         return PAUSE_MS;
-    if (ended && place->wish->member) {
-        notify("the entry in %s has ended; joining again", place->wish->path);
+    if (ended && place->spec->member) {
+        notify("the entry in %s has ended; joining again", place->spec->path);
         make_key(place);
     } else if (ended || error_of(reply) == ERROR_LOCK_HELD) {
         place->displaced = holds_lock(place); // the reply may be about another entry
         if (!place->displaced)
             end_place(place, PLACE_TAKEN);
     } else {
-        return judge_failure(place, request, reply);
+        return handle_failure(place, request, reply);
     }
     return PAUSE_MS;
 }
@@ -437,23 +443,23 @@ static int64_t judge_end(struct place *place, const struct request *request,
 // Builds the request that creates the entry. Repeating it finds the same entry.
 static struct request make_request(struct place *place)
 {
-    const struct place_wish *wish = place->wish;
+    const struct place_spec *spec = place->spec;
     struct request request = {.method = "POST",
                               .target = target_text(&place->target),
-                              .body = wish->value,
-                              .length = strlen(wish->value),
+                              .body = spec->value,
+                              .length = strlen(spec->value),
                               .key = place->key};
 
-    if (wish->keep_ms != 0)
+    if (spec->keep_ms != 0)
         return request;
     request.headers[0] = "Accept: application/x-ndjson";
     request.sink = take_bytes;
     request.context = place;
     request.prompt = true;
     // Only the stream renews a member, so it must leave a hanging node within its timeout.
-    request.silence_ms = !wish->member                 ? SILENCE_MS
-                         : wish->timeout_ms < BEATS_MS ? (unsigned)wish->timeout_ms / 2
-                                                       : BEATS_MS / 2;
+    request.silence_ms = !spec->member                            ? SILENCE_MS
+                         : spec->timeout_ms < HEARTBEAT_WINDOW_MS ? (unsigned)spec->timeout_ms / 2
+                                                                  : HEARTBEAT_WINDOW_MS / 2;
     return request;
 }
 
@@ -468,12 +474,12 @@ static void poll_entry(struct place *place)
 
     while (!is_over(place)) {
         remove_stray(place, place->stream);
-        enum finding finding =
+        enum existence existence =
             unsure ? ask(place, place->stream, "GET", place_token(place)) : ENTRY_EXISTS;
-        if (finding == ENTRY_ENDED)
+        if (existence == ENTRY_ENDED)
             end_place(place, PLACE_LOST);
-        if (finding != ENTRY_EXISTS) {
-            pause_for(place, LOOK_S * 1000);
+        if (existence != ENTRY_EXISTS) {
+            pause_for(place, CHECK_INTERVAL_S * 1000);
             continue;
         }
         buffer_clear(&target);
@@ -485,13 +491,13 @@ static void poll_entry(struct place *place)
         if (answered)
             since = strtoull(reply.zxid, NULL, 10);
         unsure = reply.status == 200;
-        pause_for(place, answered ? PAUSE_MS : LOOK_S * 1000);
+        pause_for(place, answered ? PAUSE_MS : CHECK_INTERVAL_S * 1000);
     }
     reply_deinit(&reply);
     buffer_deinit(&target);
 }
 
-static void *stand_in_line(void *context)
+static void *run_stream(void *context)
 {
     struct place *place = context;
     const struct request request = make_request(place);
@@ -500,9 +506,9 @@ static void *stand_in_line(void *context)
     while (!is_over(place) && !place->displaced) {
         client_send(place->stream, &request, reply);
         place->entered |= reply->delivered;
-        if (reply->delivered || (reply->status == 0 && place->wish->outage == NULL))
+        if (reply->delivered || (reply->status == 0 && place->spec->outage == NULL))
             place->heard_ns = clock_monotonic_ns();
-        int64_t pause_ms = judge_end(place, &request, reply);
+        int64_t pause_ms = handle_stream_end(place, &request, reply);
         buffer_clear(&place->piece);
         client_next_node(place->stream);
         pause_for(place, place->displaced ? 0 : pause_ms);
@@ -518,7 +524,7 @@ static void *stand_in_line(void *context)
 // time, and trusts only a reply that arrives within keep_ms.
 static bool ask_for_kept(struct place *place, const struct request *request)
 {
-    const uint64_t began_ns = place->call->began_ns, keep_ms = (uint64_t)place->wish->keep_ms;
+    const uint64_t began_ns = place->call->began_ns, keep_ms = (uint64_t)place->spec->keep_ms;
     unsigned *wait_ms = &place->stream->options.wait_ms;
 
     place->ttl_ns = clock_monotonic_ns();
@@ -553,7 +559,7 @@ static void *take_kept(void *context)
     } else if (error_of(reply) == ERROR_LOCK_HELD) {
         end_place(place, PLACE_TAKEN);
     } else {
-        judge_failure(place, &request, reply);
+        handle_failure(place, &request, reply);
     }
     poll_entry(place);
     return NULL;
@@ -573,30 +579,30 @@ static void add_duration(struct place *place, const char *name, int64_t ms)
 // has a grace period. A member has none, so that it disappears as soon as this process ends.
 static void make_target(struct place *place)
 {
-    const struct place_wish *wish = place->wish;
+    const struct place_spec *spec = place->spec;
 
     name_entries(place, &place->target);
-    if (wish->keep_ms != 0) {
-        add_duration(place, "?ttl", wish->keep_ms);
+    if (spec->keep_ms != 0) {
+        add_duration(place, "?ttl", spec->keep_ms);
     } else {
-        add_duration(place, "?timeout", wish->timeout_ms);
-        add_duration(place, "&grace", wish->member ? 0 : wish->timeout_ms);
-        if (wish->wait_ms >= 0)
-            add_duration(place, "&wait", wish->wait_ms < WAIT_MAX_MS ? wish->wait_ms : WAIT_MAX_MS);
+        add_duration(place, "?timeout", spec->timeout_ms);
+        add_duration(place, "&grace", spec->member ? 0 : spec->timeout_ms);
+        if (spec->wait_ms >= 0)
+            add_duration(place, "&wait", spec->wait_ms < WAIT_MAX_MS ? spec->wait_ms : WAIT_MAX_MS);
     }
-    if (wish->slots != PLACE_ALONE)
-        buffer_printf(&place->target, "&slots=%" PRId64, wish->slots);
-    if (wish->shared)
+    if (spec->slots != PLACE_ALONE)
+        buffer_printf(&place->target, "&slots=%" PRId64, spec->slots);
+    if (spec->shared)
         buffer_text(&place->target, "&shared");
 }
 
-static _Noreturn void give_up(const char *what)
+static _Noreturn void die(const char *what)
 {
     fprintf(stderr, "curlew: cannot create %s\n", what);
-    _exit(STATUS_NOBODY);
+    _exit(STATUS_UNAVAILABLE);
 }
 
-struct place *place_take(struct call *call, const struct place_wish *wish)
+struct place *place_take(struct call *call, const struct place_spec *spec)
 {
     struct place *place = memory_zalloc(sizeof *place);
     struct client_options quiet = call->client.options;
@@ -604,9 +610,9 @@ struct place *place_take(struct call *call, const struct place_wish *wish)
     place->proven_ns = mmap(NULL, sizeof *place->proven_ns, PROT_READ | PROT_WRITE,
                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (place->proven_ns == MAP_FAILED)
-        give_up("shared memory");
+        die("shared memory");
     place->call = call;
-    place->wish = wish;
+    place->spec = spec;
     place->owner = pthread_self();
     sem_init(&place->left, 0, 0);
     make_key(place);
@@ -618,18 +624,17 @@ struct place *place_take(struct call *call, const struct place_wish *wish)
     quiet.stop = &place->leaving;
     client_init(place->stream, &call->settings, &quiet);
     quiet.show_requests = false;
-    quiet.wait_ms = (unsigned)(wish->timeout_ms / PROOFS);
-    quiet.node_ms = (unsigned)(wish->timeout_ms / NODE_PART);
-    quiet.patient = true;
+    quiet.wait_ms = (unsigned)(spec->timeout_ms / PROOFS);
+    quiet.node_ms = (unsigned)(spec->timeout_ms / NODE_PART);
+    quiet.retry_connect = true;
     client_init(&place->proofs, &call->settings, &quiet);
     place->stream->at = place->proofs.at = place->own.at;
-    if (pthread_create(&place->line, NULL, wish->keep_ms != 0 ? take_kept : stand_in_line, place) !=
-        0)
-        give_up("a thread");
+    if (pthread_create(&place->line, NULL, spec->keep_ms != 0 ? take_kept : run_stream, place) != 0)
+        die("a thread");
     return place;
 }
 
-static bool is_enough(void *context, const void *data, size_t length)
+static bool stop_reading(void *context, const void *data, size_t length)
 {
     (void)context, (void)data, (void)length;
     return false;
@@ -642,21 +647,21 @@ static uint64_t find_token(struct place *place)
     struct request request = make_request(place);
     struct reply reply = {0};
 
-    request.sink = is_enough;
+    request.sink = stop_reading;
     client_send(&place->own, &request, &reply);
     uint64_t token = reply.status == 200 ? strtoull(reply.zxid, NULL, 10) : 0;
     reply_deinit(&reply);
     return token;
 }
 
-static void give_back(struct place *place)
+static void release_entry(struct place *place)
 {
     if (place_token(place) == 0)
         return;
     if (ask(place, &place->own, "DELETE", place_token(place)) != ENTRY_ENDED &&
-        !place->wish->member)
+        !place->spec->member)
         notify("could not release the lock; it expires after %s",
-               place->wish->keep_ms != 0 ? "the time of --keep" : "its timeout");
+               place->spec->keep_ms != 0 ? "the time of --keep" : "its timeout");
 }
 
 // A renewal has extended the ttl, so wait until the entry would have expired, and delete it.
@@ -664,15 +669,15 @@ static void end_kept(struct place *place)
 {
     const struct timespec look = {.tv_nsec = PAUSE_MS * (long)MS_NS};
 
-    while (clock_monotonic_ns() - place->taken_ns < (uint64_t)place->wish->keep_ms * MS_NS)
+    while (clock_monotonic_ns() - place->taken_ns < (uint64_t)place->spec->keep_ms * MS_NS)
         nanosleep(&look, NULL);
-    give_back(place);
+    release_entry(place);
 }
 
 void place_leave(struct place *place, bool reached)
 {
     enum place_state state = place_state(place);
-    bool kept = place->wish->keep_ms != 0, member = place->wish->member;
+    bool kept = place->spec->keep_ms != 0, member = place->spec->member;
 
     atomic_store(&place->leaving, true);
     sem_post(&place->left);
@@ -683,7 +688,7 @@ void place_leave(struct place *place, bool reached)
     else if (reached && state == PLACE_WAITS && place_token(place) == 0)
         atomic_store(&place->token, find_token(place));
     if (reached && !kept && (state == PLACE_WAITS || state == PLACE_HELD))
-        give_back(place);
+        release_entry(place);
     pthread_join(place->line, NULL); // first, because it may still start the prover
     if (place->proving)
         pthread_join(place->prover, NULL);

@@ -15,10 +15,10 @@
 #define PLACE_SIGNAL SIGRTMIN
 #define PLACE_ALONE  INT64_MIN
 
-// The default and the limits of place_wish.timeout_ms.
+// The default and the limits of place_spec.timeout_ms.
 enum { PLACE_TIMEOUT_MS = 10000, PLACE_TIMEOUT_LEAST_MS = 500, PLACE_TIMEOUT_MOST_MS = 86400000 };
 
-struct place_wish {
+struct place_spec {
     const char *path;
     const char *value;  // one line that other clients see
     int64_t timeout_ms; // how long the entry survives without contact
@@ -29,8 +29,8 @@ struct place_wish {
     // timeout. Such a "kept" lock never waits, and is requested only in the first half of this time
     // after the start of the call.
     int64_t keep_ms;
-    bool member;   // a group member, which rejoins if its entry is lost, even after PLACE_FAILED
-    bool tireless; // wait out an outage at the start, even at a terminal or beyond --wait
+    bool member; // a group member, which rejoins if its entry is lost, even after PLACE_FAILED
+    bool always_retry;     // wait out an outage at the start, even at a terminal or beyond --wait
     struct outage *outage; // an agent's; NULL: failures are retried only once the entry exists
 };
 
@@ -44,10 +44,10 @@ enum place_state {
 
 struct place;
 
-// Starts to take the lock or join the group. `call` and `wish` are borrowed until place_leave.
+// Starts to take the lock or join the group. `call` and `spec` are borrowed until place_leave.
 // Until then, the caller must send its own requests with place_client, because a thread uses the
 // call's client.
-struct place *place_take(struct call *call, const struct place_wish *wish);
+struct place *place_take(struct call *call, const struct place_spec *spec);
 enum place_state place_state(const struct place *place);
 struct client *place_client(struct place *place);
 // Returns the exit status for the state PLACE_FAILED.

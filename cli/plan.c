@@ -75,7 +75,7 @@ static bool has_other_value(const struct pair *pair)
 
 // Returns whether the znode must be recreated because its ttl or container flag differs. A znode
 // with masked digests is excluded, because its access list could not be restored.
-static bool ends_otherwise(const struct item *wanted, const struct item *there)
+static bool has_other_type(const struct item *wanted, const struct item *there)
 {
     return wanted->typed && there->typed && !is_left_out(there) && acl_is_whole(there->acl) &&
            (wanted->container != there->container || wanted->ttl_ms != there->ttl_ms);
@@ -141,7 +141,7 @@ static void decide(struct plan *plan, struct pair *pairs, size_t count, const st
         if (pair->wanted != NULL && pair->there == NULL)
             pair->created = copy_is_named(pair->wanted) || pair->wanted->created > 0;
         else if (copy_is_named(pair->wanted))
-            pair->created = !holds && ends_otherwise(pair->wanted, pair->there);
+            pair->created = !holds && has_other_type(pair->wanted, pair->there);
         if (pair->created && pair->path[0] != '\0')
             copy_parent(wanted, pair->path)->created++;
     }

@@ -35,12 +35,12 @@ static enum status status_of_http(long status)
         return STATUS_NO;
     case 409:
     case 412:
-        return STATUS_LATE;
+        return STATUS_CONFLICT;
     case 408:
     case 429:
-        return STATUS_NOBODY;
+        return STATUS_UNAVAILABLE;
     default:
-        return status >= 400 && status < 500 ? STATUS_USAGE : STATUS_NOBODY;
+        return status >= 400 && status < 500 ? STATUS_USAGE : STATUS_UNAVAILABLE;
     }
 }
 
@@ -59,7 +59,7 @@ enum status problem_status(const struct client *client, const struct request *re
 
 // ---- Messages -----------------------------------------------------------------------------------
 
-void problem_name_undo(int64_t first_zxid, const char *path)
+void problem_suggest_undo(int64_t first_zxid, const char *path)
 {
     if (isatty(STDERR_FILENO) == 1)
         notify("this took several transactions; to undo all: curlew undo --to %" PRId64 " %s",
@@ -67,8 +67,8 @@ void problem_name_undo(int64_t first_zxid, const char *path)
 }
 
 // Prints why the request has failed, followed by `end`.
-static void tell_cause(const struct settings *settings, const struct reply *reply,
-                       struct json_object *problem, const char *end)
+static void report_cause(const struct settings *settings, const struct reply *reply,
+                         struct json_object *problem, const char *end)
 {
     const char *detail = json_text(problem, "detail");
     const char *node = reply->node != NULL ? reply->node : settings->nodes[0];
@@ -88,8 +88,8 @@ static void tell_cause(const struct settings *settings, const struct reply *repl
 }
 
 // Prints hints about settings that may be the cause.
-static void tell_settings(const struct settings *settings, const struct reply *reply,
-                          struct json_object *problem)
+static void report_settings(const struct settings *settings, const struct reply *reply,
+                            struct json_object *problem)
 {
     const char *proxy = exchange_proxy(reply->node != NULL ? reply->node : settings->nodes[0]);
 
@@ -104,17 +104,17 @@ static void tell_settings(const struct settings *settings, const struct reply *r
     }
 }
 
-void problem_tell_retry(const struct settings *settings, const struct reply *reply)
+void problem_report_retry(const struct settings *settings, const struct reply *reply)
 {
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
 
-    tell_cause(settings, reply, problem, "; trying again until the cluster answers");
-    tell_settings(settings, reply, problem);
+    report_cause(settings, reply, problem, "; trying again until the cluster answers");
+    report_settings(settings, reply, problem);
     json_object_put(problem);
 }
 
-enum status problem_tell(const struct client *client, const struct request *request,
-                         const struct reply *reply, bool json, bool verbose)
+enum status problem_report(const struct client *client, const struct request *request,
+                           const struct reply *reply, bool json, bool verbose)
 {
     enum status status = problem_status(client, request, reply);
     struct json_object *problem = json_read(reply->body.data, reply->body.length);
@@ -123,13 +123,13 @@ enum status problem_tell(const struct client *client, const struct request *requ
     if (answered && json && problem != NULL) {
         fprintf(stderr, "%.*s\n", (int)reply->body.length, (const char *)reply->body.data);
     } else {
-        tell_cause(client->settings, reply, problem, "");
+        report_cause(client->settings, reply, problem, "");
         if (answered && verbose)
             fprintf(stderr, "curlew: %s, HTTP status %ld, outcome %s, request %s\n",
                     json_text(problem, "code"), reply->status, json_text(problem, "outcome"),
                     json_text(problem, "request_id"));
     }
-    tell_settings(client->settings, reply, problem);
+    report_settings(client->settings, reply, problem);
     if (status == STATUS_UNKNOWN && client->key[0] != '\0')
         fprintf(stderr,
                 "curlew: the change may have been applied; to find out without applying it twice, "

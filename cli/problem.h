@@ -8,7 +8,7 @@
 #include "cli/notify.h"
 
 // At a terminal, prints how to undo a change of several transactions that began at `first_zxid`.
-void problem_name_undo(int64_t first_zxid, const char *path);
+void problem_suggest_undo(int64_t first_zxid, const char *path);
 
 // The slug of a problem reply; "" for any other reply.
 struct problem_slug {
@@ -19,7 +19,7 @@ enum status problem_status(const struct client *client, const struct request *re
                            const struct reply *reply);
 // Reports the failure, and returns the exit status. With `json`, prints the API's problem object
 // unchanged.
-enum status problem_tell(const struct client *client, const struct request *request,
-                         const struct reply *reply, bool json, bool verbose);
+enum status problem_report(const struct client *client, const struct request *request,
+                           const struct reply *reply, bool json, bool verbose);
 // Reports a failed request that an agent will retry.
-void problem_tell_retry(const struct settings *settings, const struct reply *reply);
+void problem_report_retry(const struct settings *settings, const struct reply *reply);

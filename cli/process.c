@@ -36,7 +36,7 @@ static void read_back(int file, struct buffer *into)
         into->length += (size_t)more;
 }
 
-static _Noreturn void become(char *const *command, int input, int output)
+static _Noreturn void exec_child(char *const *command, int input, int output)
 {
     if ((input >= 0 && dup2(input, STDIN_FILENO) < 0) ||
         (output >= 0 && dup2(output, STDOUT_FILENO) < 0))
@@ -53,7 +53,7 @@ static int run(char *const *command, int input, int output)
     fflush(stdout);
     pid_t child = fork();
     if (child == 0)
-        become(command, input, output);
+        exec_child(command, input, output);
     if (child < 0)
         return PROCESS_FAILED;
     // Reap orphans too: the command may wait until one is gone, such as a service that it restarts.

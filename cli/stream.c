@@ -65,7 +65,7 @@ static bool take_bytes(void *context, const void *data, size_t length)
 }
 
 // Delivers a `reset` event, for a stream that broke before its first id and so must start over.
-static void begin_anew(const struct progress *progress)
+static void deliver_reset(const struct progress *progress)
 {
     struct json_object *event = json_object_new_object();
 
@@ -101,7 +101,7 @@ enum status stream_follow(struct call *call, const struct stream *stream)
         }
         buffer_clear(&progress.line);
         if (reply.delivered && progress.position[0] == '\0')
-            begin_anew(&progress);
+            deliver_reset(&progress);
         client_next_node(&call->client);
         nanosleep(&(struct timespec){pause_ms / 1000, pause_ms % 1000 * 1000000}, NULL);
     }

@@ -177,8 +177,8 @@ static void put_lists(struct buffer *line, struct command command, size_t most)
         buffer_printf(line, "],\"acl_operations\":%" PRIu32, count);
 }
 
-static void put_deed(struct buffer *line, const struct audit_entry *entry,
-                     const struct command *command)
+static void put_operation(struct buffer *line, const struct audit_entry *entry,
+                          const struct command *command)
 {
     size_t most = entry->refused ? REFUSED_BYTES_MAX : PATHS_BYTES_MAX;
     struct command rest = *command;
@@ -222,7 +222,7 @@ static void write_line(struct audit *audit, const struct audit_entry *entry,
     timestamp_write(time);
     buffer_printf(&line, "{\"ts\":\"%s\",\"node\":%u", time, atomic_load(&audit->node));
     put_client(&line, entry, entry->command != NULL ? &command->who : &entry->principal->who);
-    put_deed(&line, entry, command);
+    put_operation(&line, entry, command);
     put_outcome(&line, entry);
     if (left_out > 0)
         buffer_printf(&line, ",\"refusals_left_out\":%" PRIu64, left_out);

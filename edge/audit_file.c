@@ -103,7 +103,7 @@ static uint64_t write_lines(void *context, const char *lines, size_t length)
     return lost;
 }
 
-static bool tell_lost(void *context, uint64_t lost)
+static bool report_lost(void *context, uint64_t lost)
 {
     char line[LOST_MAX], time[TIMESTAMP_MAX];
 
@@ -123,7 +123,8 @@ enum error audit_file_open(const char *path, struct line_queue **lines, struct f
     struct audit_file *file = memory_zalloc(sizeof *file);
     file->path = output ? NULL : memory_string(path);
     file->fd = fd;
-    const struct line_sink sink = {.context = file, .write = write_lines, .tell_lost = tell_lost};
+    const struct line_sink sink = {
+        .context = file, .write = write_lines, .report_lost = report_lost};
     *lines = line_queue_start("audit", ROOM_BYTES, &sink);
     ASSERT(*lines != NULL);
     return ERROR_OK;

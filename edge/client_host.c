@@ -18,7 +18,7 @@ enum {
 
 static const uint64_t ns_per_ms = 1000000;
 
-void client_host_set_patience(int fd, uint32_t milliseconds)
+void client_host_set_timeout(int fd, uint32_t milliseconds)
 {
     int value = (int)milliseconds;
 
@@ -80,8 +80,8 @@ bool client_host_answers(int fd, uint32_t milliseconds)
 
 // ---- Readers that pause ------------------------------------------------------------------------
 
-void pausing_reader_look(struct pausing_reader *reader, int fd, uint64_t now_ns,
-                         uint32_t patience_ms, bool spared)
+void pausing_reader_check(struct pausing_reader *reader, int fd, uint64_t now_ns,
+                          uint32_t timeout_ms, bool spared)
 {
     if (has_taken_all(fd)) {
         reader->since_ns = 0;
@@ -94,11 +94,11 @@ void pausing_reader_look(struct pausing_reader *reader, int fd, uint64_t now_ns,
     }
     // The window may have closed just after the previous check.
     uint64_t paused_ms =
-        (now_ns - reader->since_ns) / ns_per_ms + patience_ms / PAUSING_READER_LOOKS;
-    uint64_t ahead_ms = paused_ms + patience_ms / 3;
+        (now_ns - reader->since_ns) / ns_per_ms + timeout_ms / PAUSING_READER_CHECKS;
+    uint64_t ahead_ms = paused_ms + timeout_ms / 3;
     bool under_way = info.tcpi_unacked > 0 && is_open(&info);
-    if (!spared || under_way || ahead_ms <= patience_ms)
-        client_host_set_patience(fd, patience_ms);
-    else if (info.tcpi_last_ack_recv <= patience_ms / 3 * 2)
-        client_host_set_patience(fd, (uint32_t)ahead_ms);
+    if (!spared || under_way || ahead_ms <= timeout_ms)
+        client_host_set_timeout(fd, timeout_ms);
+    else if (info.tcpi_last_ack_recv <= timeout_ms / 3 * 2)
+        client_host_set_timeout(fd, (uint32_t)ahead_ms);
 }

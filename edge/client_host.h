@@ -8,7 +8,7 @@
 
 // Sets how long sent data may stay unacknowledged, or wait for a client that does not read, before
 // the kernel closes the connection (TCP_USER_TIMEOUT).
-void client_host_set_patience(int fd, uint32_t milliseconds);
+void client_host_set_timeout(int fd, uint32_t milliseconds);
 // Returns whether the host's receive window is open. If not, the client program is not reading.
 bool client_host_has_room(int fd);
 // Returns whether the host has acknowledged all sent data, or anything within `milliseconds`. While
@@ -21,10 +21,10 @@ struct pausing_reader {
     uint64_t since_ns; // since when it has accepted nothing although data waits; 0: no data waits
 };
 
-enum { PAUSING_READER_LOOKS = 15 }; // checks to make per timeout
+enum { PAUSING_READER_CHECKS = 15 }; // checks to make per timeout
 
 // Extends the kernel's timeout for a paused reader, as long as its host answers. If the host is
-// gone, the connection still ends after `patience_ms`. If `spared` is false, a pause of that length
+// gone, the connection still ends after `timeout_ms`. If `spared` is false, a pause of that length
 // ends it too.
-void pausing_reader_look(struct pausing_reader *reader, int fd, uint64_t now_ns,
-                         uint32_t patience_ms, bool spared);
+void pausing_reader_check(struct pausing_reader *reader, int fd, uint64_t now_ns,
+                          uint32_t timeout_ms, bool spared);

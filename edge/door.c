@@ -31,7 +31,7 @@ enum {
     TICK_MOST_MS = 1000,
     CLOSE_GRACE_MS = 1000, // for clients that have not reached their protocol
     STOP_GRACE_MS = 2000,  // for clients that have not read everything
-    LOOK_MS = 10,          // between checks whether a pause or a grace period is over
+    RECHECK_MS = 10,       // between checks whether a pause or a grace period is over
 };
 
 enum { POLL_WAKE, POLL_HANGUPS, POLL_VISITORS, POLL_LISTENER };
@@ -66,7 +66,7 @@ static void tune(int fd)
     set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
     set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
-    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, CONNECTION_PATIENCE_MS);
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, CONNECTION_TIMEOUT_MS);
     // The kernel would buffer 4 MB of unread bytes, which the budget cannot count (budget.h).
     set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, BUDGET_SMALL_BYTES);
 }
@@ -120,15 +120,15 @@ static void take_turn(struct door *door, int most_ms)
 
     for (size_t i = 0; i < listening; i++)
         polled[POLL_LISTENER + i] = (struct pollfd){.fd = listener->fds[i], .events = POLLIN};
-    if (listening < listener->count && most_ms > LOOK_MS)
-        most_ms = LOOK_MS;
+    if (listening < listener->count && most_ms > RECHECK_MS)
+        most_ms = RECHECK_MS;
     turn_end(door->turn);
     poll(polled, POLL_LISTENER + listening, visitors_wait_ms(door->visitors, most_ms));
     turn_begin(door->turn);
     if (polled[POLL_WAKE].revents != 0)
         eventfd_read(door->wake, &ignored);
     if (polled[POLL_HANGUPS].revents != 0)
-        hangups_look(door->lobby->hangups);
+        hangups_poll(door->lobby->hangups);
     for (size_t i = 0; i < listening; i++) {
         if (polled[POLL_LISTENER + i].revents != 0)
             accept_some(door, listener->fds[i], ACCEPT_BURST);
@@ -173,7 +173,7 @@ static void serve(struct door *door)
 
 // Accepts and serves every client that has already connected. Closing a socket with an unread
 // request would reset the connection, and a proxy does not retry a POST after that.
-static void take_the_last(struct door *door)
+static void accept_remaining(struct door *door)
 {
     uint64_t until_ns = clock_monotonic_ns() + CLOSE_GRACE_MS * ns_per_ms;
 
@@ -183,7 +183,7 @@ static void take_the_last(struct door *door)
     visitors_hurry(door->visitors);
     visitors_serve(door->visitors);
     while (!visitors_are_settled(door->visitors) && clock_monotonic_ns() < until_ns)
-        take_turn(door, LOOK_MS);
+        take_turn(door, RECHECK_MS);
     visitors_shut(door->visitors);
 }
 
@@ -192,13 +192,13 @@ static void *run(void *argument)
     struct door *door = argument;
 
     serve(door);
-    take_the_last(door);
+    accept_remaining(door);
     sem_post(&door->closed);
     while (atomic_load(&door->state) == CLOSING)
         take_turn(door, TICK_MOST_MS);
     uint64_t until_ns = clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms;
     while (visitors_are_carried(door->visitors) && clock_monotonic_ns() < until_ns)
-        take_turn(door, LOOK_MS);
+        take_turn(door, RECHECK_MS);
     turn_end(door->turn);
     return NULL;
 }

@@ -73,7 +73,7 @@ static bool take_burst(struct hangups *hangups)
     return count == BURST;
 }
 
-void hangups_look(struct hangups *hangups)
+void hangups_poll(struct hangups *hangups)
 {
     pthread_mutex_lock(&hangups->lock);
     take_burst(hangups);

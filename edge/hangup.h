@@ -30,10 +30,10 @@ struct hangup {
 struct hangups *hangups_new(void);
 // Requires that hangups_forget was called for every hangup.
 void hangups_free(struct hangups *hangups);
-// For the door: call hangups_look while this descriptor is readable. Each call reports a bounded
+// For the door: call hangups_poll while this descriptor is readable. Each call reports a bounded
 // number of hangups.
 int hangups_fd(const struct hangups *hangups);
-void hangups_look(struct hangups *hangups);
+void hangups_poll(struct hangups *hangups);
 
 // Arranges for `notify` to be called once when the connection ends, or immediately if it already
 // has. Costs one system call in the life of a connection. Thread: any.

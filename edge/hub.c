@@ -48,7 +48,7 @@ struct hub {
 
 // ---- Waits -------------------------------------------------------------------------------------
 
-static void tell_thread(struct hub *hub)
+static void wake_thread(struct hub *hub)
 {
     if (!atomic_exchange(&hub->signalled, true))
         eventfd_write(hub->wake, 1);
@@ -84,7 +84,7 @@ static void enter(struct hub *hub, struct hub_wait *wait)
     wait->deadline.at_ns = due_ns(wait, wait->deadline_ns, clock_monotonic_ns());
     deadlines_add(&hub->deadlines, &wait->deadline);
     if (deadlines_first(&hub->deadlines) == &wait->deadline)
-        tell_thread(hub);
+        wake_thread(hub);
 }
 
 static void leave(struct hub *hub, struct hub_wait *wait)
@@ -251,10 +251,10 @@ static void expire(struct hub *hub, uint64_t now_ns)
 // Records a match. A wait that still has ranges was already woken, and needs no second wake.
 static void note(struct hub *hub, struct hub_wait *wait, uint64_t first, uint64_t last)
 {
-    bool told = wait->range_count > 0;
+    bool already_woken = wait->range_count > 0;
 
     add_range(wait, first, last);
-    if (!told)
+    if (!already_woken)
         wake(hub, wait, HUB_CHANGED);
 }
 
@@ -310,7 +310,7 @@ static void take_sessions(struct hub *hub)
 void hub_session_changed(struct hub *hub, uint64_t session)
 {
     if (session_changes_add(&hub->sessions, session))
-        tell_thread(hub);
+        wake_thread(hub);
 }
 
 // Marks everything from `first` on as a match for all waits. This is needed when the changes are
@@ -384,7 +384,7 @@ static int wait_ms(const struct hub *hub, uint64_t now_ns)
 
 // Wakes the waits whose deadline has passed. Returns the timeout for poll, and sets *running to
 // whether the thread should continue.
-static int keep_time(struct hub *hub, bool *running)
+static int handle_deadlines(struct hub *hub, bool *running)
 {
     uint64_t now_ns = clock_monotonic_ns();
 
@@ -408,7 +408,7 @@ static void *run(void *argument)
         turn_begin(hub->turn);
         bool read = scan(hub);
         take_sessions(hub);
-        int timeout_ms = keep_time(hub, &running);
+        int timeout_ms = handle_deadlines(hub, &running);
         if (!read && (timeout_ms < 0 || timeout_ms > RETRY_MS))
             timeout_ms = RETRY_MS;
         turn_end(hub->turn);
@@ -430,7 +430,7 @@ void hub_changed(struct hub *hub, uint64_t zxid)
     while (before < zxid && !atomic_compare_exchange_weak(&hub->newest, &before, zxid))
         continue;
     if (atomic_load(&hub->wait_count) > 0)
-        tell_thread(hub);
+        wake_thread(hub);
 }
 
 void hub_drain(struct hub *hub)

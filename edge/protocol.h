@@ -16,7 +16,7 @@ enum {
     FIRST_PARTIAL = -3,     // this protocol, but the start of the request is incomplete
     // How long sent data may stay unacknowledged before the connection ends, unless the protocol
     // changes it.
-    CONNECTION_PATIENCE_MS = 30000,
+    CONNECTION_TIMEOUT_MS = 30000,
 };
 
 // Thread: the door. No callback may block.

@@ -38,7 +38,7 @@ struct root_token {
     struct text given;  // length 0: there is none
     const char *path;   // the operator's file; NULL: there is none
     struct stat status; // of that file, when it was last read
-    bool complained;
+    bool error_logged;
     atomic_uint_fast64_t generation;
     int file; // descriptor, locked
 };
@@ -165,11 +165,11 @@ void root_token_refresh(struct root_token *token)
     if (stat(token->path, &status) == 0 && is_same_file(&status, &token->status))
         return;
     if (take_given(token, &status, &failure) == ERROR_OK) {
-        token->complained = false;
+        token->error_logged = false;
         log_write(LOG_INFO, "a new root token is in use", "file=%s",
                   log_quote(quoted, token->path));
-    } else if (!token->complained) {
-        token->complained = true;
+    } else if (!token->error_logged) {
+        token->error_logged = true;
         log_write(LOG_ERROR, "the new root token cannot be used; the earlier one stays",
                   "reason=%s", log_quote(quoted, failure.text));
     }

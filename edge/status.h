@@ -26,7 +26,7 @@ struct release {
 };
 
 // An operator's request to switch the format.
-struct format_wish {
+struct format_request {
     uint32_t format; // 0: there is no request
     uint8_t without_count;
     uint16_t without[PAXOS_NODES_MAX]; // members that need not respond
@@ -59,7 +59,7 @@ struct member_status {
     struct tls_expiry expiries[CERTIFICATE_USES];
     bool reports_name; // false: it is silent, or its release has no --cluster-name
     struct cluster_name name;
-    struct format_wish wish; // requested by one of its clients; empty for this node
+    struct format_request wish; // requested by one of its clients; empty for this node
     enum likeness likeness;
     paxos_slot different_slot; // if DIFFERENT: the first slot at which a difference was seen
 };

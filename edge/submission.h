@@ -36,8 +36,9 @@ struct read_wait {
     uint64_t min_zxid;     // wait until this zxid is visible; 0: none. Not with a barrier
     uint64_t renew;  // The leader must hear of this session before the barrier begins; 0: none.
     uint16_t leader; // Hand leadership to this node and wait until it leads; 0: any leader will do.
-    struct format_wish wish; // ask the leader to switch to this format, and wait until it is active
-    uint64_t deadline_ns;    // clock_monotonic_ns by which it must be completed
+    struct format_request
+        wish;             // ask the leader to switch to this format, and wait until it is active
+    uint64_t deadline_ns; // clock_monotonic_ns by which it must be completed
     uint64_t number; // set by the backend: the first request to the leader that covers the barrier
     paxos_slot slot; // set by the backend: the leader's answer
     // Called once, from any thread. `error` is OK, NO_LEADER (`barrier`), BEHIND (`min_zxid`,

@@ -23,7 +23,7 @@ static void hold(struct held *held, const uint8_t *data, size_t length)
     held->done = 0;
 }
 
-static void let_go(struct held *held)
+static void release_held(struct held *held)
 {
     free(held->data);
     *held = (struct held){0};
@@ -32,7 +32,7 @@ static void let_go(struct held *held)
 // Stops relaying to the protocol, which then reads EOF.
 static void end_up(struct tunnel *tunnel)
 {
-    let_go(&tunnel->up);
+    release_held(&tunnel->up);
     tunnel->up_ended = true;
     shutdown(tunnel->fd[TUNNEL_INNER], SHUT_WR);
 }
@@ -41,12 +41,12 @@ static void end_up(struct tunnel *tunnel)
 static void lose_client(struct tunnel *tunnel)
 {
     tunnel->broken = true;
-    let_go(&tunnel->down);
+    release_held(&tunnel->down);
     end_up(tunnel);
     shutdown(tunnel->fd[TUNNEL_WIRE], SHUT_RDWR);
 }
 
-static bool is_later(int error)
+static bool should_retry(int error)
 {
     return error == EAGAIN || error == EINTR;
 }
@@ -56,17 +56,17 @@ static ssize_t send_up(struct tunnel *tunnel, const uint8_t *data, size_t length
 {
     ssize_t sent = send(tunnel->fd[TUNNEL_INNER], data, length, MSG_DONTWAIT | MSG_NOSIGNAL);
 
-    return sent < 0 && is_later(errno) ? 0 : sent;
+    return sent < 0 && should_retry(errno) ? 0 : sent;
 }
 
 static ssize_t send_down(struct tunnel *tunnel, const uint8_t *data, size_t length)
 {
     ssize_t sent = tls_write(tunnel->tls, data, length);
 
-    return sent < 0 && is_later(errno) ? 0 : sent;
+    return sent < 0 && should_retry(errno) ? 0 : sent;
 }
 
-static void go_on_up(struct tunnel *tunnel)
+static void flush_up(struct tunnel *tunnel)
 {
     struct held *up = &tunnel->up;
     ssize_t sent = send_up(tunnel, up->data + up->done, up->length - up->done);
@@ -74,7 +74,7 @@ static void go_on_up(struct tunnel *tunnel)
     if (sent < 0)
         end_up(tunnel);
     else if ((up->done += (size_t)sent) == up->length)
-        let_go(up);
+        release_held(up);
 }
 
 static void carry_up(struct tunnel *tunnel, uint8_t *scratch)
@@ -86,7 +86,7 @@ static void carry_up(struct tunnel *tunnel, uint8_t *scratch)
         end_up(tunnel);
         shutdown(tunnel->fd[TUNNEL_WIRE], SHUT_RD); // lets hangup.h notice it
     } else if (got < 0) {
-        if (!is_later(errno))
+        if (!should_retry(errno))
             lose_client(tunnel);
     } else {
         ssize_t sent = send_up(tunnel, scratch, (size_t)got);
@@ -97,13 +97,13 @@ static void carry_up(struct tunnel *tunnel, uint8_t *scratch)
     }
 }
 
-static void take_leave(struct tunnel *tunnel)
+static void finish_if_drained(struct tunnel *tunnel)
 {
     if (tunnel->down_ended && tunnel->down.data == NULL)
         tunnel->over = tunnel->broken || tls_bye(tunnel->tls);
 }
 
-static void go_on_down(struct tunnel *tunnel)
+static void flush_down(struct tunnel *tunnel)
 {
     struct held *down = &tunnel->down;
     ssize_t sent = send_down(tunnel, down->data + down->done, down->length - down->done);
@@ -111,14 +111,14 @@ static void go_on_down(struct tunnel *tunnel)
     if (sent < 0)
         lose_client(tunnel);
     else if ((down->done += (size_t)sent) == down->length)
-        let_go(down);
+        release_held(down);
 }
 
 static void carry_down(struct tunnel *tunnel, uint8_t *scratch)
 {
     ssize_t got = recv(tunnel->fd[TUNNEL_INNER], scratch, TLS_RECORD_MAX, MSG_DONTWAIT);
 
-    if (got < 0 && is_later(errno))
+    if (got < 0 && should_retry(errno))
         return;
     if (got <= 0) {
         tunnel->down_ended = true;
@@ -160,21 +160,21 @@ void tunnel_carry(struct tunnel *tunnel, enum tunnel_end end, uint32_t events, u
         waits_for &= events;
     if (end == TUNNEL_WIRE) {
         if ((waits_for & EPOLLOUT) != 0 && tunnel->down.data != NULL)
-            go_on_down(tunnel);
+            flush_down(tunnel);
         if ((waits_for & EPOLLIN) != 0 && !tunnel->broken)
             carry_up(tunnel, scratch);
     } else {
         if ((waits_for & EPOLLOUT) != 0)
-            go_on_up(tunnel);
+            flush_up(tunnel);
         if ((waits_for & EPOLLIN) != 0)
             carry_down(tunnel, scratch);
     }
-    take_leave(tunnel);
+    finish_if_drained(tunnel);
 }
 
 void tunnel_deinit(struct tunnel *tunnel)
 {
-    let_go(&tunnel->up);
-    let_go(&tunnel->down);
+    release_held(&tunnel->up);
+    release_held(&tunnel->down);
     tls_free(tunnel->tls);
 }

@@ -10,10 +10,10 @@
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS };
 
 // Formats `text`. Always returns false, so that a caller that refuses can return its result.
-static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
+static bool write_detail(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
+static bool write_detail(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
 {
     va_list arguments;
 
@@ -25,7 +25,7 @@ static bool say(char text[UPGRADE_DETAIL_MAX], const char *format, ...)
 
 // ---- Whether a switch is possible ---------------------------------------------------------------
 
-static bool is_left_out(const struct format_wish *wish, uint16_t node)
+static bool is_left_out(const struct format_request *wish, uint16_t node)
 {
     for (size_t i = 0; i < wish->without_count; i++) {
         if (wish->without[i] == node)
@@ -41,10 +41,11 @@ static bool refuse_silent(const struct member_status *member, char why[UPGRADE_D
     if (member->silent_ms != UINT64_MAX && member->silent_ms >= 1000)
         snprintf(silence, sizeof silence, "has not responded for %" PRIu64 " s",
                  member->silent_ms / 1000);
-    return say(why,
-               "node %u %s, and may run an older release: start it, remove it, or leave it out "
-               "with --without (\"without\" in the API)",
-               (unsigned)member->id, silence);
+    return write_detail(
+        why,
+        "node %u %s, and may run an older release: start it, remove it, or leave it out "
+        "with --without (\"without\" in the API)",
+        (unsigned)member->id, silence);
 }
 
 static bool is_able(const struct node_status *status, const struct member_status *member,
@@ -55,19 +56,21 @@ static bool is_able(const struct node_status *status, const struct member_status
     if (member->silent_ms != 0)
         return refuse_silent(member, why);
     if (member->release.newest < format)
-        return say(why, "node %u runs %s, which does not know format %u", node, member->version,
-                   format);
+        return write_detail(why, "node %u runs %s, which does not know format %u", node,
+                            member->version, format);
     if (member->likeness == LIKENESS_DIFFERENT)
-        return say(why, "node %u has a different state than node %u", node, (unsigned)status->node);
+        return write_detail(why, "node %u has a different state than node %u", node,
+                            (unsigned)status->node);
     // An empty cluster does not wait for the comparison, because the first write would arrive
     // sooner.
     if (member->likeness == LIKENESS_UNKNOWN && status->zxid != 0)
-        return say(why, "the states of nodes %u and %u are not compared yet: one is catching up",
-                   node, (unsigned)status->node);
+        return write_detail(
+            why, "the states of nodes %u and %u are not compared yet: one is catching up", node,
+            (unsigned)status->node);
     return true;
 }
 
-bool upgrade_is_possible(const struct node_status *status, const struct format_wish *wish,
+bool upgrade_is_possible(const struct node_status *status, const struct format_request *wish,
                          char why[UPGRADE_DETAIL_MAX])
 {
     for (size_t i = 0; i < status->member_count; i++) {
@@ -117,14 +120,14 @@ static void schedule(const struct node_status *status, uint64_t wait_ms, struct 
 
     upgrade->state = UPGRADE_SCHEDULED;
     upgrade->switch_in_ms = ms;
-    say(upgrade->detail,
-        "the cluster switches from format %u to %u in %" PRIu64
-        " %s; until then, a node can go back to %s",
-        status->format, upgrade->next, ms / unit_ms,
-        hours     ? "h"
-        : minutes ? "min"
-                  : "s",
-        format_release(status->format));
+    write_detail(upgrade->detail,
+                 "the cluster switches from format %u to %u in %" PRIu64
+                 " %s; until then, a node can go back to %s",
+                 status->format, upgrade->next, ms / unit_ms,
+                 hours     ? "h"
+                 : minutes ? "min"
+                           : "s",
+                 format_release(status->format));
 }
 
 static void hold(const struct node_status *status, uint16_t holder, struct upgrade *upgrade)
@@ -134,7 +137,8 @@ static void hold(const struct node_status *status, uint16_t holder, struct upgra
     if (holder != 0)
         snprintf(reason, sizeof reason, "node %u holds the switch back", (unsigned)holder);
     upgrade->state = UPGRADE_HELD;
-    say(upgrade->detail,
+    write_detail(
+        upgrade->detail,
         "the cluster uses format %u, so a node can go back to %s; it switches to format %u only on "
         "request, because %s",
         status->format, format_release(status->format), upgrade->next, reason);
@@ -143,14 +147,14 @@ static void hold(const struct node_status *status, uint16_t holder, struct upgra
 void upgrade_describe(const struct node_status *status, uint32_t frozen, struct upgrade *upgrade)
 {
     bool preview = frozen <= status->format;
-    const struct format_wish wish = {.format = preview ? FORMAT_NEWEST : frozen};
+    const struct format_request wish = {.format = preview ? FORMAT_NEWEST : frozen};
     char why[UPGRADE_DETAIL_MAX];
     uint64_t wait_ms;
 
     *upgrade = (struct upgrade){.state = UPGRADE_FINISHED};
     if (status->format >= FORMAT_NEWEST) {
-        say(upgrade->detail, "the cluster uses format %u, the newest of this release",
-            status->format);
+        write_detail(upgrade->detail, "the cluster uses format %u, the newest of this release",
+                     status->format);
         return;
     }
     upgrade->next = wish.format;
@@ -159,8 +163,8 @@ void upgrade_describe(const struct node_status *status, uint32_t frozen, struct 
     bool planned = !preview || has_older_member(status, wish.format);
     if (planned && !upgrade_is_possible(status, &wish, why)) {
         upgrade->state = UPGRADE_WAITING;
-        say(upgrade->detail, "the cluster uses format %u and cannot switch to %u yet: %s",
-            status->format, wish.format, why);
+        write_detail(upgrade->detail, "the cluster uses format %u and cannot switch to %u yet: %s",
+                     status->format, wish.format, why);
     } else if (preview || wait_ms == UINT64_MAX) {
         hold(status, preview ? 0 : slowest, upgrade);
     } else {
@@ -187,9 +191,9 @@ bool upgrade_find_difference(const struct node_status *status, char text[UPGRADE
     char advice[96] = "too few nodes agree to tell which is right";
     if (same > different || (same == 1 && different > 1))
         snprintf(advice, sizeof advice, "node %u differs from most nodes", odd);
-    say(text,
-        "node %u has a different state than node %u, since slot %" PRIu64
-        " or before; %s: see docs/troubleshooting.md, The states differ",
-        (unsigned)other->id, own, other->different_slot, advice);
+    write_detail(text,
+                 "node %u has a different state than node %u, since slot %" PRIu64
+                 " or before; %s: see docs/troubleshooting.md, The states differ",
+                 (unsigned)other->id, own, other->different_slot, advice);
     return true;
 }

@@ -16,7 +16,7 @@
 enum { UPGRADE_DETAIL_MAX = 320 };
 
 // Checks rules 1 and 2. If the switch is not possible, `why` names a member and the reason.
-bool upgrade_is_possible(const struct node_status *status, const struct format_wish *wish,
+bool upgrade_is_possible(const struct node_status *status, const struct format_request *wish,
                          char why[UPGRADE_DETAIL_MAX]);
 
 enum upgrade_state {

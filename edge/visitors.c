@@ -27,12 +27,12 @@ enum {
     TLS_FIRST_BYTE = 0x16, // no unencrypted request begins with it
     TURN_EVENTS = 1024,    // far more than TURN_RECORDS, so that first bytes overtake records
     TURN_RECORDS = 64,
-    TURN_HANDSHAKES = 1, // each takes half a millisecond or more
-    SHAKING_MAX = 4000,  // beyond this, the oldest handshake is aborted
-    PARTIAL_MS = 250,    // without the whole first line, a protocol may choose a worse thread
+    TURN_HANDSHAKES = 1,   // each takes half a millisecond or more
+    HANDSHAKES_MAX = 4000, // beyond this, the oldest handshake is aborted
+    PARTIAL_MS = 250,      // without the whole first line, a protocol may choose a worse thread
     REFUSED_MS = 250,
     LINGERING_MS = 1000,
-    SHAKING_MOST_MS = 10000,
+    HANDSHAKE_MAX_MS = 10000,
     HURRIED_MS = 500,
 };
 
@@ -44,7 +44,7 @@ enum phase {
     PARTIAL,   // the protocol is known, and needs the rest of the first line
     REFUSED,   // over a limit; its first bytes decide which protocol sends the refusal
     LINGERING, // the refusal was sent; closing immediately would reset it and lose the refusal
-    SHAKING,
+    HANDSHAKING,
     CARRIED, // relayed; the tunnel's other end is another door connection, or belongs to a protocol
     LEAVING, // that end is closed, and the client has not read everything
     PHASES,
@@ -127,7 +127,7 @@ static void change_phase(struct visitors *visitors, struct visitor *visitor, enu
 
 static struct queue *queue_of(struct visitors *visitors, const struct visitor *visitor)
 {
-    return visitor->phase == SHAKING ? &visitors->handshakes : &visitors->records;
+    return visitor->phase == HANDSHAKING ? &visitors->handshakes : &visitors->records;
 }
 
 // Adds the socket to the epoll set, or changes its events. Adding returns false, with errno, if the
@@ -226,7 +226,7 @@ static void decide(struct visitors *visitors, struct visitor *visitor, struct ve
     if (visitor->phase == REFUSED) {
         refuse(visitors, visitor, verdict);
     } else if (verdict.first == FIRST_TLS && watch(visitors, visitor, TUNNEL_WIRE, EPOLLIN)) {
-        change_phase(visitors, visitor, SHAKING);
+        change_phase(visitors, visitor, HANDSHAKING);
     } else {
         forget(visitors, visitor);
         verdict.protocol->adopt(verdict.protocol->context, fd, &address, verdict.first);
@@ -235,7 +235,7 @@ static void decide(struct visitors *visitors, struct visitor *visitor, struct ve
 
 // Calls `decide` if there are enough bytes, or if no more can arrive. The event is edge-triggered,
 // because the bytes stay unread.
-static void look_at(struct visitors *visitors, struct visitor *visitor, bool ended)
+static void check_first_bytes(struct visitors *visitors, struct visitor *visitor, bool ended)
 {
     struct verdict verdict = judge(visitors, visitor);
     bool waits = !ended && (verdict.first == FIRST_UNKNOWN || verdict.first == FIRST_PARTIAL);
@@ -285,7 +285,7 @@ void visitors_add(struct visitors *visitors, int fd, const struct client_address
     if (refusal != ERROR_OK)
         make_room_for_refusal(visitors);
     enter_phase(visitors, visitor, refusal == ERROR_OK ? SILENT : REFUSED);
-    look_at(visitors, visitor, false);
+    check_first_bytes(visitors, visitor, false);
 }
 
 // ---- TLS ---------------------------------------------------------------------------------------
@@ -322,7 +322,7 @@ static int open_tunnel(struct visitors *visitors, struct visitor *visitor)
 
 // After the handshake, the tunnel's other end becomes a door connection of its own, and takes over
 // the count in the admission.
-static void let_in(struct visitors *visitors, struct visitor *visitor)
+static void start_relaying(struct visitors *visitors, struct visitor *visitor)
 {
     struct client_address address = visitor->address;
 
@@ -339,13 +339,13 @@ static void let_in(struct visitors *visitors, struct visitor *visitor)
     visitors_add(visitors, fd, &address, ERROR_OK);
 }
 
-static void shake(struct visitors *visitors, struct visitor *visitor)
+static void continue_handshake(struct visitors *visitors, struct visitor *visitor)
 {
     if (visitor->tunnel.tls == NULL)
         visitor->tunnel.tls = tls_new(visitors->tls, wire(visitor), NULL);
     enum tls_step step = tls_handshake(visitor->tunnel.tls);
     if (step == TLS_DONE)
-        let_in(visitors, visitor);
+        start_relaying(visitors, visitor);
     else if (step != TLS_FAILED)
         watch(visitors, visitor, TUNNEL_WIRE, step == TLS_WANTS_READ ? EPOLLIN : EPOLLOUT);
     else if (errno == EPROTO)
@@ -386,7 +386,7 @@ static void take_events(struct visitors *visitors)
     for (int i = 0; i < count; i++) {
         struct end *end = events[i].data.ptr;
         if (end->visitor->phase <= REFUSED) {
-            look_at(visitors, end->visitor, (events[i].events & ~(uint32_t)EPOLLIN) != 0);
+            check_first_bytes(visitors, end->visitor, (events[i].events & ~(uint32_t)EPOLLIN) != 0);
             continue;
         }
         if (end->ready == 0)
@@ -404,8 +404,8 @@ static void serve_queue(struct visitors *visitors, struct queue *queue, int most
 
         TAILQ_REMOVE(queue, end, link);
         end->ready = end->armed = 0;
-        if (visitor->phase == SHAKING)
-            shake(visitors, visitor);
+        if (visitor->phase == HANDSHAKING)
+            continue_handshake(visitors, visitor);
         else if (visitor->phase != LINGERING)
             carry(visitors, visitor, (enum tunnel_end)(end - visitor->ends), events);
         else if (drop_bytes(visitors, visitor))
@@ -434,7 +434,7 @@ static void time_out(struct visitors *visitors, struct visitor *visitor)
 {
     if (visitor->phase <= REFUSED)
         stop_waiting(visitors, visitor);
-    else if (visitor->phase == SHAKING)
+    else if (visitor->phase == HANDSHAKING)
         fail_handshake(visitors, visitor, "the handshake took too long");
     else
         dismiss(visitors, visitor);
@@ -461,8 +461,8 @@ void visitors_serve(struct visitors *visitors)
         while (deadline_ns(visitors, phase) <= now_ns)
             time_out(visitors, oldest(visitors, phase));
     }
-    while (visitors->phases[SHAKING].count > SHAKING_MAX)
-        time_out(visitors, oldest(visitors, SHAKING));
+    while (visitors->phases[HANDSHAKING].count > HANDSHAKES_MAX)
+        time_out(visitors, oldest(visitors, HANDSHAKING));
 }
 
 int visitors_fd(const struct visitors *visitors)
@@ -504,9 +504,9 @@ struct visitors *visitors_new(const struct door_settings *settings, struct tls_c
     visitors->phases[PARTIAL].timeout_ms = PARTIAL_MS;
     visitors->phases[REFUSED].timeout_ms = REFUSED_MS;
     visitors->phases[LINGERING].timeout_ms = LINGERING_MS;
-    visitors->phases[SHAKING].timeout_ms =
-        settings->handshake_ms < SHAKING_MOST_MS ? settings->handshake_ms : SHAKING_MOST_MS;
-    visitors->phases[LEAVING].timeout_ms = CONNECTION_PATIENCE_MS;
+    visitors->phases[HANDSHAKING].timeout_ms =
+        settings->handshake_ms < HANDSHAKE_MAX_MS ? settings->handshake_ms : HANDSHAKE_MAX_MS;
+    visitors->phases[LEAVING].timeout_ms = CONNECTION_TIMEOUT_MS;
     return visitors;
 }
 
@@ -519,7 +519,7 @@ void visitors_hurry(struct visitors *visitors)
 bool visitors_are_settled(const struct visitors *visitors)
 {
     return oldest(visitors, SILENT) == NULL && oldest(visitors, PARTIAL) == NULL &&
-           oldest(visitors, SHAKING) == NULL && TAILQ_EMPTY(&visitors->records);
+           oldest(visitors, HANDSHAKING) == NULL && TAILQ_EMPTY(&visitors->records);
 }
 
 static void dismiss_all(struct visitors *visitors, enum phase phase)
@@ -534,7 +534,7 @@ void visitors_shut(struct visitors *visitors)
         while (oldest(visitors, phase) != NULL)
             stop_waiting(visitors, oldest(visitors, phase));
     }
-    dismiss_all(visitors, SHAKING);
+    dismiss_all(visitors, HANDSHAKING);
 }
 
 bool visitors_are_carried(const struct visitors *visitors)

@@ -370,7 +370,7 @@ static bool promise_what_is_learned(struct paxos *paxos, struct ballot ballot)
     paxos__step_down(paxos);
     paxos->acceptor.promised = ballot;
     paxos->leader = 0;
-    paxos__give_way(paxos, ballot);
+    paxos__raise_leader_ballot(paxos, ballot);
     return true;
 }
 
@@ -425,7 +425,7 @@ void paxos__on_learn(struct paxos *paxos, const struct paxos_message *message)
         return;
     if (paxos->role == PAXOS_LEADER)
         paxos__step_down(paxos); // a higher ballot leads, or has led
-    paxos__taught_by(paxos, message->from);
+    paxos__on_missing_received(paxos, message->from);
     // Even with a full window: matching entries are decided, and executing them makes room.
     paxos__learn_decided(paxos, message->slot + same);
     if (same < message->entry_count && (differs || paxos__room(paxos) > 0))

@@ -23,7 +23,7 @@ struct peer {
     bool voter;
     // From its newest heartbeat reply, which may belong to an earlier round.
     uint64_t replied_round;
-    bool happy;
+    bool accepts_leader;
     struct paxos_health health; // as last reported; see message.h
     struct ballot ballot;       // the ballot that it leads or campaigns in
     struct ballot leader;       // the ballot that it follows
@@ -45,7 +45,7 @@ struct peer {
     // LEADER: when the peer last made progress or entries were resent, and how long its reply may
     // take from then: the time for the network, and the time for the peer's flushes.
     uint64_t heard_us;
-    uint64_t patience_us;
+    uint64_t timeout_us;
     uint64_t flushes_us;
 };
 
@@ -111,9 +111,9 @@ struct election {
     struct heartbeat_round rounds[ROUNDS_KEPT]; // indexed by round number
     unsigned urgent_rounds;      // short rounds left, after a start, a new epoch or a lost leader
     struct ballot leader_ballot; // highest ballot in which a leader or candidate was seen
-    bool happy;                  // this node accepts that leader, which may be itself
+    bool accepts_leader;         // this node accepts that leader, which may be itself
     unsigned misses;             // consecutive rounds that did not confirm that leader
-    bool leader_unhappy;         // the leader itself reports that it is unhealthy
+    bool leader_unhealthy;       // the leader itself reports that it is unhealthy
     uint64_t heard_leader_us;    // when a message of leader_ballot last arrived
     uint64_t campaign_us;        // when to campaign; 0: no campaign is planned
     uint64_t round_seen;         // highest ballot round ever seen
@@ -141,9 +141,9 @@ struct leadership {
     uint64_t since_log_us;        // the log's time at that moment
     uint64_t decided_us;          // when `decided` last advanced, or the wait for a decision began
     bool transferring;            // proposals are paused until a follower has caught up
-    uint16_t heir;                // the voter that is to take over; 0: the first to catch up
+    uint16_t successor;           // the voter that is to take over; 0: the first to catch up
     uint64_t transfer_ends_us;    // when the handover times out
-    unsigned unhappy_rounds;      // consecutive heartbeat rounds without a quorum
+    unsigned unhealthy_rounds;    // consecutive heartbeat rounds without a quorum
     uint64_t confirmed_us;        // start of the newest round that a quorum followed; 0: none
     paxos_slot confirmed_decided; // the decided slot at that time
 };
@@ -154,8 +154,8 @@ struct probe {
     uint64_t began_us; // since when the replies of a quorum are awaited; 0: they are not
     uint32_t acks;     // voters that replied, as a bit set of peer indexes
     // If no quorum is caught up, the voters must at least make progress:
-    uint64_t gained_us; // when they last did; 0: a quorum is caught up
-    uint64_t gained;    // their progress at that time, as a sum of slots
+    uint64_t progress_us; // when they last did; 0: a quorum is caught up
+    uint64_t progress;    // their progress at that time, as a sum of slots
 };
 
 // Linearizable reads. Written by reads.c.
@@ -173,7 +173,7 @@ struct reads {
 };
 
 // Entries that were sent to a node in an earlier epoch, and may still be in flight.
-struct lesson {
+struct catchup_send {
     uint16_t node; // 0: unused
     uint64_t boot;
     paxos_slot after;  // its decided slot when it asked
@@ -181,12 +181,12 @@ struct lesson {
 };
 
 // Catch-up between epochs. Written by epochs.c.
-struct teaching {
-    uint16_t by;        // the one node that is asked for missing entries; 0: none
-    uint64_t asked_us;  // when it was last asked
-    uint64_t taught_us; // when it last sent entries, or was first asked
-    uint64_t until_us;  // this node waits for entries until then; 0: none requested yet
-    struct lesson given[PEERS_MAX];
+struct epoch_catchup {
+    uint16_t by;          // the one node that is asked for missing entries; 0: none
+    uint64_t asked_us;    // when it was last asked
+    uint64_t received_us; // when it last sent entries, or was first asked
+    uint64_t until_us;    // this node waits for entries until then; 0: none requested yet
+    struct catchup_send given[PEERS_MAX];
 };
 
 // What recovery has read from the journal so far. Written by recovery.c. After recovery, only
@@ -194,7 +194,7 @@ struct teaching {
 struct recovery {
     struct hash128 covered_hash; // the log's hash at the checkpoint's slot, as replayed so far
     paxos_slot mark;             // highest decided mark of the groups so far
-    paxos_slot taught;           // highest slot that a LEARN record declared decided
+    paxos_slot learned;          // highest slot that a LEARN record declared decided
 };
 
 // The current step. Written by paxos_step, but every file adds to `output`.
@@ -232,7 +232,7 @@ struct paxos {
     struct leadership leadership;
     struct probe probe;
     struct reads reads;
-    struct teaching teaching;
+    struct epoch_catchup epoch_catchup;
     struct recovery recovery;
     struct step step;
 };
@@ -269,7 +269,7 @@ void paxos__step_down(struct paxos *paxos);
 // Returns whether the log ends with the epoch's last entry, which is not yet decided.
 bool paxos__is_sealed(const struct paxos *paxos);
 // Returns whether this node is a voter.
-bool paxos__elects(const struct paxos *paxos);
+bool paxos__is_voter(const struct paxos *paxos);
 // Sets the voters and resets log_ballot: no ballot of the new epoch has synchronised the log yet.
 void paxos__begin_epoch(struct paxos *paxos, const struct paxos_members *members);
 // Enters the next epoch if the last entry of this one is decided.
@@ -280,17 +280,17 @@ void paxos__change(struct paxos *paxos, const struct paxos_change *change);
 void paxos__set_spares(struct paxos *paxos, const struct paxos_spares *spares);
 void paxos__on_other_epoch(struct paxos *paxos, const struct paxos_message *message);
 // Notes that `node` has sent decided entries.
-void paxos__taught_by(struct paxos *paxos, uint16_t node);
+void paxos__on_missing_received(struct paxos *paxos, uint16_t node);
 // Forgets what was requested from or sent to `node`. Its connection has ended or is new, so
 // messages may be lost.
-void paxos__teach_anew(struct paxos *paxos, uint16_t node);
+void paxos__reset_catchup(struct paxos *paxos, uint16_t node);
 
 // ---- election.c ---------------------------------------------------------------------------------
 
 void paxos__election_start(struct paxos *paxos);
 // Restarts the election for a new epoch. If `first`, this node led the previous epoch and campaigns
 // immediately if it is still a voter.
-void paxos__election_anew(struct paxos *paxos, bool first);
+void paxos__election_restart(struct paxos *paxos, bool first);
 // Sends a heartbeat to `node`, which need not be a peer, so that it learns this node's epoch.
 void paxos__greet(struct paxos *paxos, uint16_t node);
 void paxos__election_tick(struct paxos *paxos);
@@ -300,7 +300,7 @@ void paxos__on_heartbeat(struct paxos *paxos, const struct paxos_message *messag
 void paxos__on_heartbeat_reply(struct paxos *paxos, const struct paxos_message *message);
 void paxos__on_peer_down(struct paxos *paxos, uint16_t node);
 // Notes that `ballot` supersedes the leaders of all lower ballots.
-void paxos__give_way(struct paxos *paxos, struct ballot ballot);
+void paxos__raise_leader_ballot(struct paxos *paxos, struct ballot ballot);
 // Accepts the owner of `ballot` as leader and cancels a planned campaign, unless a higher ballot is
 // known or the leader reports that it is unhealthy.
 void paxos__follow(struct paxos *paxos, struct ballot ballot);
@@ -312,7 +312,7 @@ uint64_t paxos__election_deadline_us(const struct paxos *paxos);
 
 void paxos__on_health(struct paxos *paxos, const struct paxos_message *message);
 // Sends this node's health to its peers. `could_lead`: this node reaches a quorum.
-void paxos__tell_health(struct paxos *paxos, bool could_lead);
+void paxos__send_health(struct paxos *paxos, bool could_lead);
 // LEADER, CANDIDATE: returns whether the votes, promises or confirmation of a quorum are overdue.
 bool paxos__is_stuck(const struct paxos *paxos);
 // Returns whether a flush or an execution on this node hangs.
@@ -361,7 +361,7 @@ void paxos__propose(struct paxos *paxos, struct blob *value);
 void paxos__append_own(struct paxos *paxos, enum entry_type type, struct blob *value);
 // Sends `node` the decided entries after slot `after`, in a message of their epoch, or asks the
 // driver to do so. Returns the bytes of the values sent.
-size_t paxos__teach(struct paxos *paxos, uint16_t node, paxos_slot after);
+size_t paxos__send_missing(struct paxos *paxos, uint16_t node, paxos_slot after);
 void paxos__sync_peer(struct paxos *paxos, struct peer *peer);
 void paxos__send_to_synced(struct paxos *paxos);
 void paxos__send_entries(struct paxos *paxos, struct peer *peer);
@@ -371,7 +371,7 @@ void paxos__on_prepare_request(struct paxos *paxos, const struct paxos_message *
 // Counts durable votes and advances `decided`.
 void paxos__decide(struct paxos *paxos);
 // Pauses proposals until the given voter (0: any voter) has caught up, then asks it to campaign.
-void paxos__transfer(struct paxos *paxos, uint16_t heir);
+void paxos__transfer(struct paxos *paxos, uint16_t successor);
 void paxos__replication_tick(struct paxos *paxos);
 // Handles a new connection to `node`: resends what was in flight.
 void paxos__replication_peer_up(struct paxos *paxos, uint16_t node);

@@ -13,11 +13,11 @@
 enum {
     URGENT_ROUND_US = 10000, // length of a round while a leader is needed urgently
     URGENT_ROUNDS = 5,
-    RANK_DELAY_US = 5000,    // delay of a campaign for each better claim
-    MISSES_MAX = 2,          // missed rounds that end acceptance: one reply may be late
-    UNHAPPY_ROUNDS_MAX = 2,  // rounds that a leader continues without a quorum
-    BACK_OFF_MAX = 3,        // doublings of the random campaign delay
-    COURTESY_HEARTBEATS = 3, // extra delay that lets other nodes campaign first
+    RANK_DELAY_US = 5000,     // delay of a campaign for each better claim
+    MISSES_MAX = 2,           // missed rounds that end acceptance: one reply may be late
+    UNHEALTHY_ROUNDS_MAX = 2, // rounds that a leader continues without a quorum
+    BACK_OFF_MAX = 3,         // doublings of the random campaign delay
+    COURTESY_HEARTBEATS = 3,  // extra delay that lets other nodes campaign first
 };
 
 static void see_ballot(struct paxos *paxos, struct ballot ballot)
@@ -45,7 +45,7 @@ static uint64_t round_length_us(const struct paxos *paxos)
 
 // The ballot that this node leads or campaigns in. A node that has stepped down announces none,
 // because others would follow it.
-static struct ballot claim_of(const struct paxos *paxos)
+static struct ballot announced_ballot(const struct paxos *paxos)
 {
     return paxos->role == PAXOS_FOLLOWER ? (struct ballot){0} : paxos->own;
 }
@@ -54,7 +54,7 @@ static void fill_heartbeat(const struct paxos *paxos, struct paxos_message *mess
 {
     message->round = round;
     message->leader = paxos->election.leader_ballot;
-    message->happy = paxos->election.happy;
+    message->accepts_leader = paxos->election.accepts_leader;
     message->promised = paxos->acceptor.promised;
     message->log_ballot = paxos->acceptor.log_ballot;
     message->last = paxos->log.last;
@@ -70,7 +70,7 @@ static bool reaches_quorum(const struct paxos *paxos)
         const struct peer *peer = &paxos->peers[i];
         voters += peer->voter && peer->replied_round + 1 >= paxos->election.round;
     }
-    return voters >= paxos->quorum && paxos__elects(paxos);
+    return voters >= paxos->quorum && paxos__is_voter(paxos);
 }
 
 static void start_round(struct paxos *paxos)
@@ -81,11 +81,11 @@ static void start_round(struct paxos *paxos)
         (struct heartbeat_round){.began_us = paxos->step.now_us, .decided = paxos->decided};
     for (size_t i = 0; i < paxos->peer_count; i++) {
         struct paxos_message *message =
-            paxos__message(paxos, paxos->peers[i].node, MESSAGE_HEARTBEAT, claim_of(paxos));
+            paxos__message(paxos, paxos->peers[i].node, MESSAGE_HEARTBEAT, announced_ballot(paxos));
         if (message != NULL)
             fill_heartbeat(paxos, message, paxos->election.round);
     }
-    paxos__tell_health(paxos, reaches_quorum(paxos));
+    paxos__send_health(paxos, reaches_quorum(paxos));
 }
 
 static bool leads_ballot(const struct paxos *paxos)
@@ -124,27 +124,27 @@ static void confirm(struct paxos *paxos)
     paxos->leadership.confirmed_decided = newest->decided;
 }
 
-static bool is_able(const struct paxos *paxos)
+static bool is_fit_to_lead(const struct paxos *paxos)
 {
     return !paxos__is_stuck(paxos) && !paxos__is_outdone(paxos);
 }
 
 // Replies may be a few rounds late if large values saturate a link.
-static bool leader_is_happy(struct paxos *paxos)
+static bool leader_is_healthy(struct paxos *paxos)
 {
     size_t followers = count_followers(paxos, paxos->election.round + 1 - ROUNDS_KEPT);
     bool better = false;
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        better = better || (peer->voter && replied(paxos, peer) && peer->happy &&
+        better = better || (peer->voter && replied(paxos, peer) && peer->accepts_leader &&
                             ballot_less(paxos->own, peer->leader));
     }
     confirm(paxos);
-    return is_able(paxos) && (followers >= paxos->quorum || better);
+    return is_fit_to_lead(paxos) && (followers >= paxos->quorum || better);
 }
 
-static bool follower_is_happy(const struct paxos *paxos, bool heard)
+static bool follower_accepts_leader(const struct paxos *paxos, bool heard)
 {
     if (paxos->election.leader_ballot.round == 0)
         return false; // there is no leader to accept
@@ -152,7 +152,7 @@ static bool follower_is_happy(const struct paxos *paxos, bool heard)
         return true;
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        if (replied(paxos, peer) && peer->happy &&
+        if (replied(paxos, peer) && peer->accepts_leader &&
             ballot_equal(peer->ballot, paxos->election.leader_ballot))
             return true;
     }
@@ -169,11 +169,11 @@ static bool may_take_over(const struct paxos *paxos)
         const struct peer *peer = &paxos->peers[i];
         if (!peer->voter || !replied(paxos, peer))
             continue;
-        if (peer->happy)
+        if (peer->accepts_leader)
             return false;
         voters++;
     }
-    return voters >= paxos->quorum && !paxos__is_hanging(paxos) && paxos__elects(paxos);
+    return voters >= paxos->quorum && !paxos__is_hanging(paxos) && paxos__is_voter(paxos);
 }
 
 // Counts the neighbours with a better claim, so that the best one campaigns first.
@@ -211,28 +211,28 @@ static void plan_campaign(struct paxos *paxos, bool urgent)
 
 // Abandons a campaign that is stuck or outdone. No other node campaigns while a candidate reports
 // that it is healthy.
-static void give_up_in_vain(struct paxos *paxos)
+static void abandon_failed_campaign(struct paxos *paxos)
 {
-    if (paxos->role != PAXOS_CANDIDATE || is_able(paxos))
+    if (paxos->role != PAXOS_CANDIDATE || is_fit_to_lead(paxos))
         return;
     paxos->election.gave_up_us = paxos->step.now_us;
     paxos__preempted(paxos, paxos->own);
 }
 
-static void count_unhappy_leadership(struct paxos *paxos)
+static void count_unhealthy_rounds(struct paxos *paxos)
 {
-    if (paxos->role != PAXOS_LEADER || paxos->election.happy) {
-        paxos->leadership.unhappy_rounds = 0;
+    if (paxos->role != PAXOS_LEADER || paxos->election.accepts_leader) {
+        paxos->leadership.unhealthy_rounds = 0;
         return;
     }
-    if (++paxos->leadership.unhappy_rounds > UNHAPPY_ROUNDS_MAX && is_able(paxos))
+    if (++paxos->leadership.unhealthy_rounds > UNHEALTHY_ROUNDS_MAX && is_fit_to_lead(paxos))
         paxos__step_down(paxos);
 }
 
 // Forgets an announced ballot that this node never promised and no longer accepts, as a restart
 // would. Otherwise the node would wait for that ballot's owner, and not follow the leader that all
 // other nodes have.
-static void forget_claim(struct paxos *paxos)
+static void forget_announced_ballot(struct paxos *paxos)
 {
     if (!leads_ballot(paxos) &&
         ballot_less(paxos->acceptor.promised, paxos->election.leader_ballot))
@@ -246,7 +246,7 @@ static void answer_higher_promises(struct paxos *paxos)
 {
     struct ballot highest = paxos->own, leading = paxos->own;
 
-    if (paxos->role != PAXOS_LEADER || !paxos->election.happy)
+    if (paxos->role != PAXOS_LEADER || !paxos->election.accepts_leader)
         return;
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
@@ -254,7 +254,7 @@ static void answer_higher_promises(struct paxos *paxos)
             continue;
         if (ballot_less(highest, peer->seen_promised))
             highest = peer->seen_promised;
-        if (peer->happy && ballot_less(leading, peer->seen_log_ballot))
+        if (peer->accepts_leader && ballot_less(leading, peer->seen_log_ballot))
             leading = peer->seen_log_ballot;
     }
     if (ballot_less(paxos->own, leading))
@@ -266,7 +266,7 @@ static void answer_higher_promises(struct paxos *paxos)
 static void end_round(struct paxos *paxos)
 {
     answer_higher_promises(paxos);
-    give_up_in_vain(paxos);
+    abandon_failed_campaign(paxos);
     bool urgent = paxos->election.urgent_rounds > 0;
     bool heard =
         paxos->election.heard_leader_us + paxos->config.heartbeat_us > paxos->step.now_us &&
@@ -277,19 +277,20 @@ static void end_round(struct paxos *paxos)
         if (replied(paxos, peer) && ballot_less(paxos->election.leader_ballot, peer->ballot))
             paxos->election.leader_ballot = peer->ballot;
     }
-    bool content = leads_ballot(paxos) ? leader_is_happy(paxos) : follower_is_happy(paxos, heard);
+    bool content =
+        leads_ballot(paxos) ? leader_is_healthy(paxos) : follower_accepts_leader(paxos, heard);
     paxos->election.misses = content ? 0 : paxos->election.misses + 1;
-    bool certain = urgent || paxos->election.leader_unhappy || !is_able(paxos);
-    paxos->election.happy =
-        content || (paxos->election.happy && !certain && paxos->election.misses < MISSES_MAX);
-    if (!paxos->election.happy)
-        forget_claim(paxos);
-    count_unhappy_leadership(paxos);
+    bool certain = urgent || paxos->election.leader_unhealthy || !is_fit_to_lead(paxos);
+    paxos->election.accepts_leader = content || (paxos->election.accepts_leader && !certain &&
+                                                 paxos->election.misses < MISSES_MAX);
+    if (!paxos->election.accepts_leader)
+        forget_announced_ballot(paxos);
+    count_unhealthy_rounds(paxos);
     if (urgent)
         paxos->election.urgent_rounds--;
-    if (paxos->election.happy)
+    if (paxos->election.accepts_leader)
         paxos->election.urgent_rounds = 0;
-    if (!paxos->election.happy && may_take_over(paxos)) {
+    if (!paxos->election.accepts_leader && may_take_over(paxos)) {
         if (paxos->election.campaign_us == 0)
             plan_campaign(paxos, urgent);
     } else {
@@ -300,12 +301,12 @@ static void end_round(struct paxos *paxos)
 
 // Whether all voters except the lost leader have replied, and none accepts a leader. The round can
 // then end early. A voter that still accepts one may not have noticed the loss yet.
-static bool all_agree_that_it_is_gone(const struct paxos *paxos)
+static bool all_have_lost_leader(const struct paxos *paxos)
 {
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (peer->voter && peer->node != paxos->election.leader_ballot.node &&
-            (!replied(paxos, peer) || peer->happy))
+            (!replied(paxos, peer) || peer->accepts_leader))
             return false;
     }
     return true;
@@ -313,7 +314,7 @@ static bool all_agree_that_it_is_gone(const struct paxos *paxos)
 
 static void end_urgent_round(struct paxos *paxos)
 {
-    if (paxos->election.urgent_rounds > 0 && all_agree_that_it_is_gone(paxos))
+    if (paxos->election.urgent_rounds > 0 && all_have_lost_leader(paxos))
         end_round(paxos);
 }
 
@@ -331,13 +332,13 @@ void paxos__election_start(struct paxos *paxos)
     start_round(paxos);
 }
 
-void paxos__election_anew(struct paxos *paxos, bool first)
+void paxos__election_restart(struct paxos *paxos, bool first)
 {
     paxos->election.leader_ballot = (struct ballot){0};
-    paxos->election.leader_unhappy = paxos->election.happy = false;
+    paxos->election.leader_unhealthy = paxos->election.accepts_leader = false;
     paxos->election.heard_leader_us = 0;
     paxos->election.preempted = 0;
-    paxos->election.campaign_us = first && paxos__elects(paxos) ? paxos->step.now_us : 0;
+    paxos->election.campaign_us = first && paxos__is_voter(paxos) ? paxos->step.now_us : 0;
     paxos->election.urgent_rounds = URGENT_ROUNDS;
     start_round(paxos);
 }
@@ -365,7 +366,8 @@ void paxos__election_tick(struct paxos *paxos)
 
 void paxos__greet(struct paxos *paxos, uint16_t node)
 {
-    struct paxos_message *message = paxos__message(paxos, node, MESSAGE_HEARTBEAT, claim_of(paxos));
+    struct paxos_message *message =
+        paxos__message(paxos, node, MESSAGE_HEARTBEAT, announced_ballot(paxos));
 
     if (message != NULL)
         fill_heartbeat(paxos, message, paxos->election.round);
@@ -375,20 +377,21 @@ void paxos__on_heartbeat(struct paxos *paxos, const struct paxos_message *messag
 {
     bool leads = message->ballot.round > 0 && ballot_equal(message->ballot, message->leader);
     struct paxos_message *reply =
-        paxos__message(paxos, message->from, MESSAGE_HEARTBEAT_REPLY, claim_of(paxos));
+        paxos__message(paxos, message->from, MESSAGE_HEARTBEAT_REPLY, announced_ballot(paxos));
 
     if (reply != NULL)
         fill_heartbeat(paxos, reply, message->round);
     see_ballot(paxos, message->ballot);
     see_ballot(paxos, message->leader);
-    paxos__peer(paxos, message->from)->happy = message->happy; // newer than its last reply
+    paxos__peer(paxos, message->from)->accepts_leader =
+        message->accepts_leader; // newer than its last reply
     if (!leads || ballot_less(message->ballot, paxos->acceptor.promised)) {
         end_urgent_round(paxos);
         return;
     }
-    paxos__give_way(paxos, message->ballot);
+    paxos__raise_leader_ballot(paxos, message->ballot);
     if (ballot_equal(message->ballot, paxos->election.leader_ballot))
-        paxos->election.leader_unhappy = !message->happy;
+        paxos->election.leader_unhealthy = !message->accepts_leader;
     paxos__follow(paxos, message->ballot);
     if (!ballot_equal(message->ballot, paxos->acceptor.log_ballot) ||
         !ballot_equal(message->ballot, paxos->acceptor.promised)) {
@@ -423,7 +426,7 @@ void paxos__on_heartbeat_reply(struct paxos *paxos, const struct paxos_message *
     if (message->round > paxos->election.round || message->round <= peer->replied_round)
         return;
     peer->replied_round = message->round;
-    peer->happy = message->happy;
+    peer->accepts_leader = message->accepts_leader;
     peer->ballot = message->ballot;
     peer->leader = message->leader;
     peer->seen_promised = message->promised;
@@ -440,28 +443,28 @@ void paxos__on_peer_down(struct paxos *paxos, uint16_t node)
     if (paxos->election.round_ends_us == 0 || leads_ballot(paxos) ||
         node != paxos->election.leader_ballot.node)
         return;
-    paxos->election.happy = false;
+    paxos->election.accepts_leader = false;
     paxos->election.heard_leader_us = 0;
     paxos->election.urgent_rounds = URGENT_ROUNDS;
     start_round(paxos);
 }
 
-void paxos__give_way(struct paxos *paxos, struct ballot ballot)
+void paxos__raise_leader_ballot(struct paxos *paxos, struct ballot ballot)
 {
     see_ballot(paxos, ballot);
     if (!ballot_less(paxos->election.leader_ballot, ballot))
         return;
-    paxos->election.leader_unhappy = false;
+    paxos->election.leader_unhealthy = false;
     paxos->election.leader_ballot = ballot;
 }
 
 void paxos__follow(struct paxos *paxos, struct ballot ballot)
 {
-    paxos__give_way(paxos, ballot);
-    if (!ballot_equal(ballot, paxos->election.leader_ballot) || paxos->election.leader_unhappy)
+    paxos__raise_leader_ballot(paxos, ballot);
+    if (!ballot_equal(ballot, paxos->election.leader_ballot) || paxos->election.leader_unhealthy)
         return;
     paxos->election.heard_leader_us = paxos->step.now_us;
-    paxos->election.happy = true;
+    paxos->election.accepts_leader = true;
     paxos->election.campaign_us = 0;
     if (!ballot_equal(ballot, paxos->own))
         paxos->election.preempted = 0;
@@ -472,7 +475,7 @@ void paxos__preempted(struct paxos *paxos, struct ballot ballot)
     see_ballot(paxos, ballot);
     if (paxos->election.preempted < BACK_OFF_MAX)
         paxos->election.preempted++;
-    paxos->election.happy = false;
+    paxos->election.accepts_leader = false;
     paxos__step_down(paxos);
 }
 

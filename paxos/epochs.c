@@ -9,16 +9,16 @@
 #include "base/assert.h"
 #include "paxos/core.h"
 
-enum { TEACHER_PATIENCE = 10 }; // times config.retransmit_us
+enum { CATCHUP_TIMEOUT_FACTOR = 10 }; // times config.retransmit_us
 
 bool paxos__is_sealed(const struct paxos *paxos)
 {
     return paxos->next.epoch != 0;
 }
 
-bool paxos__elects(const struct paxos *paxos)
+bool paxos__is_voter(const struct paxos *paxos)
 {
-    return paxos_members_name(&paxos->members, paxos->config.node);
+    return paxos_members_contain(&paxos->members, paxos->config.node);
 }
 
 // ---- Peers --------------------------------------------------------------------------------------
@@ -109,11 +109,11 @@ static void enter(struct paxos *paxos, const struct paxos_members *members)
     paxos__fail_reads(paxos);
     paxos->leader = 0;
     paxos->own = paxos->acceptor.dropped_ballot = (struct ballot){0};
-    paxos->teaching.by = 0;
-    paxos->teaching.until_us = 0;
+    paxos->epoch_catchup.by = 0;
+    paxos->epoch_catchup.until_us = 0;
     paxos__begin_epoch(paxos, members);
     forget_log_ballots(paxos);
-    paxos__election_anew(paxos, led);
+    paxos__election_restart(paxos, led);
 }
 
 void paxos__follow_epoch(struct paxos *paxos)
@@ -152,96 +152,97 @@ void paxos__change(struct paxos *paxos, const struct paxos_change *change)
 // none for a long time.
 static bool may_ask(const struct paxos *paxos, uint16_t node)
 {
-    const struct teaching *teaching = &paxos->teaching;
+    const struct epoch_catchup *epoch_catchup = &paxos->epoch_catchup;
 
-    if (node == teaching->by)
-        return paxos->step.now_us >= teaching->asked_us + paxos->config.retransmit_us;
-    return teaching->by == 0 ||
+    if (node == epoch_catchup->by)
+        return paxos->step.now_us >= epoch_catchup->asked_us + paxos->config.retransmit_us;
+    return epoch_catchup->by == 0 ||
            paxos->step.now_us >=
-               teaching->taught_us + TEACHER_PATIENCE * paxos->config.retransmit_us;
+               epoch_catchup->received_us + CATCHUP_TIMEOUT_FACTOR * paxos->config.retransmit_us;
 }
 
-static void wait_to_be_taught(struct paxos *paxos)
+static void restart_catchup_timeout(struct paxos *paxos)
 {
-    paxos->teaching.until_us = paxos->step.now_us + TEACHER_PATIENCE * paxos->config.retransmit_us;
+    paxos->epoch_catchup.until_us =
+        paxos->step.now_us + CATCHUP_TIMEOUT_FACTOR * paxos->config.retransmit_us;
 }
 
 // Steps down and asks `node` for the missing entries, because this epoch is already over. If none
 // arrive within the timeout, this node may lead again, so that the old epoch can elect a leader
 // that finds out what was decided.
-static void ask_to_be_taught(struct paxos *paxos, uint16_t node)
+static void request_missing(struct paxos *paxos, uint16_t node)
 {
-    struct teaching *teaching = &paxos->teaching;
+    struct epoch_catchup *epoch_catchup = &paxos->epoch_catchup;
 
-    if (teaching->until_us == 0)
-        wait_to_be_taught(paxos);
-    if (paxos->step.now_us < teaching->until_us)
+    if (epoch_catchup->until_us == 0)
+        restart_catchup_timeout(paxos);
+    if (paxos->step.now_us < epoch_catchup->until_us)
         paxos__step_down(paxos);
     if (!may_ask(paxos, node))
         return;
-    if (node != teaching->by)
-        teaching->taught_us = paxos->step.now_us;
-    teaching->by = node;
-    teaching->asked_us = paxos->step.now_us;
+    if (node != epoch_catchup->by)
+        epoch_catchup->received_us = paxos->step.now_us;
+    epoch_catchup->by = node;
+    epoch_catchup->asked_us = paxos->step.now_us;
     paxos__request_prepare(paxos, node);
 }
 
-void paxos__taught_by(struct paxos *paxos, uint16_t node)
+void paxos__on_missing_received(struct paxos *paxos, uint16_t node)
 {
-    if (node != paxos->teaching.by)
+    if (node != paxos->epoch_catchup.by)
         return;
-    paxos->teaching.taught_us = paxos->step.now_us;
-    wait_to_be_taught(paxos);
+    paxos->epoch_catchup.received_us = paxos->step.now_us;
+    restart_catchup_timeout(paxos);
 }
 
 // Returns the record of `node`, or else the record that expired first.
-static struct lesson *lesson_of(struct paxos *paxos, uint16_t node)
+static struct catchup_send *catchup_send_of(struct paxos *paxos, uint16_t node)
 {
-    struct lesson *oldest = &paxos->teaching.given[0];
+    struct catchup_send *oldest = &paxos->epoch_catchup.given[0];
 
     for (size_t i = 0; i < PEERS_MAX; i++) {
-        struct lesson *lesson = &paxos->teaching.given[i];
-        if (lesson->node == node)
-            return lesson;
-        if (lesson->until_us < oldest->until_us)
-            oldest = lesson;
+        struct catchup_send *catchup_send = &paxos->epoch_catchup.given[i];
+        if (catchup_send->node == node)
+            return catchup_send;
+        if (catchup_send->until_us < oldest->until_us)
+            oldest = catchup_send;
     }
     return oldest;
 }
 
-void paxos__teach_anew(struct paxos *paxos, uint16_t node)
+void paxos__reset_catchup(struct paxos *paxos, uint16_t node)
 {
-    struct lesson *lesson = lesson_of(paxos, node);
+    struct catchup_send *catchup_send = catchup_send_of(paxos, node);
 
-    if (lesson->node == node)
-        *lesson = (struct lesson){0};
-    if (paxos->teaching.by == node)
-        paxos->teaching.by = 0;
+    if (catchup_send->node == node)
+        *catchup_send = (struct catchup_send){0};
+    if (paxos->epoch_catchup.by == node)
+        paxos->epoch_catchup.by = 0;
 }
 
 // A node that asks again from the same slot has no room, or has not received the entries yet. That
 // takes long on a saturated link, and resending would make it slower.
-static void teach(struct paxos *paxos, const struct paxos_message *message)
+static void send_missing(struct paxos *paxos, const struct paxos_message *message)
 {
-    struct lesson *lesson = lesson_of(paxos, message->from);
+    struct catchup_send *catchup_send = catchup_send_of(paxos, message->from);
 
-    if (lesson->node == message->from && lesson->boot == message->boot &&
-        lesson->after == message->decided && paxos->step.now_us < lesson->until_us)
+    if (catchup_send->node == message->from && catchup_send->boot == message->boot &&
+        catchup_send->after == message->decided && paxos->step.now_us < catchup_send->until_us)
         return;
-    size_t bytes = paxos__teach(paxos, message->from, message->decided);
-    *lesson = (struct lesson){.node = message->from,
-                              .boot = message->boot,
-                              .after = message->decided,
-                              .until_us = paxos->step.now_us + paxos->config.retransmit_us +
-                                          bytes / PAXOS_BYTES_PER_US};
+    size_t bytes = paxos__send_missing(paxos, message->from, message->decided);
+    *catchup_send = (struct catchup_send){
+        .node = message->from,
+        .boot = message->boot,
+        .after = message->decided,
+        .until_us = paxos->step.now_us + paxos->config.retransmit_us + bytes / PAXOS_BYTES_PER_US};
 }
 
 void paxos__on_other_epoch(struct paxos *paxos, const struct paxos_message *message)
 {
     if (message->epoch > paxos->members.epoch)
-        ask_to_be_taught(paxos, message->from);
+        request_missing(paxos, message->from);
     else if (message->type == MESSAGE_PREPARE_REQUEST && message->decided < paxos->decided)
-        teach(paxos, message);
+        send_missing(paxos, message);
     else if (message->type == MESSAGE_HEARTBEAT || message->type == MESSAGE_PREPARE_REQUEST)
         paxos__greet(paxos, message->from);
 }

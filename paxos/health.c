@@ -9,11 +9,12 @@
 #define USUAL_MAX_US 3600000000u // cap on the flush time that a peer reports
 
 enum {
-    PATIENCE_HEARTBEATS = 10, // base timeout for any wait, on top of its usual duration
-    CLEARLY = 4,              // the factor of slowness that justifies an election
+    TIMEOUT_HEARTBEATS = 10,  // base timeout for any wait, on top of its usual duration
+    SLOWER_FACTOR = 4,        // the factor of slowness that justifies an election
     GAVE_UP_HEARTBEATS = 100, // how long other nodes go first after an abandoned campaign
     FLUSHES = 2,              // flushes that a vote may take: one may already be running
-    GAIN_HEARTBEATS = 100, // time allowed without progress: a checkpoint counts only when complete
+    PROGRESS_HEARTBEATS =
+        100, // time allowed without progress: a checkpoint counts only when complete
 };
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -21,9 +22,9 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static uint64_t patience_us(const struct paxos *paxos)
+static uint64_t timeout_us(const struct paxos *paxos)
 {
-    return PATIENCE_HEARTBEATS * paxos->config.heartbeat_us;
+    return TIMEOUT_HEARTBEATS * paxos->config.heartbeat_us;
 }
 
 static bool heard_lately(const struct paxos *paxos, const struct peer *peer)
@@ -50,7 +51,7 @@ static bool gave_up_lately(const struct paxos *paxos)
 }
 
 // A node that could not lead says so, so that no leader yields to it.
-void paxos__tell_health(struct paxos *paxos, bool could_lead)
+void paxos__send_health(struct paxos *paxos, bool could_lead)
 {
     struct paxos_health health = paxos->health;
 
@@ -93,7 +94,7 @@ static uint64_t sending_us(const struct paxos *paxos)
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (peer->voter && peer->promised)
-            longest_us = larger(longest_us, peer->patience_us);
+            longest_us = larger(longest_us, peer->timeout_us);
     }
     return longest_us;
 }
@@ -112,8 +113,9 @@ static uint64_t awaited_since_us(const struct paxos *paxos)
     if (paxos->role == PAXOS_LEADER && paxos->probe.began_us != 0 &&
         paxos->probe.began_us < since_us)
         since_us = paxos->probe.began_us;
-    if (paxos->role == PAXOS_LEADER && paxos->probe.gained_us != 0) {
-        uint64_t due_us = paxos->probe.gained_us + GAIN_HEARTBEATS * paxos->config.heartbeat_us;
+    if (paxos->role == PAXOS_LEADER && paxos->probe.progress_us != 0) {
+        uint64_t due_us =
+            paxos->probe.progress_us + PROGRESS_HEARTBEATS * paxos->config.heartbeat_us;
         since_us = due_us < since_us ? due_us : since_us;
     }
     return since_us;
@@ -122,7 +124,7 @@ static uint64_t awaited_since_us(const struct paxos *paxos)
 bool paxos__is_stuck(const struct paxos *paxos)
 {
     uint64_t since_us = awaited_since_us(paxos);
-    uint64_t limit_us = patience_us(paxos) + FLUSHES * quorum_usual_us(paxos) + sending_us(paxos);
+    uint64_t limit_us = timeout_us(paxos) + FLUSHES * quorum_usual_us(paxos) + sending_us(paxos);
 
     return since_us < paxos->step.now_us && paxos->step.now_us - since_us > limit_us;
 }
@@ -137,14 +139,14 @@ static uint64_t length_us(const struct paxos_delay *delay)
 bool paxos__is_hanging(const struct paxos *paxos)
 {
     return larger(paxos->health.flush.waiting_us, paxos->health.execute.waiting_us) >
-           patience_us(paxos);
+           timeout_us(paxos);
 }
 
 static bool is_clearly_better(const struct paxos *paxos, const struct paxos_delay *theirs,
                               const struct paxos_delay *own)
 {
-    return length_us(own) > patience_us(paxos) && theirs->usual_us != 0 &&
-           length_us(theirs) < length_us(own) / CLEARLY;
+    return length_us(own) > timeout_us(paxos) && theirs->usual_us != 0 &&
+           length_us(theirs) < length_us(own) / SLOWER_FACTOR;
 }
 
 // A node that has just returned has no load yet, so its disk seems fast. But it must catch up

@@ -9,7 +9,7 @@ _Static_assert((LOG_RING & (LOG_RING - 1)) == 0, "slots map to the ring by maski
 _Static_assert((int)LOG_RETAINED_MAX + (int)PAXOS_WINDOW <= (int)LOG_RING,
                "the retained and the open entries fit");
 
-static struct entry *place(struct paxos_log *log, paxos_slot slot)
+static struct entry *ring_entry(struct paxos_log *log, paxos_slot slot)
 {
     return &log->ring[slot % LOG_RING];
 }
@@ -17,7 +17,7 @@ static struct entry *place(struct paxos_log *log, paxos_slot slot)
 // Frees the entry and returns the length of its value.
 static size_t drop(struct paxos_log *log, paxos_slot slot)
 {
-    struct entry *entry = place(log, slot);
+    struct entry *entry = ring_entry(log, slot);
     size_t length = entry->value->length;
 
     ASSERT(entry->slot == slot);
@@ -54,9 +54,9 @@ void paxos_log_append(struct paxos_log *log, const struct entry *entry)
     ASSERT(entry->slot == log->last + 1);
     ASSERT(hash128_equal(entry->prev_hash, log->last_hash));
     ASSERT(log->last - log->applied < PAXOS_WINDOW);
-    ASSERT(place(log, entry->slot)->value == NULL);
+    ASSERT(ring_entry(log, entry->slot)->value == NULL);
 
-    *place(log, entry->slot) = *entry;
+    *ring_entry(log, entry->slot) = *entry;
     blob_ref(entry->value);
     log->last = entry->slot;
     log->last_hash = entry->hash;
@@ -78,7 +78,7 @@ void paxos_log_truncate(struct paxos_log *log, paxos_slot slot)
 
 static void release_first(struct paxos_log *log)
 {
-    log->base_hash = place(log, log->first)->hash;
+    log->base_hash = ring_entry(log, log->first)->hash;
     log->retained_bytes -= drop(log, log->first);
     log->first++;
 }
@@ -89,7 +89,7 @@ void paxos_log_advance(struct paxos_log *log, paxos_slot slot, size_t retain)
     ASSERT(slot <= log->last);
     ASSERT(retain <= LOG_RETAINED_MAX);
     for (paxos_slot executed = log->applied + 1; executed <= slot; executed++) {
-        size_t length = place(log, executed)->value->length;
+        size_t length = ring_entry(log, executed)->value->length;
         log->open_bytes -= length;
         log->retained_bytes += length;
     }

@@ -92,8 +92,8 @@ static void put_fields(struct buffer *into, const struct paxos_message *message,
         buffer_u64(into, message->last);
     if (fields & F_DECIDED)
         buffer_u64(into, message->decided);
-    if (fields & F_HAPPY)
-        buffer_u8(into, message->happy);
+    if (fields & F_ACCEPTS_LEADER)
+        buffer_u8(into, message->accepts_leader);
     if (fields & F_HEALTH) {
         put_delay(into, &message->health.flush);
         put_delay(into, &message->health.execute);
@@ -238,8 +238,8 @@ static void get_fields(struct reader *reader, struct paxos_message *message, uin
         message->last = reader_u64(reader);
     if (fields & F_DECIDED)
         message->decided = reader_u64(reader);
-    if (fields & F_HAPPY)
-        message->happy = get_bool(reader);
+    if (fields & F_ACCEPTS_LEADER)
+        message->accepts_leader = get_bool(reader);
     if (fields & F_HEALTH) {
         message->health.flush = get_delay(reader);
         message->health.execute = get_delay(reader);

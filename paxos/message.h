@@ -14,9 +14,10 @@
 
 // M(NAME, name, fields): the fields that the type carries besides type, epoch, from, to and boot.
 #define PAXOS_MESSAGES(M)                                                                          \
-    M(HEARTBEAT, heartbeat, F_ROUND | F_BALLOT | F_LEADER | F_HAPPY | F_DECIDED)                   \
+    M(HEARTBEAT, heartbeat, F_ROUND | F_BALLOT | F_LEADER | F_ACCEPTS_LEADER | F_DECIDED)          \
     M(HEARTBEAT_REPLY, heartbeat_reply,                                                            \
-      F_ROUND | F_BALLOT | F_LEADER | F_HAPPY | F_PROMISED | F_LOG_BALLOT | F_LAST | F_DECIDED)    \
+      F_ROUND | F_BALLOT | F_LEADER | F_ACCEPTS_LEADER | F_PROMISED | F_LOG_BALLOT | F_LAST |      \
+          F_DECIDED)                                                                               \
     M(PREPARE, prepare, F_BALLOT | F_LOG_BALLOT | F_LAST | F_DECIDED)                              \
     M(PROMISE, promise, F_BALLOT | F_LOG_BALLOT | F_LAST | F_HASH | F_DECIDED)                     \
     M(REJECT, reject, F_BALLOT | F_PROMISED)                                                       \
@@ -54,7 +55,7 @@ enum paxos_message_field {
     F_HASH = 1 << 6,
     F_LAST = 1 << 7,
     F_DECIDED = 1 << 8,
-    F_HAPPY = 1 << 9,
+    F_ACCEPTS_LEADER = 1 << 9,
     F_HEALTH = 1 << 10,
     F_ENTRIES = 1 << 11,
 };
@@ -79,7 +80,7 @@ struct paxos_message {
     struct hash128 hash; // chain hash at slot; at last (PROMISE, ACCEPTED); at decided (DECIDE)
     paxos_slot last;     // last slot of the sender's log; last wanted (FETCH)
     paxos_slot decided;  // highest slot that the sender knows is decided
-    bool happy;          // the sender accepts a leader, which may be itself
+    bool accepts_leader; // the sender accepts a leader, which may be itself
     struct paxos_health health; // the sender's; flush.waiting_us is UINT64_MAX if it could not lead
     uint32_t entry_count;       // entries slot + 1 .. slot + entry_count
     const struct entry *entries; // incoming only; NULL when entry_count is 0

@@ -283,7 +283,7 @@ static void on_message(struct paxos *paxos, const struct paxos_message *message)
 
 static void on_connection(struct paxos *paxos, uint16_t node, bool up)
 {
-    paxos__teach_anew(paxos, node);
+    paxos__reset_catchup(paxos, node);
     if (paxos__peer(paxos, node) == NULL)
         return;
     if (!up) {
@@ -469,12 +469,12 @@ const struct entry *paxos_entry(const struct paxos *paxos, paxos_slot slot)
 // A follower reports no leader while it does not accept one.
 static uint16_t working_leader(const struct paxos *paxos)
 {
-    return paxos->role == PAXOS_FOLLOWER && !paxos->election.happy ? 0 : paxos->leader;
+    return paxos->role == PAXOS_FOLLOWER && !paxos->election.accepts_leader ? 0 : paxos->leader;
 }
 
 // In an epoch with a single voter, no other node can lead or decide, so the leader needs no
 // heartbeats as confirmation.
-static bool needs_nobody(const struct paxos *paxos)
+static bool is_sole_leader(const struct paxos *paxos)
 {
     return paxos->role == PAXOS_LEADER && paxos->quorum == 1 && paxos->leadership.start_slot != 0 &&
            paxos->decided >= paxos->leadership.start_slot;
@@ -495,7 +495,7 @@ void paxos_status(const struct paxos *paxos, struct paxos_status *status)
         .serving = paxos->role == PAXOS_LEADER && paxos->leadership.start_slot != 0 &&
                    paxos->execution.done >= paxos->leadership.start_slot,
     };
-    if (needs_nobody(paxos)) {
+    if (is_sole_leader(paxos)) {
         status->confirmed_us = paxos->step.now_us;
         status->confirmed_decided = paxos->decided;
     }

@@ -239,4 +239,4 @@ void paxos_status(const struct paxos *paxos, struct paxos_status *status);
 
 // On the leader, returns the bytes of values that `node` has not acknowledged, or UINT64_MAX if it
 // is not synchronised and must catch up before it gets new entries. Otherwise returns 0.
-uint64_t paxos_owed_bytes(const struct paxos *paxos, uint16_t node);
+uint64_t paxos_unacknowledged_bytes(const struct paxos *paxos, uint16_t node);

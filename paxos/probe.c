@@ -7,9 +7,9 @@
 
 enum { PROBE_HEARTBEATS = 5 }; // heartbeats between probes
 
-// Whether `peer` must reply to a probe: it is a live voter that has caught up. watch_gain handles
+// Whether `peer` must reply to a probe: it is a live voter that has caught up. watch_progress handles
 // the others.
-static bool owes(const struct paxos *paxos, const struct peer *peer)
+static bool must_reply(const struct paxos *paxos, const struct peer *peer)
 {
     return peer->voter && peer->match == paxos->log.last &&
            peer->replied_round + ROUNDS_KEPT > paxos->election.round;
@@ -22,8 +22,8 @@ static size_t ask(struct paxos *paxos)
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         struct paxos_message *message =
-            owes(paxos, peer) ? paxos__message(paxos, peer->node, MESSAGE_ACCEPT, paxos->own)
-                              : NULL;
+            must_reply(paxos, peer) ? paxos__message(paxos, peer->node, MESSAGE_ACCEPT, paxos->own)
+                                    : NULL;
         if (message == NULL)
             continue;
         message->slot = paxos->log.last;
@@ -36,23 +36,23 @@ static size_t ask(struct paxos *paxos)
 
 // No quorum has caught up, so nothing can be decided. Tracks the voters' progress, because the
 // missing entries may not be reaching them.
-static void watch_gain(struct paxos *paxos)
+static void watch_progress(struct paxos *paxos)
 {
-    uint64_t gained = 0;
+    uint64_t progress = 0;
 
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
-        gained += peer->voter ? peer->match + peer->decided : 0;
+        progress += peer->voter ? peer->match + peer->decided : 0;
     }
-    if (paxos->probe.gained_us == 0 || gained != paxos->probe.gained)
-        paxos->probe.gained_us = paxos->step.now_us;
-    paxos->probe.gained = gained;
+    if (paxos->probe.progress_us == 0 || progress != paxos->probe.progress)
+        paxos->probe.progress_us = paxos->step.now_us;
+    paxos->probe.progress = progress;
 }
 
 void paxos__probe_tick(struct paxos *paxos)
 {
     if (paxos->role != PAXOS_LEADER || paxos->log.last > paxos->decided) {
-        paxos->probe.began_us = paxos->probe.gained_us = 0; // no probe is needed
+        paxos->probe.began_us = paxos->probe.progress_us = 0; // no probe is needed
         return;
     }
     if (paxos->step.now_us < paxos->probe.asked_us + PROBE_HEARTBEATS * paxos->config.heartbeat_us)
@@ -60,10 +60,10 @@ void paxos__probe_tick(struct paxos *paxos)
     paxos->probe.asked_us = paxos->step.now_us;
     if (1 + ask(paxos) < paxos->quorum) {
         paxos->probe.began_us = 0;
-        watch_gain(paxos);
+        watch_progress(paxos);
         return;
     }
-    paxos->probe.gained_us = 0;
+    paxos->probe.progress_us = 0;
     if (paxos->quorum == 1) {
         paxos->probe.began_us = 0;
     } else if (paxos->probe.began_us == 0) {

@@ -22,7 +22,7 @@ void paxos__step_down(struct paxos *paxos)
         paxos->leader = 0;
     paxos->leadership.transferring = false;
     paxos->candidacy.fetching_from = 0;
-    paxos->leadership.unhappy_rounds = 0;
+    paxos->leadership.unhealthy_rounds = 0;
     paxos__fail_reads(paxos);
 }
 
@@ -37,15 +37,15 @@ void paxos__campaign(struct paxos *paxos)
 
     if (!paxos__may_persist(paxos))
         return;
-    ASSERT(ballot_less(paxos->acceptor.promised, ballot) && paxos__elects(paxos));
+    ASSERT(ballot_less(paxos->acceptor.promised, ballot) && paxos__is_voter(paxos));
     paxos__step_down(paxos);
     paxos->role = PAXOS_CANDIDATE;
     paxos->leader = 0;
     paxos->own = paxos->acceptor.promised = paxos->election.leader_ballot = ballot;
     paxos->election.round_seen = round;
     paxos->candidacy.awaited_us = paxos->step.now_us;
-    paxos->election.happy = true;
-    paxos->election.leader_unhappy = false;
+    paxos->election.accepts_leader = true;
+    paxos->election.leader_unhealthy = false;
     for (size_t i = 0; i < paxos->peer_count; i++)
         paxos->peers[i].promised = paxos->peers[i].synced = false;
     paxos__record(paxos, RECORD_PROMISE)->ballot = ballot;
@@ -197,7 +197,7 @@ static void forfeit(struct paxos *paxos)
     if (message != NULL)
         message->last = paxos->log.last;
     paxos__step_down(paxos);
-    paxos->election.happy = false;
+    paxos->election.accepts_leader = false;
 }
 
 // Once a quorum has promised, no lower ballot can decide anything, and the best claim in that
@@ -336,7 +336,7 @@ void paxos__on_reject(struct paxos *paxos, const struct paxos_message *message)
 void paxos__on_transfer(struct paxos *paxos, const struct paxos_message *message)
 {
     if (message->ballot.round == 0 || ballot_less(message->ballot, paxos->acceptor.promised) ||
-        paxos->role != PAXOS_FOLLOWER || !paxos__elects(paxos))
+        paxos->role != PAXOS_FOLLOWER || !paxos__is_voter(paxos))
         return;
     paxos->election.campaign_us = 0;
     paxos__campaign(paxos);

@@ -82,7 +82,7 @@ static void start_check(struct paxos *paxos)
 // Returns where to store a request of `node`. It replaces a request of the same node that waits for
 // the next round, because one answer serves both. Repeated requests therefore displace no other
 // node.
-static struct read *place_for(struct paxos *paxos, uint16_t node)
+static struct read *waiting_read_for(struct paxos *paxos, uint16_t node)
 {
     size_t at = paxos->reads.covered;
 
@@ -101,7 +101,7 @@ static bool add(struct paxos *paxos, uint16_t node, uint64_t number)
 
     if (paxos->leadership.start_slot == 0)
         return false;
-    struct read *read = place_for(paxos, node);
+    struct read *read = waiting_read_for(paxos, node);
     if (read->number < number)
         *read = (struct read){.node = node, .number = number, .slot = slot};
     start_check(paxos);

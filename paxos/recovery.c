@@ -156,8 +156,8 @@ static enum error recover_learn(struct paxos *paxos, const struct paxos_record *
 {
     if (ballot_less(paxos->acceptor.promised, record->ballot))
         paxos->acceptor.promised = record->ballot;
-    if (record->slot + record->count > paxos->recovery.taught)
-        paxos->recovery.taught = record->slot + record->count;
+    if (record->slot + record->count > paxos->recovery.learned)
+        paxos->recovery.learned = record->slot + record->count;
     return recover_cut(paxos, record, failure);
 }
 
@@ -311,9 +311,9 @@ enum error paxos_recover_end(struct paxos *paxos, struct failure *failure)
 
 void paxos_claim(const struct paxos *paxos, struct paxos_claim *claim)
 {
-    paxos_slot taught =
-        paxos->recovery.taught < paxos->log.last ? paxos->recovery.taught : paxos->log.last;
-    paxos_slot decided = taught > paxos->decided ? taught : paxos->decided;
+    paxos_slot learned =
+        paxos->recovery.learned < paxos->log.last ? paxos->recovery.learned : paxos->log.last;
+    paxos_slot decided = learned > paxos->decided ? learned : paxos->decided;
 
     *claim = (struct paxos_claim){.epoch = paxos->members.epoch,
                                   .ballot = paxos->acceptor.log_ballot,

@@ -5,10 +5,10 @@
 #include "paxos/core.h"
 
 enum {
-    ACCEPT_BYTES = 1 << 20, // an ACCEPT ends with the entry that reaches this size
-    LEARN_BYTES = 6 << 20,  // the same for LEARN; larger, to outpace a growing log
-    ENTRIES_PATIENCE = 5,   // timeout for a vote, in units of config.retransmit_us
-    FLUSHES = 2,            // flushes that a vote may take: one may already be running
+    ACCEPT_BYTES = 1 << 20,     // an ACCEPT ends with the entry that reaches this size
+    LEARN_BYTES = 6 << 20,      // the same for LEARN; larger, to outpace a growing log
+    ENTRIES_TIMEOUT_FACTOR = 5, // timeout for a vote, in units of config.retransmit_us
+    FLUSHES = 2,                // flushes that a vote may take: one may already be running
     FLUSHES_MAX_US = 10000000,
     WALL_AHEAD_MAX_MS = 60000,
 };
@@ -123,7 +123,7 @@ static void ask_driver(struct paxos *paxos, uint16_t node, paxos_slot from)
     output->lagging[output->lagging_count++] = (struct paxos_lagging){.node = node, .from = from};
 }
 
-size_t paxos__teach(struct paxos *paxos, uint16_t node, paxos_slot after)
+size_t paxos__send_missing(struct paxos *paxos, uint16_t node, paxos_slot after)
 {
     struct paxos_message *message;
 
@@ -154,13 +154,13 @@ static uint64_t flushes_us(const struct peer *peer)
 static void await(const struct paxos *paxos, struct peer *peer, uint64_t heartbeats, size_t bytes)
 {
     peer->heard_us = paxos->step.now_us;
-    peer->patience_us = heartbeats * paxos->config.retransmit_us + bytes / PAXOS_BYTES_PER_US;
+    peer->timeout_us = heartbeats * paxos->config.retransmit_us + bytes / PAXOS_BYTES_PER_US;
     peer->flushes_us = flushes_us(peer);
 }
 
 static uint64_t due_us(const struct peer *peer)
 {
-    return peer->heard_us + peer->patience_us + peer->flushes_us;
+    return peer->heard_us + peer->timeout_us + peer->flushes_us;
 }
 
 bool paxos__is_overdue(const struct paxos *paxos, const struct peer *peer)
@@ -170,10 +170,10 @@ bool paxos__is_overdue(const struct paxos *paxos, const struct peer *peer)
 
 // The follower is too far behind to join our ballot. Sends it decided entries first, from memory or
 // through the driver.
-static void teach(struct paxos *paxos, struct peer *peer)
+static void send_missing(struct paxos *paxos, struct peer *peer)
 {
     peer->synced = false;
-    await(paxos, peer, 1, paxos__teach(paxos, peer->node, peer->decided));
+    await(paxos, peer, 1, paxos__send_missing(paxos, peer->node, peer->decided));
 }
 
 static paxos_slot shared_with(const struct paxos *paxos, const struct peer *peer)
@@ -219,7 +219,7 @@ void paxos__sync_peer(struct paxos *paxos, struct peer *peer)
     if (!paxos_log_knows(&paxos->log, keep) || whole > most ||
         (peer->decided < paxos->decided &&
          paxos_log_bytes(&paxos->log, keep, whole) > WHOLE_BYTES_MAX)) {
-        teach(paxos, peer);
+        send_missing(paxos, peer);
         return;
     }
     size_t bytes = paxos_log_bytes(&paxos->log, keep, whole);
@@ -250,10 +250,10 @@ static size_t unacknowledged(const struct paxos *paxos, const struct peer *peer,
 
 static void await_entries(const struct paxos *paxos, struct peer *peer)
 {
-    await(paxos, peer, ENTRIES_PATIENCE, unacknowledged(paxos, peer, peer->next - 1));
+    await(paxos, peer, ENTRIES_TIMEOUT_FACTOR, unacknowledged(paxos, peer, peer->next - 1));
 }
 
-uint64_t paxos_owed_bytes(const struct paxos *paxos, uint16_t node)
+uint64_t paxos_unacknowledged_bytes(const struct paxos *paxos, uint16_t node)
 {
     for (size_t i = 0; paxos->role == PAXOS_LEADER && i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
@@ -272,7 +272,7 @@ void paxos__send_entries(struct paxos *paxos, struct peer *peer)
     if (peer->next > paxos->log.last)
         return;
     if (!paxos_log_knows(&paxos->log, peer->next - 1)) {
-        teach(paxos, peer);
+        send_missing(paxos, peer);
         return;
     }
     struct paxos_message *message = paxos__message(paxos, peer->node, MESSAGE_ACCEPT, paxos->own);
@@ -341,7 +341,7 @@ static paxos_slot quorum_match(const struct paxos *paxos)
     return matches[paxos->quorum - 1];
 }
 
-static void tell_decided(struct paxos *paxos)
+static void send_decided(struct paxos *paxos)
 {
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
@@ -368,7 +368,7 @@ void paxos__decide(struct paxos *paxos)
     ASSERT(slot <= paxos->log.last);
     paxos__learn_decided(paxos, slot);
     paxos->leadership.decided_us = paxos->step.now_us;
-    tell_decided(paxos);
+    send_decided(paxos);
 }
 
 // ---- Handover -----------------------------------------------------------------------------------
@@ -382,9 +382,9 @@ static void hand_over(struct paxos *paxos)
     for (size_t i = 0; i < paxos->peer_count; i++) {
         const struct peer *peer = &paxos->peers[i];
         if (!peer->voter || peer->match != paxos->log.last ||
-            (leadership->heir != 0 && leadership->heir != peer->node))
+            (leadership->successor != 0 && leadership->successor != peer->node))
             continue;
-        ASSERT(paxos_members_name(&paxos->members, peer->node));
+        ASSERT(paxos_members_contain(&paxos->members, peer->node));
         struct paxos_message *message =
             paxos__message(paxos, peer->node, MESSAGE_TRANSFER, paxos->own);
         if (message != NULL)
@@ -396,7 +396,7 @@ static void hand_over(struct paxos *paxos)
 
 // Whether leadership can be handed to `node`: it is a voter that has been sent all entries, and no
 // other handover is in progress.
-static bool can_inherit(struct paxos *paxos, uint16_t node)
+static bool can_take_over(struct paxos *paxos, uint16_t node)
 {
     const struct peer *peer = paxos__peer(paxos, node);
 
@@ -404,18 +404,18 @@ static bool can_inherit(struct paxos *paxos, uint16_t node)
            !paxos->leadership.transferring;
 }
 
-void paxos__transfer(struct paxos *paxos, uint16_t heir)
+void paxos__transfer(struct paxos *paxos, uint16_t successor)
 {
     struct leadership *leadership = &paxos->leadership;
 
     paxos->step.output->refused = paxos->role != PAXOS_LEADER || paxos->members.count == 1 ||
-                                  (heir != 0 && !can_inherit(paxos, heir));
+                                  (successor != 0 && !can_take_over(paxos, successor));
     if (paxos->step.output->refused)
         return;
     leadership->transferring = true;
-    leadership->heir = heir;
+    leadership->successor = successor;
     leadership->transfer_ends_us =
-        heir != 0 ? paxos->step.now_us + paxos->config.heartbeat_us : UINT64_MAX;
+        successor != 0 ? paxos->step.now_us + paxos->config.heartbeat_us : UINT64_MAX;
     hand_over(paxos);
 }
 
@@ -496,7 +496,7 @@ void paxos__replication_peer_up(struct paxos *paxos, uint16_t node)
 {
     struct peer *peer = paxos__peer(paxos, node);
 
-    peer->patience_us = peer->flushes_us = 0;
+    peer->timeout_us = peer->flushes_us = 0;
     paxos__replication_tick(paxos);
 }
 

@@ -34,7 +34,7 @@ struct hash128 entry_hash(const struct entry *entry)
 
 // ---- Voters -------------------------------------------------------------------------------------
 
-bool paxos_members_name(const struct paxos_members *members, uint16_t node)
+bool paxos_members_contain(const struct paxos_members *members, uint16_t node)
 {
     for (size_t i = 0; i < members->count; i++) {
         if (members->node[i] == node)

@@ -98,7 +98,7 @@ struct paxos_members {
     uint16_t node[PAXOS_VOTERS_MAX]; // in ascending order
 };
 
-bool paxos_members_name(const struct paxos_members *members, uint16_t node);
+bool paxos_members_contain(const struct paxos_members *members, uint16_t node);
 
 enum entry_type {
     ENTRY_LEADER_START = 1, // first entry of a ballot; no commands

@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 
-enum { LOOK_NS = 1000000000 };
+enum { REFRESH_INTERVAL_NS = 1000000000 };
 
 struct watched {
     struct tls_settings files;   // `certificate` is NULL if the node has none
@@ -21,7 +21,7 @@ struct watched {
 };
 
 struct certificates {
-    uint64_t next_look_ns;
+    uint64_t next_refresh_ns;
     struct watched watched[CERTIFICATE_USES];
     pthread_mutex_t lock; // protects `expiries`
     struct tls_expiry expiries[CERTIFICATE_USES];
@@ -82,9 +82,9 @@ void certificates_refresh(struct certificates *certificates)
 {
     uint64_t now_ns = clock_monotonic_ns();
 
-    if (now_ns < certificates->next_look_ns)
+    if (now_ns < certificates->next_refresh_ns)
         return;
-    certificates->next_look_ns = now_ns + LOOK_NS;
+    certificates->next_refresh_ns = now_ns + REFRESH_INTERVAL_NS;
     for (enum certificate_use use = 0; use < CERTIFICATE_USES; use++) {
         struct tls_expiry expiry = read_expiry(&certificates->watched[use]);
 

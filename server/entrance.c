@@ -33,7 +33,7 @@ static bool has_remote_peer(const struct options *options, const struct peer_lis
 }
 
 // Returns the option that makes the node reachable from other machines, or NULL if there is none.
-static const char *find_way_in(const struct options *options, const struct peer_list *list)
+static const char *exposing_option(const struct options *options, const struct peer_list *list)
 {
     if (options->published[0] != '\0')
         return is_local_address(options->published) ? NULL : "--published";
@@ -44,7 +44,7 @@ static const char *find_way_in(const struct options *options, const struct peer_
 
 bool entrance_is_local(const struct options *options, const struct peer_list *list)
 {
-    return find_way_in(options, list) == NULL;
+    return exposing_option(options, list) == NULL;
 }
 
 // ---- Containers and other machines on the network ----------------------------------------------
@@ -82,7 +82,7 @@ static bool is_rootless(void)
 // Returns whether clients on the container's host always connect from the container's own networks,
 // as they do with Docker on Linux. With the engines below, some connect from an address of the
 // engine, so the address does not show whether a client is local.
-static bool tells_neighbours(void)
+static bool address_shows_local_clients(void)
 {
     const char *engine = getenv("container"); // set by Podman
 
@@ -95,12 +95,12 @@ static bool tells_neighbours(void)
 static void decide(const struct options *options, const struct peer_list *list,
                    struct entry_policy *entry)
 {
-    const char *way_in = find_way_in(options, list);
+    const char *way_in = exposing_option(options, list);
 
     entry->by_default = options->access[0] == '\0';
     entry->closed = entry->by_default ? way_in != NULL : strcmp(options->access, "closed") == 0;
-    entry->only_near =
-        entry->by_default && !entry->closed && options->published[0] != '\0' && tells_neighbours();
+    entry->only_near = entry->by_default && !entry->closed && options->published[0] != '\0' &&
+                       address_shows_local_clients();
     if (!entry->by_default)
         way_in = "--access";
     else if (way_in == NULL && options->published[0] != '\0')

@@ -8,7 +8,7 @@
 
 #include "base/log.h"
 
-_Noreturn void fatal_exit_asking(const char *what, enum error error, const char *action)
+_Noreturn void fatal_exit_with_action(const char *what, enum error error, const char *action)
 {
     char quoted[LOG_QUOTED_MAX];
 
@@ -20,7 +20,7 @@ _Noreturn void fatal_exit_asking(const char *what, enum error error, const char 
 
 _Noreturn void fatal_exit(const char *what, enum error error)
 {
-    fatal_exit_asking(what, error, "the process exits; fix the cause, then start it again");
+    fatal_exit_with_action(what, error, "the process exits; fix the cause, then start it again");
 }
 
 // Logging is safe here: SIGBUS comes from the faulting instruction, which is never inside the
@@ -31,7 +31,7 @@ static void on_bus_error(int signal)
     fatal_exit("the file system of the live directory is full or cannot be read", ERROR_IO);
 }
 
-void fatal_on_lost_memory(void)
+void fatal_catch_sigbus(void)
 {
     const struct sigaction action = {.sa_handler = on_bus_error};
 

@@ -12,8 +12,8 @@ enum { FATAL_EXIT_STATUS = 71 };
 _Noreturn void fatal_exit(const char *what, enum error error);
 // Like fatal_exit, for errors that a restart alone does not fix. `action`: what the operator must
 // do.
-_Noreturn void fatal_exit_asking(const char *what, enum error error, const char *action);
+_Noreturn void fatal_exit_with_action(const char *what, enum error error, const char *action);
 
 // Turns SIGBUS into a fatal_exit. The database is a memory-mapped file, so the process gets SIGBUS
 // when the file system has no space for a page or cannot read one.
-void fatal_on_lost_memory(void);
+void fatal_catch_sigbus(void);

@@ -14,15 +14,15 @@
 #include "api/json_reader.h"
 #include "edge/listen_address.h"
 
-enum { GIVE_UP_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
+enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
 
-struct question {
+struct health_check {
     struct listen_address place;
     char reply[REPLY_MAX]; // NUL-terminated
     size_t length;
 };
 
-static void give_up(int received)
+static void on_timeout(int received)
 {
     static const char line[] = "not ready: no answer after 2 s\n";
 
@@ -32,9 +32,10 @@ static void give_up(int received)
     _exit(EXIT_FAILURE);
 }
 
-static enum error find_place(const char *listen, struct question *question, struct failure *failure)
+static enum error find_place(const char *listen, struct health_check *health_check,
+                             struct failure *failure)
 {
-    struct listen_address *place = &question->place;
+    struct listen_address *place = &health_check->place;
 
     if (!listen_address_parse(listen, place) || strtoul(place->port, NULL, 10) == 0)
         return failure_set(failure, ERROR_USAGE, "--listen is \"%.300s\", which names no port",
@@ -59,9 +60,9 @@ static int connect_to(const struct addrinfo *info)
 }
 
 // Connects to the node, trying every address of the host name.
-static enum error reach(const struct question *question, int *fd, struct failure *failure)
+static enum error reach(const struct health_check *health_check, int *fd, struct failure *failure)
 {
-    const struct listen_address *place = &question->place;
+    const struct listen_address *place = &health_check->place;
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
     struct addrinfo *info = NULL;
 
@@ -79,7 +80,8 @@ static enum error reach(const struct question *question, int *fd, struct failure
                        place->port, strerror(saved));
 }
 
-static enum error converse(int fd, struct question *question, struct failure *failure)
+static enum error exchange_request(int fd, struct health_check *health_check,
+                                   struct failure *failure)
 {
     static const char request[] =
         "GET /readyz?verbose HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
@@ -89,20 +91,21 @@ static enum error converse(int fd, struct question *question, struct failure *fa
         return failure_set(failure, ERROR_IO,
                            "the connection was closed before the request was sent");
     do {
-        question->length += (size_t)got;
-        got = recv(fd, question->reply + question->length, REPLY_MAX - 1 - question->length, 0);
+        health_check->length += (size_t)got;
+        got = recv(fd, health_check->reply + health_check->length,
+                   REPLY_MAX - 1 - health_check->length, 0);
     } while (got > 0);
-    question->reply[question->length] = '\0';
-    if (got < 0 || question->length == 0)
+    health_check->reply[health_check->length] = '\0';
+    if (got < 0 || health_check->length == 0)
         return failure_set(failure, ERROR_IO, "the connection was closed without an answer");
     return ERROR_OK;
 }
 
 // Sets `failure` to the detail or title of the problem in the reply. Any program may listen on the
 // port, so only a well-formed reply is used.
-static void explain(const struct question *question, struct failure *failure)
+static void explain(const struct health_check *health_check, struct failure *failure)
 {
-    const char *body = strstr(question->reply, "\r\n\r\n");
+    const char *body = strstr(health_check->reply, "\r\n\r\n");
     struct json_string_value text = {.text = "", .length = 0};
     const struct json_limits limits = {.depth = JSON_VALUES,
                                        .containers = JSON_VALUES,
@@ -113,7 +116,7 @@ static void explain(const struct question *question, struct failure *failure)
     struct problem problem = {0};
 
     failure_set(failure, ERROR_STARTING, "the server at %s port %s is not a Curlew node",
-                question->place.host, question->place.port);
+                health_check->place.host, health_check->place.port);
     if (body == NULL ||
         json_parse(body + 4, strlen(body + 4), &limits, &document, &problem) != ERROR_OK)
         return;
@@ -125,31 +128,32 @@ static void explain(const struct question *question, struct failure *failure)
     json_free(document);
 }
 
-static enum error ask(const char *listen, struct question *question, struct failure *failure)
+static enum error ask(const char *listen, struct health_check *health_check,
+                      struct failure *failure)
 {
     int fd = -1;
-    enum error error = find_place(listen, question, failure);
+    enum error error = find_place(listen, health_check, failure);
 
     if (error == ERROR_OK)
-        error = reach(question, &fd, failure);
+        error = reach(health_check, &fd, failure);
     if (error != ERROR_OK)
         return error;
-    error = converse(fd, question, failure);
+    error = exchange_request(fd, health_check, failure);
     close(fd);
-    if (error != ERROR_OK || strncmp(question->reply, "HTTP/1.1 200 ", 13) == 0)
+    if (error != ERROR_OK || strncmp(health_check->reply, "HTTP/1.1 200 ", 13) == 0)
         return error;
-    explain(question, failure);
+    explain(health_check, failure);
     return ERROR_STARTING;
 }
 
 int health_run(const struct options *options)
 {
-    struct question question = {.length = 0};
+    struct health_check health_check = {.length = 0};
     struct failure failure = {0};
 
-    signal(SIGALRM, give_up);
-    alarm(GIVE_UP_S);
-    if (ask(options->listen, &question, &failure) == ERROR_OK) {
+    signal(SIGALRM, on_timeout);
+    alarm(TIMEOUT_S);
+    if (ask(options->listen, &health_check, &failure) == ERROR_OK) {
         puts("ready");
         return EXIT_SUCCESS;
     }

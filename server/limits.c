@@ -13,10 +13,10 @@
 #include "server/memory_limit.h"
 
 enum {
-    OWN_FILES = 40,   // data directory, database, thread wake-ups, and a margin
-    OF_A_WORKER = 2,  // its epoll and its inbox
-    OF_A_PEER = 6,    // three connections each way
-    CLIENTS_MIN = 16, // the node does not start with fewer
+    OWN_FILES = 40,       // data directory, database, thread wake-ups, and a margin
+    FILES_PER_WORKER = 2, // its epoll and its inbox
+    FILES_PER_PEER = 6,   // three connections each way
+    CLIENTS_MIN = 16,     // the node does not start with fewer
     LARGE_BLOCK_BYTES = 128 << 10,
     ARENAS = 2,
 };
@@ -27,13 +27,13 @@ static const uint64_t small_memory = 512ull << 20;
 static uint64_t own_descriptors(const struct options *options)
 {
     uint64_t workers = 2 * options->http_workers + options->stream_workers; // HTTP and ZooKeeper
-    uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + OF_A_WORKER * workers;
+    uint64_t own = OWN_FILES + DOOR_REFUSALS_MAX + FILES_PER_WORKER * workers;
 
     if (options->peers[0] == '\0' && options->peer_address[0] == '\0')
         return own;
     // More nodes may join later. Unknown peers count twice, because as many again may still be
     // closing.
-    return own + OF_A_PEER * (PAXOS_NODES_MAX - 1) + 2 * STRANGERS_MAX;
+    return own + FILES_PER_PEER * (PAXOS_NODES_MAX - 1) + 2 * PENDING_INBOUND_MAX;
 }
 
 // If TLS is configured, any connection may use it.

@@ -44,7 +44,7 @@ static void stop_on(struct signals *signals, int received)
         sem_post(&signals->stop);
         return;
     }
-    node_give_up(&signals->node);
+    node_abort_start(&signals->node);
     log_write(LOG_INFO, "stopped before it was ready", "signal=%d", received);
     log_queue_drain();
     _exit(EXIT_SUCCESS);
@@ -156,7 +156,7 @@ int main(int argc, char **argv)
         puts("curlewd " PACKAGE_VERSION);
         return EXIT_SUCCESS;
     }
-    fatal_on_lost_memory();
+    fatal_catch_sigbus();
     int status = task.kind == NULL ? run(&options) : task_run(&task, &options);
     log_queue_drain();
     return status;

@@ -366,7 +366,7 @@ static enum error start_api(struct node *node, struct failure *failure)
     zookeeper_settings.entry = &node->entrance.entry;
     node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->lobby);
     start_status_init(&node->start, node->identity.node, &node->list);
-    start_status_say(&node->start, "the node is starting: it is reading its journal");
+    start_status_set(&node->start, "the node is starting: it is reading its journal");
     enum error error = api_start(&api_options, &backend, node->lobby, &node->api, failure);
     if (error == ERROR_OK)
         error = start_door(node, failure);
@@ -422,8 +422,8 @@ static enum error open_directory(struct node *node, const struct directory_owner
     return error;
 }
 
-// Clears `*started`. If node_give_up has taken the node already, blocks until the process exits.
-static void take_back(struct node *node, _Atomic(struct node *) *started)
+// Clears `*started`. If node_abort_start has taken the node already, blocks until the process exits.
+static void unpublish_or_block(struct node *node, _Atomic(struct node *) *started)
 {
     while (node->door != NULL && atomic_exchange(started, NULL) == NULL)
         pause();
@@ -464,7 +464,7 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
         error = start_parts(node, failure);
     if (error == ERROR_OK && node_is_alone(node))
         core_loop_wait_serving(node->loop);
-    take_back(node, started);
+    unpublish_or_block(node, started);
     if (error != ERROR_OK) {
         node_stop(node);
         return error;
@@ -474,7 +474,7 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     return ERROR_OK;
 }
 
-void node_give_up(_Atomic(struct node *) *started)
+void node_abort_start(_Atomic(struct node *) *started)
 {
     struct node *node = atomic_exchange(started, NULL);
 

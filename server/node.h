@@ -6,7 +6,7 @@
 
 struct node;
 
-// Opens the data directory, recovers, starts the threads and listens. Sets `*node` for node_give_up
+// Opens the data directory, recovers, starts the threads and listens. Sets `*node` for node_abort_start
 // as soon as clients can connect, and to NULL after an error. Errors: with a message for the
 // operator. Ownership: release with node_stop.
 enum error node_start(const struct options *options, _Atomic(struct node *) *node,
@@ -14,6 +14,6 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *nod
 // Aborts a running node_start, which then never returns; the caller must exit the process. Requests
 // that wait for startup get a reply that says they were not executed. Thread: not that of
 // node_start; this must be the last thread that does any work.
-void node_give_up(_Atomic(struct node *) *node);
+void node_abort_start(_Atomic(struct node *) *node);
 // Replies to pending requests, stops the threads and closes everything. NULL is allowed.
 void node_stop(struct node *node);

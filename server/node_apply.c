@@ -79,7 +79,7 @@ static void keep_outcome(void *context, const struct origin *origin, struct blob
         .origin = *origin, .result = blob_ref(result), .committed_ns = applier->committed_ns};
 }
 
-static void hand_out(struct node *node)
+static void deliver_results(struct node *node)
 {
     struct applier *applier = node->applier;
 
@@ -107,7 +107,7 @@ static void require_sessions(enum error error)
         fatal_exit("the sessions could not be read", error);
 }
 
-static void tell_session(struct node *node, uint64_t session)
+static void notify_session(struct node *node, uint64_t session)
 {
     hub_session_changed(node->lobby->hub, session);
     zookeeper_session_changed(node->zookeeper, session);
@@ -117,7 +117,7 @@ static void note_sessions(struct node *node, const struct state *state)
 {
     require_sessions(session_keeper_changed(node->session_keeper, node->live, state));
     for (size_t i = 0; i < state_changed_sessions(state); i++)
-        tell_session(node, state_changed_session(state, i));
+        notify_session(node, state_changed_session(state, i));
 }
 
 static void note_members(struct node *node)
@@ -176,7 +176,7 @@ static void install(struct node *node, struct job *job)
     note_format(node, info.position.format);
     note_members(node);
     require_sessions(session_keeper_load(node->session_keeper, node->live));
-    tell_session(node, 0);
+    notify_session(node, 0);
     // A node that has left the cluster has no row of sequence numbers, so any of its commands may
     // have been executed.
     replica_installed(node->replica,
@@ -232,7 +232,7 @@ static void execute_run(struct node *node, struct fifo *jobs)
         note_sessions(node, state);
     if (state_changed_members(state))
         note_members(node);
-    hand_out(node);
+    deliver_results(node);
     note_applied(node, &position);
 }
 

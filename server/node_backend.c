@@ -175,7 +175,7 @@ static void lend(void *context, struct loan_wait *wait)
 {
     struct node *node = context;
 
-    keeper_lend(node->keeper, wait);
+    keeper_request_download(node->keeper, wait);
 }
 
 // Avoids O_TMPFILE, because some file systems do not support it.

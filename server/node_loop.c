@@ -96,18 +96,18 @@ static void end_turn(struct node *node, bool stopping)
 
 // ---- Input from other threads ------------------------------------------------------------------
 
-static void send_parcels(struct node *node, struct fifo *parcels)
+static void send_parcels(struct node *node, struct fifo *bulk_frames)
 {
     struct fifo_link *link;
 
-    while ((link = fifo_pop(parcels)) != NULL) {
-        struct parcel *parcel = CONTAINER_OF(link, struct parcel, link);
-        node_peers_send(node, parcel->to, PEER_BULK, parcel->data, parcel->length);
-        free(parcel);
+    while ((link = fifo_pop(bulk_frames)) != NULL) {
+        struct bulk_frame *bulk_frame = CONTAINER_OF(link, struct bulk_frame, link);
+        node_peers_send(node, bulk_frame->to, PEER_BULK, bulk_frame->data, bulk_frame->length);
+        free(bulk_frame);
     }
 }
 
-static void carry_in(struct node *node, struct inbox *inbox)
+static void process_inbox(struct node *node, struct inbox *inbox)
 {
     struct replica *replica = node->replica;
     struct fifo_link *link;
@@ -117,8 +117,8 @@ static void carry_in(struct node *node, struct inbox *inbox)
     if (inbox->persisted != 0)
         replica_persisted(replica, inbox->persisted, node_now());
     replica_set_disk_full(replica, atomic_load(&node->disk_full));
-    if (inbox->has_install && keeper_ask(node->keeper, inbox->install.position.slot))
-        keeper_answer(node->keeper, replica_install(replica, &inbox->install, node_now()));
+    if (inbox->has_install && keeper_begin_install(node->keeper, inbox->install.position.slot))
+        keeper_end_install(node->keeper, replica_install(replica, &inbox->install, node_now()));
     if (inbox->members_changed && !node_is_alone(node))
         network_follow(node->network);
     if (inbox->change != NULL)
@@ -131,7 +131,7 @@ static void carry_in(struct node *node, struct inbox *inbox)
         replica_submit(replica, CONTAINER_OF(link, struct submission, link));
     while ((link = fifo_pop(&inbox->reads)) != NULL)
         replica_read(replica, CONTAINER_OF(link, struct read_wait, link));
-    send_parcels(node, &inbox->parcels);
+    send_parcels(node, &inbox->bulk_frames);
 }
 
 // Runs session expiry only after a session event, a tick or a new ballot, and while no working
@@ -157,12 +157,12 @@ static void turn(struct node *node)
     struct inbox inbox = core_loop_take(node->loop);
 
     node->core.due = false;
-    carry_in(node, &inbox);
+    process_inbox(node, &inbox);
     turn_sessions(node);
     // A new cluster switches to the newest frozen format before its first write, or together with
     // it.
     if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
-        node_look_at_upgrade(node);
+        node_check_upgrade(node);
     end_turn(node, inbox.stopping);
 }
 
@@ -188,7 +188,7 @@ static void advance_sessions(struct node *node)
     uint64_t here_ns = heard_time_is_busy(turn_ns) ? turn_ns : 0;
     uint64_t elsewhere_ns = node_peers_turn_ns(node, now_ns);
 
-    heard_time_look(&node->heard, now_ns, here_ns > elsewhere_ns ? here_ns : elsewhere_ns);
+    heard_time_advance(&node->heard, now_ns, here_ns > elsewhere_ns ? here_ns : elsewhere_ns);
     session_keeper_advance(node->session_keeper, heard_time_passed_ns(&node->heard), now_ns);
 }
 
@@ -214,14 +214,14 @@ static void tick_registrar(struct node *node)
 
 static void tick(struct node *node, uint64_t now_ns)
 {
-    bool in_vain = atomic_load(&node->draining) || atomic_load(&node->left);
+    bool is_unavailable = atomic_load(&node->draining) || atomic_load(&node->left);
 
     node->core.tick_ns = now_ns;
     node->core.ticked = node->core.sessions_due = true;
     node_peers_publish(node);
-    waiters_look(&node->waiters, replica_status(node->replica)->leader,
-                 replica_format(node->replica), in_vain ? UINT64_MAX : now_ns);
-    node_look_at_upgrade(node);
+    waiters_check(&node->waiters, replica_status(node->replica)->leader,
+                  replica_format(node->replica), is_unavailable ? UINT64_MAX : now_ns);
+    node_check_upgrade(node);
     session_keeper_tick(node->session_keeper, clock_monotonic_ns());
     tick_registrar(node);
     if (node_is_alone(node))

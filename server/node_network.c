@@ -24,7 +24,7 @@
 enum { SEEK_MS = 1000 }; // time without a connection before a member's other addresses are tried
 
 // A pending update of the identity file: the boot_count from a hello, or a new list of members.
-struct introduction {
+struct identity_update {
     struct fifo_link link;
     uint64_t token;
     struct node_met met;
@@ -45,8 +45,8 @@ struct network {
     struct places_known places;
     struct identity *identity;
     bool closed;
-    bool noting; // `work` is running for the first of `introductions`
-    struct fifo introductions;
+    bool is_writing; // `work` is running for the first of `identity_updates`
+    struct fifo identity_updates;
     uv_work_t work;
     uint16_t blank[PAXOS_NODES_MAX]; // new nodes that wait for our bootstrap record; 0: unused
     // Each peer's last run, indexed by node number modulo the size.
@@ -55,13 +55,13 @@ struct network {
 
 // ---- Accepting peers ----------------------------------------------------------------------------
 
-static void note_next(struct network *network);
+static void write_next_update(struct network *network);
 
 static void note(uv_work_t *work)
 {
     struct network *network = work->data;
-    struct introduction *first =
-        CONTAINER_OF(network->introductions.head, struct introduction, link);
+    struct identity_update *first =
+        CONTAINER_OF(network->identity_updates.head, struct identity_update, link);
 
     first->error =
         first->next != NULL
@@ -118,33 +118,34 @@ static struct recollection *recollection_of(struct network *network, uint16_t no
     return &network->known[node % PAXOS_NODES_MAX];
 }
 
-static void let_in(struct network *network, const struct introduction *introduction)
+static void accept_peer(struct network *network, const struct identity_update *identity_update)
 {
-    recollection_let_in(recollection_of(network, introduction->met.node), &introduction->met);
-    if (places_hear(&network->places, network->identity, introduction->met.node,
-                    &introduction->address))
+    recollection_note_accepted(recollection_of(network, identity_update->met.node),
+                               &identity_update->met);
+    if (places_note_announced(&network->places, network->identity, identity_update->met.node,
+                              &identity_update->address))
         dial_members(network);
-    peers_accept(network->node->peers, introduction->token);
+    peers_accept(network->node->peers, identity_update->token);
 }
 
 // Refuses a hello. The hello of a process that has ended can arrive after that of its successor;
 // such a hello gets no reply.
-static void turn_away(struct network *network, const struct introduction *introduction)
+static void refuse_peer(struct network *network, const struct identity_update *identity_update)
 {
-    const struct node_met *met = &introduction->met;
+    const struct node_met *met = &identity_update->met;
 
     if (!identity_ran_before(met, &recollection_of(network, met->node)->met))
-        peers_refuse(network->node->peers, introduction->token, introduction->failure.text);
+        peers_refuse(network->node->peers, identity_update->token, identity_update->failure.text);
 }
 
 static void noted(uv_work_t *work, int status)
 {
     struct network *network = work->data;
-    struct introduction *first =
-        CONTAINER_OF(fifo_pop(&network->introductions), struct introduction, link);
+    struct identity_update *first =
+        CONTAINER_OF(fifo_pop(&network->identity_updates), struct identity_update, link);
 
     ASSERT(status == 0);
-    network->noting = false;
+    network->is_writing = false;
     if (first->error != ERROR_OK && first->error != ERROR_FOREIGN)
         fatal_exit(
             "the identity file could not be updated with a peer's start or a change of members",
@@ -152,17 +153,17 @@ static void noted(uv_work_t *work, int status)
     if (!network->closed && first->next != NULL)
         take_members(network, first->next);
     else if (!network->closed && first->error == ERROR_OK)
-        let_in(network, first);
+        accept_peer(network, first);
     else if (!network->closed)
-        turn_away(network, first);
+        refuse_peer(network, first);
     free(first->next);
     free(first);
-    note_next(network);
+    write_next_update(network);
 }
 
 // Builds `change->next` from the member rows. Returns whether its members differ from the current
 // ones.
-static bool prepare(struct network *network, struct introduction *change)
+static bool prepare(struct network *network, struct identity_update *change)
 {
     change->next = memory_alloc(sizeof *change->next);
     *change->next = *network->identity;
@@ -177,40 +178,40 @@ static bool prepare(struct network *network, struct introduction *change)
                   sizeof change->next->members) != 0;
 }
 
-static void note_next(struct network *network)
+static void write_next_update(struct network *network)
 {
-    if (network->noting || fifo_empty(&network->introductions))
+    if (network->is_writing || fifo_empty(&network->identity_updates))
         return;
-    struct introduction *first =
-        CONTAINER_OF(network->introductions.head, struct introduction, link);
+    struct identity_update *first =
+        CONTAINER_OF(network->identity_updates.head, struct identity_update, link);
     if (first->follows && !prepare(network, first)) {
-        fifo_pop(&network->introductions);
+        fifo_pop(&network->identity_updates);
         free(first->next);
         free(first);
-        note_next(network);
+        write_next_update(network);
         return;
     }
-    network->noting = true;
+    network->is_writing = true;
     network->work.data = network;
     int failed = uv_queue_work(network->loop, &network->work, note, noted);
     ASSERT(failed == 0);
 }
 
-static void introduce(struct network *network, uint64_t token, const struct hello *hello)
+static void queue_hello(struct network *network, uint64_t token, const struct hello *hello)
 {
-    struct introduction *introduction = memory_zalloc(sizeof *introduction);
+    struct identity_update *identity_update = memory_zalloc(sizeof *identity_update);
 
-    introduction->token = token;
-    introduction->met =
+    identity_update->token = token;
+    identity_update->met =
         (struct node_met){.node = hello->node, .boot = hello->boot, .runs = hello->runs};
-    memcpy(introduction->met.incarnation, hello->incarnation, sizeof hello->incarnation);
-    introduction->address = hello->address;
-    fifo_push(&network->introductions, &introduction->link);
-    note_next(network);
+    memcpy(identity_update->met.incarnation, hello->incarnation, sizeof hello->incarnation);
+    identity_update->address = hello->address;
+    fifo_push(&network->identity_updates, &identity_update->link);
+    write_next_update(network);
 }
 
 // Returns the node's element of `blank`, or NULL if it does not wait for our bootstrap record.
-static uint16_t *find_blank(struct network *network, uint16_t node)
+static uint16_t *find_new_node(struct network *network, uint16_t node)
 {
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
         if (network->blank[i] == node)
@@ -219,15 +220,15 @@ static uint16_t *find_blank(struct network *network, uint16_t node)
     return NULL;
 }
 
-static void note_blank(struct network *network, uint16_t node, bool blank)
+static void mark_new_node(struct network *network, uint16_t node, bool blank)
 {
-    uint16_t *place = find_blank(network, node);
+    uint16_t *place = find_new_node(network, node);
 
     if (place != NULL && !blank)
         *place = 0;
     if (place != NULL || !blank)
         return;
-    place = find_blank(network, 0);
+    place = find_new_node(network, 0);
     // If full, overwrite: entries of former members may remain.
     *(place != NULL ? place : network->blank) = node;
 }
@@ -246,16 +247,16 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         peers_refuse(network->node->peers, token, why.text);
         return;
     }
-    note_blank(network, hello->node, verdict == GENESIS_GIVE);
+    mark_new_node(network, hello->node, verdict == GENESIS_GIVE);
     if (verdict == GENESIS_GIVE)
         peers_accept(network->node->peers, token);
     else
-        introduce(network, token, hello);
+        queue_hello(network, token, hello);
 }
 
 // Returns whether a new node already has a member row with this address.
-static bool is_entered(const struct members *members, const struct hello *hello,
-                       const char *address)
+static bool has_member_row(const struct members *members, const struct hello *hello,
+                           const char *address)
 {
     const struct member *row = members_of(members, hello->incarnation);
 
@@ -264,7 +265,7 @@ static bool is_entered(const struct members *members, const struct hello *hello,
 
 // Fills in, for each member row, how long that member has been disconnected and whether it has
 // never connected.
-static void look_for_members(const struct network *network, struct joining_view *view)
+static void measure_silence(const struct network *network, struct joining_view *view)
 {
     struct peer_state state;
 
@@ -288,7 +289,7 @@ static bool is_expected(const struct network *network, const struct hello *hello
 
 // Handles a hello from a node that is not a known peer. A member that others know but this node
 // does not know yet gets no reply; it connects again later.
-static void on_stranger(void *context, uint64_t token, const struct hello *hello)
+static void on_unknown_peer(void *context, uint64_t token, const struct hello *hello)
 {
     struct network *network = context;
     struct joining_view view = {.identity = network->identity,
@@ -298,7 +299,7 @@ static void on_stranger(void *context, uint64_t token, const struct hello *hello
     char address[HOST_PORT_MAX];
     struct failure why = {0};
 
-    look_for_members(network, &view);
+    measure_silence(network, &view);
     enum error error = genesis_same_list(network->identity, network->settings.list, hello, &why);
     if (error == ERROR_OK)
         error = joining_judge(&view, hello, &why);
@@ -306,8 +307,8 @@ static void on_stranger(void *context, uint64_t token, const struct hello *hello
         peers_refuse(network->node->peers, token, why.text);
         return;
     }
-    if (!hello_is_blank(hello) || !joining_address(hello, address) ||
-        is_entered(&network->members, hello, address))
+    if (!hello_has_no_cluster(hello) || !joining_address(hello, address) ||
+        has_member_row(&network->members, hello, address))
         return;
     struct joiner joiner = {.wish = hello->node, .address = address};
     memcpy(joiner.incarnation, hello->incarnation, sizeof joiner.incarnation);
@@ -323,14 +324,14 @@ static void on_up(void *context, uint16_t node, enum peer_channel channel)
 
     if (channel != PEER_CONTROL)
         return;
-    if (find_blank(network, node) == NULL) {
+    if (find_new_node(network, node) == NULL) {
         log_write(LOG_INFO, "peer connected", "peer=%u", (unsigned)node);
         replica_peer_up(network->node->replica, node, node_now());
         network->node->core.due = true;
         return;
     }
     genesis_of(network->identity, &genesis);
-    if (!genesis_date(&genesis, network->identity, &network->members, node))
+    if (!genesis_set_departures(&genesis, network->identity, &network->members, node))
         return; // a node with a newer state will send it
     genesis_encode(&genesis, &frame);
     peers_send(network->node->peers, node, PEER_CONTROL, frame.data, frame.length);
@@ -346,8 +347,8 @@ static void take_report(struct network *network, uint16_t from, const void *data
 
     if (report_decode(data, length, &report) != ERROR_OK)
         return;
-    recollection_hear(recollection_of(network, from), from, report.applied);
-    node_peers_hear(network->node, from, &report);
+    recollection_note_executed(recollection_of(network, from), from, report.applied);
+    node_peers_take_report(network->node, from, &report);
 }
 
 static void on_receive(void *context, uint16_t from, enum peer_channel channel, const void *data,
@@ -409,13 +410,13 @@ void network_follow(struct network *network)
     const struct member *own = members_of(&network->members, identity->incarnation);
     if (own == NULL || own->node != identity->node)
         return;
-    struct introduction *change = memory_zalloc(sizeof *change);
+    struct identity_update *change = memory_zalloc(sizeof *change);
     change->follows = true;
-    fifo_push(&network->introductions, &change->link);
-    note_next(network);
+    fifo_push(&network->identity_updates, &change->link);
+    write_next_update(network);
 }
 
-static bool is_without(const struct network *network, uint16_t node, uint64_t for_ms)
+static bool is_disconnected_for(const struct network *network, uint16_t node, uint64_t for_ms)
 {
     struct peer_state state;
 
@@ -431,8 +432,8 @@ bool network_find_moved(const struct network *network, struct joiner *moved,
     for (size_t i = 0; i < identity->member_count; i++) {
         const struct cluster_member *member = &identity->members[i];
         const struct member *row = members_of(&network->members, member->incarnation);
-        const struct host_port said = places_said(&network->places, member->node);
-        if (row == NULL || said.port == 0 || is_without(network, member->node, 0))
+        const struct host_port said = places_announced(&network->places, member->node);
+        if (row == NULL || said.port == 0 || is_disconnected_for(network, member->node, 0))
             continue;
         host_port_text(said.host, said.port, address);
         if (strcmp(row->address, address) == 0)
@@ -449,10 +450,10 @@ static void on_seek(uv_timer_t *seek)
     struct identity *identity = network->identity;
     bool moved = false;
 
-    for (size_t i = 0; i < identity->member_count && !network->noting; i++) {
+    for (size_t i = 0; i < identity->member_count && !network->is_writing; i++) {
         uint16_t node = identity->members[i].node;
-        if (node != identity->node && is_without(network, node, SEEK_MS))
-            moved |= places_seek(&network->places, identity, node);
+        if (node != identity->node && is_disconnected_for(network, node, SEEK_MS))
+            moved |= places_try_next(&network->places, identity, node);
     }
     if (moved)
         dial_members(network);
@@ -468,7 +469,7 @@ enum error network_open(struct node *node, const struct network_settings *settin
     struct network *network = memory_zalloc(sizeof *network);
     const struct peers_ports peers_ports = {.context = network,
                                             .hello = on_hello,
-                                            .stranger = on_stranger,
+                                            .stranger = on_unknown_peer,
                                             .receive = on_receive,
                                             .up = on_up,
                                             .down = on_down};
@@ -502,7 +503,7 @@ void network_free(struct network *network)
 {
     if (network == NULL)
         return;
-    ASSERT(fifo_empty(&network->introductions));
+    ASSERT(fifo_empty(&network->identity_updates));
     peers_free(network->node->peers);
     free(network);
 }

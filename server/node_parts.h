@@ -60,7 +60,7 @@ struct roster {
     struct core_loop_peer peers[PAXOS_NODES_MAX];
     size_t count;
     struct pace pace;
-    struct busy_word busy;       // the `busy` flag of this node's reports
+    struct busy_flag busy;       // the `busy` flag of this node's reports
     struct ballot handed_ballot; // ballot of the last offer of leadership
     uint64_t handed_ns;          // time of that offer
 };
@@ -183,7 +183,7 @@ void node_peers_follow(struct node *node);
 void node_peers_send(struct node *node, uint16_t to, enum peer_channel channel, const void *data,
                      size_t length);
 void node_peers_publish(struct node *node);
-void node_peers_hear(struct node *node, uint16_t from, const struct report *report);
+void node_peers_take_report(struct node *node, uint16_t from, const struct report *report);
 // Returns the longest busy time among the peers, during which a peer may not hear its clients
 // (server/sessions/heard_time.h).
 uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns);
@@ -193,7 +193,7 @@ void node_peers_tick(struct node *node);
 
 // Passes the active format to the network. If this node leads and a format switch is due, starts
 // the switch.
-void node_look_at_upgrade(struct node *node);
+void node_check_upgrade(struct node *node);
 
 // ---- node_backend.c. Thread: any ----------------------------------------------------------------
 

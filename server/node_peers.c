@@ -12,8 +12,8 @@
 #include "server/node_parts.h"
 
 enum {
-    HEARD_NS = 1000000000,   // pacing ignores a peer that is silent for longer
-    HANDING_NS = 1000000000, // delay before an unaccepted handover is offered again
+    PEER_SILENCE_NS = 1000000000,   // pacing ignores a peer that is silent for longer
+    HANDOVER_RETRY_NS = 1000000000, // delay before an unaccepted handover is offered again
 };
 
 // Returns NULL if the node is not in the roster.
@@ -96,7 +96,7 @@ static void compare_states(struct node *node, struct core_loop_peer *peer)
                   (unsigned)peer->node, comparison->different_slot);
 }
 
-void node_peers_hear(struct node *node, uint16_t from, const struct report *report)
+void node_peers_take_report(struct node *node, uint16_t from, const struct report *report)
 {
     struct core_loop_peer *peer = peer_of(&node->roster, from);
 
@@ -127,7 +127,7 @@ uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns)
         const struct core_loop_peer *peer = &node->roster.peers[i];
         if (peer->busy_ns == 0 || now_ns > peer->heard_ns + node->silence_ms * 1000000)
             continue;
-        uint64_t turn_ns = busy_word_turn_ns(now_ns - peer->busy_ns);
+        uint64_t turn_ns = busy_flag_turn_ns(now_ns - peer->busy_ns);
         longest_ns = turn_ns > longest_ns ? turn_ns : longest_ns;
     }
     return longest_ns;
@@ -163,7 +163,7 @@ static void describe_node(struct node *node, struct report *report)
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
     report->closed = facts.closed;
-    report->busy = busy_word_say(&node->roster.busy, clock_monotonic_ns(), turn_ns);
+    report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), turn_ns);
     report->heir = wishes.heir;
     report->wish = wishes.format;
     report->release = facts.release;
@@ -186,13 +186,13 @@ static void send_report(struct node *node, const struct core_loop_peer *peer, st
 }
 
 // Offers leadership to the requested successor. Nothing is proposed while the leader waits for it,
-// so an offer is repeated only after HANDING_NS.
+// so an offer is repeated only after HANDOVER_RETRY_NS.
 static void hand_over(struct node *node, const struct report *own, uint64_t now_ns)
 {
     struct roster *roster = &node->roster;
     uint16_t heir = handover_find(own, roster->peers, roster->count, now_ns);
     bool offered = ballot_compare(roster->handed_ballot, own->ballot) == 0 &&
-                   now_ns < roster->handed_ns + HANDING_NS;
+                   now_ns < roster->handed_ns + HANDOVER_RETRY_NS;
 
     if (heir == 0 || offered || !replica_hand_over(node->replica, heir, node_now()))
         return;
@@ -212,11 +212,11 @@ static void keep_pace(struct node *node, uint64_t now_ns)
                                  .handed = peer->given_bytes,
                                  .queued = peers_queued(node->peers, peer->node, PEER_CONTROL) +
                                            peers_queued(node->peers, peer->node, PEER_BULK)};
-        if (peer->heard_ns != 0 && now_ns <= peer->heard_ns + HEARD_NS)
-            pace_see(&sample, &link);
+        if (peer->heard_ns != 0 && now_ns <= peer->heard_ns + PEER_SILENCE_NS)
+            pace_add_link(&sample, &link);
     }
     keeper_note_lagging(node->keeper, sample.owed == UINT64_MAX);
-    pace_look(&node->roster.pace, &sample, now_ns);
+    pace_update(&node->roster.pace, &sample, now_ns);
     replica_set_pace(node->replica, node->roster.pace.bytes_per_ms, now_ns);
 }
 

@@ -44,7 +44,7 @@ static void fault(void *context, enum paxos_fault what)
 {
     (void)context;
     if (what == PAXOS_OTHERS_FORGOT)
-        fatal_exit_asking(
+        fatal_exit_with_action(
             "this node holds writes that the other nodes have lost", ERROR_CORRUPT,
             "keep this data directory: it may have the only copy of these writes. Another node "
             "runs from an older copy of its directory, or its disk has lost confirmed writes; "

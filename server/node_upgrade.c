@@ -6,7 +6,7 @@
 #include "edge/upgrade.h"
 #include "server/node_parts.h"
 
-static bool is_granted(const struct node_status *status, const struct format_wish *wish)
+static bool is_granted(const struct node_status *status, const struct format_request *wish)
 {
     char why[UPGRADE_DETAIL_MAX];
 
@@ -26,7 +26,7 @@ static void announce(struct node *node, const struct upgrade *upgrade)
 // Returns the format to switch to immediately, or 0 if no switch is due.
 static uint32_t choose_format(struct node *node, const struct node_status *status)
 {
-    struct format_wish own = waiters_wishes(&node->waiters).format;
+    struct format_request own = waiters_wishes(&node->waiters).format;
     struct upgrade upgrade;
 
     if (is_granted(status, &own))
@@ -41,7 +41,7 @@ static uint32_t choose_format(struct node *node, const struct node_status *statu
     return upgrade.state == UPGRADE_SCHEDULED && upgrade.switch_in_ms == 0 ? upgrade.next : 0;
 }
 
-void node_look_at_upgrade(struct node *node)
+void node_check_upgrade(struct node *node)
 {
     struct node_status status;
 

@@ -54,7 +54,7 @@ static void read_path_and_version(struct reader *body, struct zk_call *call)
 
 // Checks that all lists of watches can be parsed. They are later registered one by one from `rest`,
 // so an error must be found beforehand.
-static void look_through_watches(struct reader *body, int32_t type)
+static void validate_watches(struct reader *body, int32_t type)
 {
     struct reader ahead = *body;
 
@@ -111,7 +111,7 @@ static bool read_body(struct reader *body, struct zk_call *call)
         return true;
     case ZK_SET_WATCHES:
     case ZK_SET_WATCHES2:
-        look_through_watches(body, call->type);
+        validate_watches(body, call->type);
         return true;
     case ZK_AUTH:
     case ZK_SASL:

@@ -12,14 +12,14 @@ enum {
     TOUCH_NS = 100000000,  // between two reports to the session clock
 };
 
-uint64_t zk_client_tell_zxid(struct zk_client *client, uint64_t zxid)
+uint64_t zk_client_reply_zxid(struct zk_client *client, uint64_t zxid)
 {
     if (zxid > client->zxid)
         client->zxid = zxid;
     return client->zxid;
 }
 
-void zk_client_tell(struct zk_client *client, const struct zk_news *news)
+void zk_client_notify(struct zk_client *client, const struct zk_notification *news)
 {
     const struct principal *principal = &client->identity.principal;
 
@@ -30,7 +30,7 @@ void zk_client_tell(struct zk_client *client, const struct zk_news *news)
     struct zk_long_read *read = client->ports->long_read;
     struct buffer *into = read->client == client ? &read->events : &client->out;
     struct jute_reply reply =
-        jute_reply_begin(into, ZK_XID_EVENT, zk_client_tell_zxid(client, news->zxid), ZK_OK);
+        jute_reply_begin(into, ZK_XID_EVENT, zk_client_reply_zxid(client, news->zxid), ZK_OK);
     jute_put_int(into, news->event);
     jute_put_int(into, ZK_STATE_CONNECTED);
     jute_put_bytes(into, news->path, news->length);

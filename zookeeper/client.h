@@ -13,13 +13,13 @@
 #include "zookeeper/write.h"
 
 enum zk_phase {
-    ZK_GREETS, // waiting for a complete first frame
-    ZK_JOINS,  // its session is being opened or taken over
-    ZK_CLAIMS, // the takeover was executed; a view must confirm that it is the latest
-    ZK_SERVED, // it has a session, and its requests are handled
-    ZK_PARTS,  // input is discarded; the remaining output is being sent
-    ZK_PARTED, // all output is sent, and the sending half is closed
-    ZK_LOST,   // to be closed immediately
+    ZK_CONNECTING,  // waiting for a complete first frame
+    ZK_JOINING,     // its session is being opened or taken over
+    ZK_CLAIMING,    // the takeover was executed; a view must confirm that it is the latest
+    ZK_SERVED,      // it has a session, and its requests are handled
+    ZK_CLOSING,     // input is discarded; the remaining output is being sent
+    ZK_HALF_CLOSED, // all output is sent, and the sending half is closed
+    ZK_LOST,        // to be closed immediately
 };
 
 enum { ZK_LATE_NS = 20000000 }; // busy time after which remaining work waits for the next iteration
@@ -68,7 +68,7 @@ struct zk_client {
     int fd; // -1: closed, and waiting for `under_way` to reach 0
     struct client_address address;
     struct fifo_link due, touched, arrival;
-    bool is_due, is_touched, is_doubted;
+    bool is_due, is_touched, needs_check;
     LIST_ENTRY(zk_client) link; // in the list of clients with an open socket
     uint32_t polled;            // the events that epoll waits for
     struct deadline deadline;
@@ -94,8 +94,8 @@ struct zk_client {
     size_t renewed;    // paths of the current SET_WATCHES that earlier iterations handled
     struct read_wait read;
     enum error read_outcome;
-    bool is_deaf;        // it has sent its last request; later ones are not handled
-    uint64_t greeted_ns; // when its connect request arrived
+    bool ignores_input;  // it has sent its last request; later ones are not handled
+    uint64_t connect_ns; // when its connect request arrived
     bool has_read_only;
     uint64_t last_zxid; // from its connect request
     uint64_t zxid;      // the highest zxid sent to it
@@ -114,9 +114,9 @@ struct zk_client {
 };
 
 enum zk_progress {
-    ZK_WAITS,   // it waits for its socket, a submission or a barrier
-    ZK_LOOKS,   // the next request needs a view
-    ZK_GOES_ON, // there is more to do, after other clients have been served
+    ZK_WAITS,      // it waits for its socket, a submission or a barrier
+    ZK_NEEDS_VIEW, // the next request needs a view
+    ZK_CONTINUES,  // there is more to do, after other clients have been served
 };
 
 // Bytes of output that the socket has not taken yet.
@@ -127,9 +127,9 @@ static inline size_t zk_client_unread(const struct zk_client *client)
 
 // Returns the zxid for the next reply or event: `zxid`, or a higher one that the client has already
 // seen.
-uint64_t zk_client_tell_zxid(struct zk_client *client, uint64_t zxid);
+uint64_t zk_client_reply_zxid(struct zk_client *client, uint64_t zxid);
 // Appends a watch event to the client's output, if the client may read the path.
-void zk_client_tell(struct zk_client *client, const struct zk_news *news);
+void zk_client_notify(struct zk_client *client, const struct zk_notification *news);
 // Counts a reply and its latency. `heard_ns` is when the request arrived.
 void zk_client_count_reply(const struct zk_client *client, uint64_t heard_ns);
 // Records activity of the client, which keeps its session alive. Returns false if the session may

@@ -19,7 +19,7 @@
 enum {
     REQUESTS_PER_TURN = 64,    // per connection; then other connections are served
     UNREAD_ENOUGH = 256 << 10, // above this many unread bytes, its requests wait
-    GREETING_MAX = 1024,       // bytes of the first frame
+    CONNECT_FRAME_MAX = 1024,  // bytes of the first frame
     INPUT_MAX = 64 << 10,      // unhandled bytes, unless a single frame has more
     HEADER_BYTES = 8,          // of a request
 };
@@ -43,7 +43,7 @@ static int32_t announced(const struct zk_client *client)
 static bool next_frame(struct zk_client *client, struct frame *frame)
 {
     size_t there = client->in.length - client->taken;
-    int32_t most = client->phase == ZK_GREETS ? GREETING_MAX : ZK_FRAME_MAX;
+    int32_t most = client->phase == ZK_CONNECTING ? CONNECT_FRAME_MAX : ZK_FRAME_MAX;
 
     if (there < 4)
         return false;
@@ -79,9 +79,9 @@ static enum zk_progress answer(struct zk_client *client, const struct zk_call *c
     struct zk_pending *pending = zk_queue_new(client, call->xid, 0);
     pending->error = error;
     pending->last = last;
-    client->is_deaf = last;
+    client->ignores_input = last;
     zk_queue_add_done(client, pending);
-    return ZK_GOES_ON;
+    return ZK_CONTINUES;
 }
 
 // ---- Barriers ----------------------------------------------------------------------------------
@@ -141,9 +141,9 @@ static enum zk_progress authenticate(struct zk_client *client, struct zk_call *c
     if (client->identity.closed && !has_caught_up(client))
         return ZK_WAITS;
     if (view == NULL)
-        return ZK_LOOKS;
-    enum error error = zk_identity_show(&client->identity, service, view,
-                                        (const char *)credential.data, credential.length);
+        return ZK_NEEDS_VIEW;
+    enum error error = zk_identity_authenticate(&client->identity, service, view,
+                                                (const char *)credential.data, credential.length);
     if (error == ERROR_ACCESS_FULL)
         return answer(client, call, ZK_AUTH_FAILED, true);
     if (error != ERROR_OK) {
@@ -164,7 +164,7 @@ static void put_identity(struct buffer *into, const char *scheme, const char *na
 }
 
 // Answers WHO_AM_I. For a digest it returns only the name before the colon.
-static enum zk_error introduce(struct zk_client *client)
+static enum zk_error answer_who_am_i(struct zk_client *client)
 {
     const struct principal *principal = &client->identity.principal;
     size_t start = client->out.length;
@@ -203,7 +203,7 @@ static enum zk_error answer_from(struct zk_client *client, struct zk_call *call,
     case ZK_GET_EPHEMERALS:
         return zk_read_ephemerals(view, client->session, call, &client->out);
     case ZK_WHO_AM_I:
-        return introduce(client);
+        return answer_who_am_i(client);
     default:
         break;
     }
@@ -228,7 +228,7 @@ static enum zk_progress end_reply(struct zk_client *client, const struct zk_call
         jute_reply_fail(reply, error);
     jute_reply_end(reply);
     zk_client_count_reply(client, client->asked_ns);
-    return ZK_GOES_ON;
+    return ZK_CONTINUES;
 }
 
 static enum zk_progress begin_long_read(struct zk_client *client, const struct jute_reply *reply,
@@ -241,30 +241,31 @@ static enum zk_progress begin_long_read(struct zk_client *client, const struct j
         zk_long_read_begin(read, client, reply, reading);
     else
         client->out.length = reply->start;
-    return ZK_LOOKS;
+    return ZK_NEEDS_VIEW;
 }
 
-static enum zk_progress go_on_reading(struct zk_client *client, const struct zk_call *call)
+static enum zk_progress continue_long_read(struct zk_client *client, const struct zk_call *call)
 {
     const struct zk_ports *ports = client->ports;
     struct zk_long_read *read = ports->long_read;
 
     if (read->view.view == NULL)
-        return ZK_LOOKS;
+        return ZK_NEEDS_VIEW;
     view_read_for(read->view.view, &client->identity.principal);
     read->reading.until_ns = clock_monotonic_ns() + ports->piece_ns;
     enum zk_error error =
         zk_read(read->view.view, &client->identity, call, &read->answer, &read->reading);
     if (error == ZK_OK && read->reading.more)
-        return ZK_LOOKS;
+        return ZK_NEEDS_VIEW;
     enum zk_progress progress = end_reply(client, call, &read->reply, error);
-    if (progress == ZK_GOES_ON)
+    if (progress == ZK_CONTINUES)
         zk_long_read_deliver(read, &client->out);
     zk_long_read_end(read, client, atomic_load(&ports->service->live));
     return progress;
 }
 
-static enum zk_progress look(struct zk_client *client, struct zk_call *call, struct view *view)
+static enum zk_progress handle_read(struct zk_client *client, struct zk_call *call,
+                                    struct view *view)
 {
     const struct zk_long_read *read = client->ports->long_read;
     struct zk_reading reading = {.empty_directory = &client->empty_directory};
@@ -272,11 +273,11 @@ static enum zk_progress look(struct zk_client *client, struct zk_call *call, str
     if (!fifo_empty(&client->waiting))
         return ZK_WAITS;
     if (read->client == client)
-        return go_on_reading(client, call);
+        return continue_long_read(client, call);
     if (view == NULL || (client->reads_long && read->client != NULL))
-        return ZK_LOOKS;
+        return ZK_NEEDS_VIEW;
     struct jute_reply reply = jute_reply_begin(
-        &client->out, call->xid, zk_client_tell_zxid(client, view_position(view)->zxid), ZK_OK);
+        &client->out, call->xid, zk_client_reply_zxid(client, view_position(view)->zxid), ZK_OK);
     enum zk_error error = zk_watching_admit(client, call);
     if (error == ZK_OK)
         error = answer_from(client, call, view, &reading);
@@ -291,12 +292,12 @@ static enum zk_progress renew_watches(struct zk_client *client, struct zk_call *
     if (!fifo_empty(&client->waiting))
         return ZK_WAITS;
     if (view == NULL)
-        return ZK_LOOKS;
+        return ZK_NEEDS_VIEW;
     enum zk_error error = zk_watching_admit(client, call);
     enum zk_progress progress = error == ZK_OK ? zk_watching_renew(client, call, view) : ZK_WAITS;
-    if (progress == ZK_LOOKS)
+    if (progress == ZK_NEEDS_VIEW)
         return progress;
-    if (error == ZK_NO_AUTH || progress == ZK_GOES_ON)
+    if (error == ZK_NO_AUTH || progress == ZK_CONTINUES)
         return answer(client, call, error, false);
     client->phase = ZK_LOST; // clients ignore the error, and would wait for events in vain
     return ZK_WAITS;
@@ -312,13 +313,13 @@ static enum zk_progress sync_path(struct zk_client *client, const struct zk_call
     jute_put_bytes(&client->out, call->path.data, call->path.length);
     jute_reply_end(&reply);
     zk_client_count_reply(client, client->asked_ns);
-    return ZK_GOES_ON;
+    return ZK_CONTINUES;
 }
 
 // ---- Changes -----------------------------------------------------------------------------------
 
 // A command that does not decode would stop every node that finds it in the log.
-static bool is_sound(const struct buffer *encoded)
+static bool is_decodable(const struct buffer *encoded)
 {
     struct command command;
 
@@ -354,14 +355,14 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
                          ? zk_quotas_write(view, &writer, &client->empty_directory, call, &command,
                                            &pending->written)
                          : zk_write(call, &writer, &command, &pending->written);
-    if (pending->error == ZK_OK && command.length > 0 && !is_sound(&command))
+    if (pending->error == ZK_OK && command.length > 0 && !is_decodable(&command))
         pending->error = ZK_BAD_ARGUMENTS;
     if (pending->error != ZK_OK || command.length == 0) // an empty multi, or see quotas.h
         zk_queue_add_done(client, pending);
     else
         zk_queue_submit(client, pending, &command, call->type == ZK_DELETE);
     buffer_deinit(&command);
-    return ZK_GOES_ON;
+    return ZK_CONTINUES;
 }
 
 // The command depends on the current quota, so the request waits like a sync and then like a read.
@@ -371,7 +372,7 @@ static enum zk_progress change_quota(struct zk_client *client, struct zk_call *c
     if (!zk_identity_is_guest(&client->identity) && !has_caught_up(client))
         return ZK_WAITS;
     if (view == NULL)
-        return ZK_LOOKS;
+        return ZK_NEEDS_VIEW;
     if (principal_operates(&client->identity.principal))
         return change(client, call, view);
     return zk_queue_is_full(client) ? ZK_WAITS : refuse_change(client, call);
@@ -420,7 +421,7 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
         return answer(client, &call, ZK_AUTH_FAILED, true);
     case ZK_CLOSE_SESSION:
         zk_queue_close_session(client, call.xid);
-        return ZK_GOES_ON;
+        return ZK_CONTINUES;
     case ZK_SYNC:
         return sync_path(client, &call);
     case ZK_SET_WATCHES:
@@ -430,46 +431,47 @@ static enum zk_progress handle(struct zk_client *client, const struct frame *fra
         return answer(client, &call, ZK_RECONFIG_DISABLED, false);
     default:
         if (!zk_write_is(call.type))
-            return look(client, &call, view);
+            return handle_read(client, &call, view);
         return zk_call_below_quotas(&call) ? change_quota(client, &call, view)
                                            : change(client, &call, NULL);
     }
 }
 
-static enum zk_progress greet(struct zk_client *client, const struct frame *frame,
-                              struct view *view)
+static enum zk_progress handle_connect(struct zk_client *client, const struct frame *frame,
+                                       struct view *view)
 {
     struct buffer command = {0};
 
     if (view == NULL && atomic_load(&client->ports->service->live) != NULL)
-        return ZK_LOOKS;
+        return ZK_NEEDS_VIEW;
     zk_join(client, frame->data, frame->length, view, &command);
-    if (client->phase == ZK_JOINS)
+    if (client->phase == ZK_JOINING)
         zk_queue_submit(client, zk_queue_new(client, 0, ZK_CREATE_SESSION), &command, true);
     buffer_deinit(&command);
-    return client->phase == ZK_LOST ? ZK_WAITS : ZK_GOES_ON;
+    return client->phase == ZK_LOST ? ZK_WAITS : ZK_CONTINUES;
 }
 
 static enum zk_progress step(struct zk_client *client, struct view *view)
 {
     struct frame frame;
 
-    if (client->phase == ZK_CLAIMS && view != NULL)
+    if (client->phase == ZK_CLAIMING && view != NULL)
         zk_join_claim(client, view);
-    if (client->phase == ZK_CLAIMS)
-        return ZK_LOOKS;
-    if ((client->phase != ZK_GREETS && client->phase != ZK_SERVED) || client->is_deaf ||
+    if (client->phase == ZK_CLAIMING)
+        return ZK_NEEDS_VIEW;
+    if ((client->phase != ZK_CONNECTING && client->phase != ZK_SERVED) || client->ignores_input ||
         zk_client_unread(client) > UNREAD_ENOUGH)
         return ZK_WAITS;
-    if (client->phase == ZK_GREETS && zk_words_take(client))
+    if (client->phase == ZK_CONNECTING && zk_words_take(client))
         return ZK_WAITS;
     if (!next_frame(client, &frame))
         return ZK_WAITS;
     if (client->asked_ns == 0)
         client->asked_ns = client->heard_ns;
-    enum zk_progress progress =
-        client->phase == ZK_GREETS ? greet(client, &frame, view) : handle(client, &frame, view);
-    if (progress == ZK_GOES_ON) {
+    enum zk_progress progress = client->phase == ZK_CONNECTING
+                                    ? handle_connect(client, &frame, view)
+                                    : handle(client, &frame, view);
+    if (progress == ZK_CONTINUES) {
         client->asked = client->paced = client->reads_long = false;
         client->renewed = 0;
         client->asked_ns = 0;
@@ -482,9 +484,9 @@ static enum zk_progress step(struct zk_client *client, struct view *view)
 
 enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view)
 {
-    enum zk_progress progress = ZK_GOES_ON;
+    enum zk_progress progress = ZK_CONTINUES;
 
-    for (unsigned i = 0; i < REQUESTS_PER_TURN && progress == ZK_GOES_ON; i++) {
+    for (unsigned i = 0; i < REQUESTS_PER_TURN && progress == ZK_CONTINUES; i++) {
         progress = step(client, view);
         if (turn_ns(client->ports->turn) >= ZK_LATE_NS)
             break;
@@ -493,7 +495,7 @@ enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view
     return progress;
 }
 
-bool zk_conversation_hears(const struct zk_client *client)
+bool zk_conversation_wants_input(const struct zk_client *client)
 {
     size_t there = client->in.length;
 
@@ -503,7 +505,7 @@ bool zk_conversation_hears(const struct zk_client *client)
 
 void zk_conversation_leave(struct zk_client *client)
 {
-    if (client->session != 0 && !client->is_deaf)
+    if (client->session != 0 && !client->ignores_input)
         counter_add(&client->ports->service->dropped, 1);
     if (client->is_guest && client->is_new && client->session != 0)
         zk_queue_close_session(client, 0);

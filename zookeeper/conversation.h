@@ -9,12 +9,12 @@
 #include "zookeeper/client.h"
 
 // Handles received requests as far as possible without waiting. `view` may be NULL; a request that
-// needs one then returns ZK_LOOKS.
+// needs one then returns ZK_NEEDS_VIEW.
 enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view);
 // Handles the completion of the client's read barrier.
 void zk_conversation_pass(struct zk_client *client);
 // Returns whether the input buffer has room, so that the socket should be read.
-bool zk_conversation_hears(const struct zk_client *client);
+bool zk_conversation_wants_input(const struct zk_client *client);
 // Called when the connection ends. A session that an anonymous client has opened ends with it, so
 // that such clients cannot fill the state. So does a session that it has taken over, if it had time
 // to authenticate. Otherwise a client whose user is deleted could keep its locks by reconnecting.

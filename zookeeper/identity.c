@@ -93,8 +93,9 @@ static bool is_named(const char *name, const char *credential, size_t length)
 }
 
 // A token that is presented with another user's name is ignored, and no digest of it is kept.
-static enum error show_token(struct zk_identity *identity, struct view *view,
-                             const struct token *token, const char *name, size_t name_length)
+static enum error authenticate_token(struct zk_identity *identity, struct view *view,
+                                     const struct token *token, const char *name,
+                                     size_t name_length)
 {
     const struct who who = {.kind = WHO_USER, .user = token->user, .token = token->id};
     struct principal shown = {0};
@@ -106,8 +107,8 @@ static enum error show_token(struct zk_identity *identity, struct view *view,
     return error == ERROR_UNAUTHENTICATED ? ERROR_OK : error;
 }
 
-enum error zk_identity_show(struct zk_identity *identity, const struct zk_service *service,
-                            struct view *view, const char *credential, size_t length)
+enum error zk_identity_authenticate(struct zk_identity *identity, const struct zk_service *service,
+                                    struct view *view, const char *credential, size_t length)
 {
     const char *colon = length > 0 ? memchr(credential, ':', length) : NULL;
     size_t name_length = colon != NULL ? (size_t)(colon - credential) : length;
@@ -129,7 +130,8 @@ enum error zk_identity_show(struct zk_identity *identity, const struct zk_servic
     enum error error = view_token(view, hash, &token);
     if (error == ERROR_NOT_FOUND)
         return add_digest(identity, credential, length);
-    return error != ERROR_OK ? error : show_token(identity, view, &token, credential, name_length);
+    return error != ERROR_OK ? error
+                             : authenticate_token(identity, view, &token, credential, name_length);
 }
 
 enum error zk_identity_renew(struct zk_identity *identity, struct view *view)
@@ -141,7 +143,7 @@ enum error zk_identity_renew(struct zk_identity *identity, struct view *view)
     return become(identity, view, &who);
 }
 
-bool zk_identity_is_over(const struct zk_identity *identity, const struct zk_service *service)
+bool zk_identity_is_outdated(const struct zk_identity *identity, const struct zk_service *service)
 {
     return identity->principal.who.kind == WHO_ROOT &&
            identity->root_generation != root_token_generation(service->settings.entry->root);

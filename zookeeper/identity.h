@@ -23,12 +23,12 @@ enum error zk_identity_begin(struct zk_identity *identity, struct view *view);
 // Handles a credential "NAME:TOKEN". The name for a root token is `root` or `super`. A credential
 // that is not a token of this cluster is a password for access lists, and its digest is added to
 // the identity. Errors: ACCESS_FULL if there are too many digests; CORRUPT, IO.
-enum error zk_identity_show(struct zk_identity *identity, const struct zk_service *service,
-                            struct view *view, const char *credential, size_t length);
+enum error zk_identity_authenticate(struct zk_identity *identity, const struct zk_service *service,
+                                    struct view *view, const char *credential, size_t length);
 // Reloads the identity after users or tokens have changed. Errors: UNAUTHENTICATED if the client's
 // token is gone; CORRUPT, IO.
 enum error zk_identity_renew(struct zk_identity *identity, struct view *view);
 // Returns whether the client authenticated as root before the operator's root token changed.
-bool zk_identity_is_over(const struct zk_identity *identity, const struct zk_service *service);
+bool zk_identity_is_outdated(const struct zk_identity *identity, const struct zk_service *service);
 bool zk_identity_reads(const struct zk_identity *identity, const char *path, size_t length);
 bool zk_identity_is_guest(const struct zk_identity *identity);

@@ -17,7 +17,7 @@
 #include "storage/state/session.h"
 
 // Bounds of the wait for a session without a majority.
-enum { PATIENCE_LEAST_MS = 1000, PATIENCE_MOST_MS = 2000 };
+enum { JOIN_WAIT_MIN_MS = 1000, JOIN_WAIT_MAX_MS = 2000 };
 
 static void reply(struct zk_client *client, uint32_t timeout_ms, uint64_t session,
                   const uint8_t password[ZK_PASSWORD_BYTES])
@@ -40,7 +40,7 @@ static void refuse(struct zk_client *client)
     const uint8_t none[ZK_PASSWORD_BYTES] = {0};
 
     reply(client, 0, 0, none);
-    client->phase = ZK_PARTS;
+    client->phase = ZK_CLOSING;
 }
 
 static void admit(struct zk_client *client)
@@ -102,7 +102,7 @@ static void take_session(struct zk_client *client, const struct zk_hello *hello,
 }
 
 // A session's password and a token must not cross the network unencrypted.
-static bool is_welcome(const struct zk_client *client)
+static bool is_transport_allowed(const struct zk_client *client)
 {
     const struct zookeeper_settings *settings = &client->ports->service->settings;
 
@@ -128,7 +128,7 @@ static bool is_admitted(struct zk_client *client, struct view *view)
 {
     const struct zk_service *service = client->ports->service;
 
-    if (view == NULL || !is_welcome(client) ||
+    if (view == NULL || !is_transport_allowed(client) ||
         !monitor_takes_clients(&service->backend, service->lobby) ||
         zk_identity_begin(&client->identity, view) != ERROR_OK)
         return false;
@@ -145,11 +145,11 @@ void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, stru
         client->phase = ZK_LOST;
         return;
     }
-    client->greeted_ns = client->heard_ns;
+    client->connect_ns = client->heard_ns;
     client->has_read_only = hello.has_read_only;
     client->last_zxid = hello.last_zxid;
     client->timeout_ms = clamp(&service->settings, hello.timeout_ms);
-    client->phase = ZK_JOINS;
+    client->phase = ZK_JOINING;
     if (hello.session == 0)
         open_session(client, command);
     else
@@ -164,11 +164,11 @@ bool zk_join_is_late(const struct zk_client *client, uint64_t now_ns)
     const struct backend *backend = &client->ports->service->backend;
     uint64_t limit_ms = client->timeout_ms / 4;
 
-    if (limit_ms < PATIENCE_LEAST_MS)
-        limit_ms = PATIENCE_LEAST_MS;
-    if (limit_ms > PATIENCE_MOST_MS)
-        limit_ms = PATIENCE_MOST_MS;
-    return client->phase == ZK_JOINS && now_ns >= client->greeted_ns + limit_ms * 1000000 &&
+    if (limit_ms < JOIN_WAIT_MIN_MS)
+        limit_ms = JOIN_WAIT_MIN_MS;
+    if (limit_ms > JOIN_WAIT_MAX_MS)
+        limit_ms = JOIN_WAIT_MAX_MS;
+    return client->phase == ZK_JOINING && now_ns >= client->connect_ns + limit_ms * 1000000 &&
            backend->staleness_ms(backend->context) >= limit_ms;
 }
 
@@ -183,7 +183,7 @@ void zk_join_settle(struct zk_client *client, const struct zk_pending *pending)
     } else if (error != ERROR_OK) {
         client->phase = ZK_LOST;
     } else if (client->session != 0) {
-        client->phase = ZK_CLAIMS;
+        client->phase = ZK_CLAIMING;
     } else {
         client->session = pending->result.zxid;
         client->is_new = true;

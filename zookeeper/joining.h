@@ -6,7 +6,7 @@
 #include "zookeeper/client.h"
 
 // Handles the first frame of a connection. `view` is NULL if there is no state yet. If the phase is
-// ZK_JOINS afterwards, the caller must submit `command`.
+// ZK_JOINING afterwards, the caller must submit `command`.
 void zk_join(struct zk_client *client, const uint8_t *frame, size_t length, struct view *view,
              struct buffer *command);
 // Returns whether the client has waited too long for its session, and should try another node.

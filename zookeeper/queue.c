@@ -84,14 +84,14 @@ static bool has_opened(const struct zk_client *client, const struct zk_pending *
 static void finish(struct zk_client *client, struct zk_pending *pending)
 {
     zk_audit_change(client, pending);
-    if (client->phase == ZK_JOINS) {
+    if (client->phase == ZK_JOINING) {
         zk_join_settle(client, pending);
     } else if (client->phase == ZK_SERVED && is_lost(pending)) {
         client->phase = ZK_LOST;
     } else if (client->phase == ZK_SERVED) {
         write_reply(client, pending);
         if (pending->last)
-            client->phase = ZK_PARTS;
+            client->phase = ZK_CLOSING;
     } else if (has_opened(client, pending)) {
         // The client disconnected before it got the password, so the session is useless.
         client->session = pending->result.zxid;
@@ -163,7 +163,7 @@ void zk_queue_close_session(struct zk_client *client, int32_t xid)
     struct buffer command = {0};
 
     zk_write_op(&writer, &op, &command);
-    pending->last = client->is_deaf = true;
+    pending->last = client->ignores_input = true;
     client->is_new = false; // do not close the session a second time
     zk_queue_submit(client, pending, &command, true);
     buffer_deinit(&command);

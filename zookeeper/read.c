@@ -11,7 +11,7 @@
 #include "zookeeper/write.h"
 
 enum {
-    LOOK_AFTER = 256, // children between two checks of the clock
+    CLOCK_CHECK_EVERY = 256, // children between two checks of the clock
 };
 
 static enum error get(struct view *view, const struct zk_call *call, bool with_data,
@@ -118,7 +118,7 @@ static bool list_child(void *context, const struct znode *node)
         return false;
     jute_put_bytes(listing->body, node->name, node->name_length);
     reading->count++;
-    if (reading->count % LOOK_AFTER != 0 || clock_monotonic_ns() < reading->until_ns)
+    if (reading->count % CLOCK_CHECK_EVERY != 0 || clock_monotonic_ns() < reading->until_ns)
         return true;
     reading->last_length = node->name_length;
     return false;

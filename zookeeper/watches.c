@@ -16,7 +16,7 @@
 #include "zookeeper/wire.h"
 
 // A path that has at least one watch.
-struct zk_place {
+struct zk_watched_path {
     struct map_link link;
     LIST_HEAD(, zk_watch) watches;
     uint64_t hash;
@@ -26,9 +26,9 @@ struct zk_place {
 
 struct zk_watch {
     struct map_link link;
-    LIST_ENTRY(zk_watch) of_place;
+    LIST_ENTRY(zk_watch) of_path;
     LIST_ENTRY(zk_watch) of_watcher;
-    struct zk_place *place;
+    struct zk_watched_path *watched;
     struct zk_watcher *watcher;
     unsigned kinds;
 };
@@ -55,15 +55,15 @@ void zk_watches_deinit(struct zk_watches *watches)
     map_deinit(&watches->watches);
 }
 
-static size_t place_bytes(const struct zk_place *place)
+static size_t path_bytes(const struct zk_watched_path *watched)
 {
-    return sizeof *place + ENTRY_BYTES + place->length;
+    return sizeof *watched + ENTRY_BYTES + watched->length;
 }
 
 // Returns the bytes charged to the watcher, as if no other client watched the path.
 static size_t own_bytes(const struct zk_watch *watch)
 {
-    return sizeof *watch + ENTRY_BYTES + place_bytes(watch->place);
+    return sizeof *watch + ENTRY_BYTES + path_bytes(watch->watched);
 }
 
 // ---- Memory accounting -------------------------------------------------------------------------
@@ -118,60 +118,61 @@ bool zk_watches_have_room(const struct zk_watches *watches, const struct zk_watc
 
 // ---- Watched paths -----------------------------------------------------------------------------
 
-static struct zk_place *find_hash(const struct zk_watches *watches, const char *path, size_t length,
-                                  uint64_t hash)
+static struct zk_watched_path *find_hash(const struct zk_watches *watches, const char *path,
+                                         size_t length, uint64_t hash)
 {
     for (struct map_link *at = map_chain(&watches->places, hash); at != NULL; at = at->next) {
-        struct zk_place *place = CONTAINER_OF(at, struct zk_place, link);
-        if (place->length == length && memcmp(place->path, path, length) == 0)
-            return place;
+        struct zk_watched_path *watched = CONTAINER_OF(at, struct zk_watched_path, link);
+        if (watched->length == length && memcmp(watched->path, path, length) == 0)
+            return watched;
     }
     return NULL;
 }
 
-static struct zk_place *find_place(const struct zk_watches *watches, const char *path,
-                                   size_t length)
+static struct zk_watched_path *find_path(const struct zk_watches *watches, const char *path,
+                                         size_t length)
 {
     return find_hash(watches, path, length, path_hash(path, length, watches->seed));
 }
 
-static struct zk_place *add_place(struct zk_watches *watches, const char *path, size_t length)
+static struct zk_watched_path *add_path(struct zk_watches *watches, const char *path, size_t length)
 {
-    struct zk_place *place = memory_zalloc(sizeof *place + length);
+    struct zk_watched_path *watched = memory_zalloc(sizeof *watched + length);
 
-    place->hash = path_hash(path, length, watches->seed);
-    place->length = length;
-    memcpy(place->path, path, length);
-    map_link(&watches->places, place->hash, &place->link);
-    watches->bytes += place_bytes(place);
-    return place;
+    watched->hash = path_hash(path, length, watches->seed);
+    watched->length = length;
+    memcpy(watched->path, path, length);
+    map_link(&watches->places, watched->hash, &watched->link);
+    watches->bytes += path_bytes(watched);
+    return watched;
 }
 
-static void remove_place(struct zk_watches *watches, struct zk_place *place)
+static void remove_path(struct zk_watches *watches, struct zk_watched_path *watched)
 {
-    map_unlink(&watches->places, place->hash, &place->link);
-    watches->bytes -= place_bytes(place);
-    free(place);
+    map_unlink(&watches->places, watched->hash, &watched->link);
+    watches->bytes -= path_bytes(watched);
+    free(watched);
 }
 
 // ---- Watches -----------------------------------------------------------------------------------
 
-static uint64_t hash_watch(const struct zk_watches *watches, const struct zk_place *place,
+static uint64_t hash_watch(const struct zk_watches *watches, const struct zk_watched_path *watched,
                            const struct zk_watcher *watcher)
 {
-    uint64_t both[2] = {place->hash, watcher->id};
+    uint64_t both[2] = {watched->hash, watcher->id};
 
     return hash64(both, sizeof both, watches->seed);
 }
 
-static struct zk_watch *find_watch(const struct zk_watches *watches, const struct zk_place *place,
+static struct zk_watch *find_watch(const struct zk_watches *watches,
+                                   const struct zk_watched_path *watched,
                                    const struct zk_watcher *watcher)
 {
-    uint64_t hash = hash_watch(watches, place, watcher);
+    uint64_t hash = hash_watch(watches, watched, watcher);
 
     for (struct map_link *at = map_chain(&watches->watches, hash); at != NULL; at = at->next) {
         struct zk_watch *watch = CONTAINER_OF(at, struct zk_watch, link);
-        if (watch->place == place && watch->watcher == watcher)
+        if (watch->watched == watched && watch->watcher == watcher)
             return watch;
     }
     return NULL;
@@ -180,17 +181,17 @@ static struct zk_watch *find_watch(const struct zk_watches *watches, const struc
 void zk_watches_add(struct zk_watches *watches, struct zk_watcher *watcher, const char *path,
                     size_t length, unsigned kinds)
 {
-    struct zk_place *place = find_place(watches, path, length);
+    struct zk_watched_path *watched = find_path(watches, path, length);
 
-    if (place == NULL)
-        place = add_place(watches, path, length);
-    struct zk_watch *watch = find_watch(watches, place, watcher);
+    if (watched == NULL)
+        watched = add_path(watches, path, length);
+    struct zk_watch *watch = find_watch(watches, watched, watcher);
     if (watch == NULL) {
         watch = memory_zalloc(sizeof *watch);
-        watch->place = place;
+        watch->watched = watched;
         watch->watcher = watcher;
-        map_link(&watches->watches, hash_watch(watches, place, watcher), &watch->link);
-        LIST_INSERT_HEAD(&place->watches, watch, of_place);
+        map_link(&watches->watches, hash_watch(watches, watched, watcher), &watch->link);
+        LIST_INSERT_HEAD(&watched->watches, watch, of_path);
         LIST_INSERT_HEAD(&watcher->watches, watch, of_watcher);
         watches->count++;
         watches->bytes += sizeof *watch + ENTRY_BYTES;
@@ -207,11 +208,11 @@ void zk_watches_add(struct zk_watches *watches, struct zk_watcher *watcher, cons
 // Also frees the path if this was its last watch.
 static void remove_watch(struct zk_watches *watches, struct zk_watch *watch)
 {
-    struct zk_place *place = watch->place;
+    struct zk_watched_path *watched = watch->watched;
     struct zk_watcher *watcher = watch->watcher;
 
-    map_unlink(&watches->watches, hash_watch(watches, place, watcher), &watch->link);
-    LIST_REMOVE(watch, of_place);
+    map_unlink(&watches->watches, hash_watch(watches, watched, watcher), &watch->link);
+    LIST_REMOVE(watch, of_path);
     LIST_REMOVE(watch, of_watcher);
     watcher->bytes -= own_bytes(watch);
     if (watcher->payer != NULL)
@@ -219,8 +220,8 @@ static void remove_watch(struct zk_watches *watches, struct zk_watch *watch)
     free(watch);
     watches->count--;
     watches->bytes -= sizeof *watch + ENTRY_BYTES;
-    if (LIST_EMPTY(&place->watches))
-        remove_place(watches, place);
+    if (LIST_EMPTY(&watched->watches))
+        remove_path(watches, watched);
 }
 
 // Also frees the watch if it has no kind left.
@@ -237,9 +238,9 @@ static void drop_kinds(struct zk_watches *watches, struct zk_watch *watch, unsig
 static struct zk_watch *find(const struct zk_watches *watches, const struct zk_watcher *watcher,
                              const char *path, size_t length)
 {
-    const struct zk_place *place = find_place(watches, path, length);
+    const struct zk_watched_path *watched = find_path(watches, path, length);
 
-    return place != NULL ? find_watch(watches, place, watcher) : NULL;
+    return watched != NULL ? find_watch(watches, watched, watcher) : NULL;
 }
 
 unsigned zk_watches_kinds(const struct zk_watches *watches, const struct zk_watcher *watcher,
@@ -269,78 +270,79 @@ void zk_watches_leave(struct zk_watches *watches, struct zk_watcher *watcher)
 // ---- Changes -----------------------------------------------------------------------------------
 
 // An event being delivered, and its callback.
-struct shot {
+struct delivery {
     struct zk_watches *watches;
-    struct zk_news news;
+    struct zk_notification news;
     unsigned kinds; // kinds of watches that it fires
     zk_watch_fired fired;
     void *context;
 };
 
-// Fires the watches of `kinds` on one path; `place` is NULL if the path has none. A watcher gets
+// Fires the watches of `kinds` on one path; `watched` is NULL if the path has none. A watcher gets
 // each event only once.
-static void shoot_at(const struct shot *shot, struct zk_place *place, unsigned kinds)
+static void deliver_at(const struct delivery *delivery, struct zk_watched_path *watched,
+                       unsigned kinds)
 {
-    struct zk_watch *watch = place != NULL ? LIST_FIRST(&place->watches) : NULL;
+    struct zk_watch *watch = watched != NULL ? LIST_FIRST(&watched->watches) : NULL;
 
     while (watch != NULL) {
-        struct zk_watch *next = LIST_NEXT(watch, of_place);
+        struct zk_watch *next = LIST_NEXT(watch, of_path);
         struct zk_watcher *watcher = watch->watcher;
         bool meant = (watch->kinds & kinds) != 0;
-        if (meant && watcher->told != shot->watches->events)
-            shot->fired(shot->context, watcher, &shot->news);
+        if (meant && watcher->told != delivery->watches->events)
+            delivery->fired(delivery->context, watcher, &delivery->news);
         if (meant) {
-            watcher->told = shot->watches->events;
-            drop_kinds(shot->watches, watch, kinds & ZK_WATCH_ONCE);
+            watcher->told = delivery->watches->events;
+            drop_kinds(delivery->watches, watch, kinds & ZK_WATCH_ONCE);
         }
         watch = next;
     }
 }
 
-static void shoot(const struct shot *shot)
+static void deliver(const struct delivery *delivery)
 {
-    struct zk_watches *watches = shot->watches;
-    const struct zk_news *news = &shot->news;
+    struct zk_watches *watches = delivery->watches;
+    const struct zk_notification *news = &delivery->news;
     struct path_prefix above = {.hash = watches->seed};
 
     watches->events++;
-    shoot_at(shot, find_place(watches, news->path, news->length), shot->kinds);
-    if ((shot->kinds & ZK_WATCH_RECURSIVE) == 0)
+    deliver_at(delivery, find_path(watches, news->path, news->length), delivery->kinds);
+    if ((delivery->kinds & ZK_WATCH_RECURSIVE) == 0)
         return;
     while (path_prefix_next(&above, news->path, news->length) && above.length < news->length &&
            above.length <= watches->recursive_length)
-        shoot_at(shot, find_hash(watches, news->path, above.length, above.hash),
-                 ZK_WATCH_RECURSIVE);
+        deliver_at(delivery, find_hash(watches, news->path, above.length, above.hash),
+                   ZK_WATCH_RECURSIVE);
 }
 
 void zk_watches_match(struct zk_watches *watches, const struct change *change, zk_watch_fired fired,
                       void *context)
 {
-    struct shot shot = {.watches = watches,
-                        .news = {.event = ZK_NODE_DATA_CHANGED,
-                                 .path = change->path,
-                                 .length = change->path_length,
-                                 .zxid = change->zxid,
-                                 .acl = change->acl},
-                        .kinds = ZK_WATCH_DATA | ZK_WATCH_EXISTS | ZK_WATCH_PERSISTENT |
-                                 ZK_WATCH_RECURSIVE,
-                        .fired = fired,
-                        .context = context};
+    struct delivery delivery = {.watches = watches,
+                                .news = {.event = ZK_NODE_DATA_CHANGED,
+                                         .path = change->path,
+                                         .length = change->path_length,
+                                         .zxid = change->zxid,
+                                         .acl = change->acl},
+                                .kinds = ZK_WATCH_DATA | ZK_WATCH_EXISTS | ZK_WATCH_PERSISTENT |
+                                         ZK_WATCH_RECURSIVE,
+                                .fired = fired,
+                                .context = context};
 
     if (change->kind == CHANGE_CREATED)
-        shot.news.event = ZK_NODE_CREATED;
+        delivery.news.event = ZK_NODE_CREATED;
     if (change->kind == CHANGE_DELETED) {
-        shot.news.event = ZK_NODE_DELETED;
-        shot.kinds |= ZK_WATCH_CHILDREN;
+        delivery.news.event = ZK_NODE_DELETED;
+        delivery.kinds |= ZK_WATCH_CHILDREN;
     }
-    shoot(&shot);
+    deliver(&delivery);
     if (change->kind == CHANGE_CHANGED)
         return;
-    shot.news.length = path_parent_length(change->path, change->path_length);
-    shot.news.acl = change->parent_acl;
-    shot.kinds = ZK_WATCH_CHILDREN | ZK_WATCH_PERSISTENT;
-    shot.news.event = ZK_NODE_CHILDREN_CHANGED;
-    shoot(&shot);
+    delivery.news.length = path_parent_length(change->path, change->path_length);
+    delivery.news.acl = change->parent_acl;
+    delivery.kinds = ZK_WATCH_CHILDREN | ZK_WATCH_PERSISTENT;
+    delivery.news.event = ZK_NODE_CHILDREN_CHANGED;
+    deliver(&delivery);
 }
 
 // ---- Missed changes ----------------------------------------------------------------------------
@@ -371,9 +373,9 @@ enum error zk_watch_missed(struct view *view, const char *path, size_t length, u
 static enum error review(struct zk_watches *watches, struct zk_watch *watch, struct view *view,
                          uint64_t zxid, zk_watch_fired fired, void *context)
 {
-    const struct zk_place *place = watch->place;
-    struct zk_news news = {
-        .path = place->path, .length = place->length, .zxid = view_position(view)->zxid};
+    const struct zk_watched_path *watched = watch->watched;
+    struct zk_notification news = {
+        .path = watched->path, .length = watched->length, .zxid = view_position(view)->zxid};
     unsigned spent = 0;
     int told = 0;
 
@@ -384,7 +386,7 @@ static enum error review(struct zk_watches *watches, struct zk_watch *watch, str
         if ((watch->kinds & kind) == 0)
             continue;
         enum error error =
-            zk_watch_missed(view, place->path, place->length, kind, zxid, &news.event);
+            zk_watch_missed(view, watched->path, watched->length, kind, zxid, &news.event);
         if (error != ERROR_OK)
             return error;
         if (news.event == 0)

@@ -31,7 +31,7 @@ struct zk_watcher {
 };
 
 struct zk_watches {
-    struct map places;  // chains of struct zk_place, by the hash of a path
+    struct map places;  // chains of struct zk_watched_path, by the hash of a path
     struct map watches; // chains of struct zk_watch, by the hash of a path and a watcher
     struct map payers;  // id of a user -> struct zk_payer
     uint64_t seed;      // so that clients cannot choose paths with the same hash
@@ -44,7 +44,7 @@ struct zk_watches {
 };
 
 // A watch event.
-struct zk_news {
+struct zk_notification {
     int event; // enum zk_event
     const char *path;
     size_t length;
@@ -53,7 +53,7 @@ struct zk_news {
 };
 // Notifies a watcher, once for each change and path.
 typedef void (*zk_watch_fired)(void *context, struct zk_watcher *watcher,
-                               const struct zk_news *news);
+                               const struct zk_notification *news);
 
 void zk_watches_init(struct zk_watches *watches, size_t limit);
 // Requires that zk_watches_leave was called for all watchers.

@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "storage/state/path.h"
 
-enum { LOOK_AFTER = 64 }; // paths between two checks of the clock
+enum { CLOCK_CHECK_EVERY = 64 }; // paths between two checks of the clock
 
 static bool is_path(struct jute_bytes path)
 {
@@ -109,7 +109,8 @@ static enum error renew_one(struct zk_client *client, struct jute_bytes path, un
                             struct view *view, uint64_t since)
 {
     const char *text = (const char *)path.data;
-    struct zk_news news = {.path = text, .length = path.length, .zxid = view_position(view)->zxid};
+    struct zk_notification news = {
+        .path = text, .length = path.length, .zxid = view_position(view)->zxid};
     enum error error = ERROR_OK;
 
     if ((kind & ZK_WATCH_ONCE) != 0 && !zk_identity_reads(&client->identity, text, path.length))
@@ -121,7 +122,7 @@ static enum error renew_one(struct zk_client *client, struct jute_bytes path, un
     if (news.event == 0)
         add(client, path, kind);
     else
-        zk_client_tell(client, &news);
+        zk_client_notify(client, &news);
     return ERROR_OK;
 }
 
@@ -145,10 +146,10 @@ static enum zk_progress renew_list(struct renewal *renewal, struct reader *list,
             renew_one(client, path, kind, renewal->view, renewal->since) != ERROR_OK)
             return ZK_WAITS;
         client->renewed = renewal->passed;
-        if (renewal->passed % LOOK_AFTER == 0 && clock_monotonic_ns() >= renewal->until_ns)
-            return ZK_LOOKS;
+        if (renewal->passed % CLOCK_CHECK_EVERY == 0 && clock_monotonic_ns() >= renewal->until_ns)
+            return ZK_NEEDS_VIEW;
     }
-    return ZK_GOES_ON;
+    return ZK_CONTINUES;
 }
 
 // `kinds` is in the order of the request's lists. If memory runs out, only some watches are set,
@@ -163,9 +164,9 @@ enum zk_progress zk_watching_renew(struct zk_client *client, struct zk_call *cal
                               .view = view,
                               .since = (uint64_t)jute_long(&call->rest),
                               .until_ns = clock_monotonic_ns() + client->ports->piece_ns};
-    enum zk_progress progress = ZK_GOES_ON;
+    enum zk_progress progress = ZK_CONTINUES;
 
-    for (size_t i = 0; i < lists && progress == ZK_GOES_ON; i++)
+    for (size_t i = 0; i < lists && progress == ZK_CONTINUES; i++)
         progress = renew_list(&renewal, &call->rest, kinds[i]);
     return progress;
 }

@@ -117,7 +117,7 @@ bool zk_words_take(struct zk_client *client)
         word = find_word(client->in.data, ZK_WORD_BYTES);
     if (word == NULL)
         return false;
-    client->phase = ZK_PARTS;
+    client->phase = ZK_CLOSING;
     monitor_read(&service->backend, service->lobby, &monitor);
     if (word->answer == NULL)
         buffer_printf(&client->out, "%s is not executed because it is not in the whitelist.\n",

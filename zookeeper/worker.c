@@ -33,15 +33,15 @@ enum {
     KEPT_BYTES = 1024,         // capacity that an empty output buffer may keep
     PIECE_NS = 10000000,       // per iteration, for a request that takes several
     TICK_MS = 500,
-    GREETING_MS = 10000,   // for the first frame, and then to authenticate
-    PARTING_MS = 1000,     // for a closing client to read its output
-    ENDING_MS = 3000,      // for all clients, when the node stops
-    TOLD_BYTES = 64 << 10, // new output above which events are sent right away
+    CONNECT_MS = 10000,           // for the first frame, and then to authenticate
+    CLOSING_MS = 1000,            // for a closing client to read its output
+    ENDING_MS = 3000,             // for all clients, when the node stops
+    EVENT_FLUSH_BYTES = 64 << 10, // new output above which events are sent right away
 };
 
 #define NS_PER_MS UINT64_C(1000000)
 
-struct guest {
+struct new_socket {
     struct fifo_link link;
     int fd;
     struct client_address address;
@@ -57,7 +57,7 @@ struct zk_worker {
     atomic_bool listening; // zookeeper_applied must wake the thread
     struct session_changes changes;
     pthread_mutex_t lock; // protects the inbox: the members up to `stopping`
-    struct fifo guests;
+    struct fifo new_sockets;
     struct fifo results; // struct zk_pending
     struct fifo passed;  // struct zk_client
     bool stopping;
@@ -72,9 +72,9 @@ struct zk_worker {
     struct fifo touched;   // clients whose sockets need attention
     struct fifo submitted; // in this iteration, and not yet passed to the backend
     struct map sessions;   // id -> struct zk_client
-    size_t doubted;        // clients whose sessions may have ended
+    size_t suspected;      // clients whose sessions may have ended
     LIST_HEAD(, zk_client) clients;
-    size_t away; // closed clients that are not freed yet
+    size_t closed_count; // closed clients that are not freed yet
     struct deadlines deadlines;
     uint64_t last_id;
     uint64_t next_tick_ns;
@@ -93,8 +93,8 @@ struct zk_worker {
 static void post(struct zk_worker *worker, struct fifo *queue, struct fifo_link *link)
 {
     pthread_mutex_lock(&worker->lock);
-    bool first =
-        fifo_empty(&worker->guests) && fifo_empty(&worker->results) && fifo_empty(&worker->passed);
+    bool first = fifo_empty(&worker->new_sockets) && fifo_empty(&worker->results) &&
+                 fifo_empty(&worker->passed);
     fifo_push(queue, link);
     pthread_mutex_unlock(&worker->lock);
     if (first)
@@ -126,11 +126,11 @@ static void passed(void *context, struct zk_client *client)
 
 void zk_worker_adopt(struct zk_worker *worker, int fd, const struct client_address *address)
 {
-    struct guest *guest = memory_zalloc(sizeof *guest);
+    struct new_socket *new_socket = memory_zalloc(sizeof *new_socket);
 
-    guest->fd = fd;
-    guest->address = *address;
-    post(worker, &worker->guests, &guest->link);
+    new_socket->fd = fd;
+    new_socket->address = *address;
+    post(worker, &worker->new_sockets, &new_socket->link);
 }
 
 void zk_worker_session_changed(struct zk_worker *worker, uint64_t session)
@@ -195,13 +195,13 @@ static void set_deadline(struct zk_worker *worker, struct zk_client *client, uin
     deadlines_add(&worker->deadlines, &client->deadline);
 }
 
-static void add_client(struct zk_worker *worker, const struct guest *guest)
+static void add_client(struct zk_worker *worker, const struct new_socket *new_socket)
 {
     struct zk_client *client = memory_zalloc(sizeof *client);
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = client};
 
-    client->fd = guest->fd;
-    client->address = guest->address;
+    client->fd = new_socket->fd;
+    client->address = new_socket->address;
     struct who *who = &client->identity.principal.who;
     who->address_length = client_address_bytes(&client->address, who->address);
     client->identity.closed = entry_is_closed(worker->service->settings.entry, &client->address);
@@ -211,7 +211,7 @@ static void add_client(struct zk_worker *worker, const struct guest *guest)
     LIST_INSERT_HEAD(&worker->clients, client, link);
     atomic_fetch_add(&worker->service->connections, 1);
     session_changes_want(&worker->changes);
-    set_deadline(worker, client, clock_monotonic_ns() + GREETING_MS * NS_PER_MS);
+    set_deadline(worker, client, clock_monotonic_ns() + CONNECT_MS * NS_PER_MS);
     if (epoll_ctl(worker->epoll, EPOLL_CTL_ADD, client->fd, &event) != 0)
         lose(worker, client);
 }
@@ -221,7 +221,7 @@ static void release(struct zk_worker *worker, struct zk_client *client)
 {
     if (client->fd >= 0 || client->under_way > 0 || client->is_due || client->is_touched)
         return;
-    worker->away--;
+    worker->closed_count--;
     zk_client_deinit(client);
     free(client);
 }
@@ -233,7 +233,7 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     zk_long_read_end(&worker->long_read, client, atomic_load(&worker->service->live));
     if (map_get(&worker->sessions, client->session | (client->session == 0)) == client)
         map_remove(&worker->sessions, client->session);
-    worker->doubted -= client->is_doubted;
+    worker->suspected -= client->needs_check;
     zk_watches_leave(&worker->watches, &client->watcher);
     deadlines_remove(&worker->deadlines, &client->deadline);
     session_changes_unwant(&worker->changes);
@@ -243,22 +243,22 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     atomic_fetch_sub(&worker->service->connections, 1);
     client->fd = -1;
     client->phase = ZK_LOST;
-    worker->away++;
+    worker->closed_count++;
     release(worker, client);
 }
 
 // Called after a submission or barrier of the client has completed.
-static void meet(struct zk_worker *worker, struct zk_client *client)
+static void resume_client(struct zk_worker *worker, struct zk_client *client)
 {
     make_due(worker, client);
     touch(worker, client);
     release(worker, client);
 }
 
-static void doubt(struct zk_worker *worker, struct zk_client *client)
+static void suspect(struct zk_worker *worker, struct zk_client *client)
 {
-    worker->doubted += !client->is_doubted;
-    client->is_doubted = true;
+    worker->suspected += !client->needs_check;
+    client->needs_check = true;
 }
 
 // If this worker has an earlier connection of the session, checks whether that one has lost it.
@@ -268,11 +268,11 @@ static void joined(void *context, struct zk_client *client)
     struct zk_client *before = map_get(&worker->sessions, client->session);
 
     if (before != NULL)
-        doubt(worker, before);
+        suspect(worker, before);
     map_put(&worker->sessions, client->session, client);
     zk_client_hear(client, clock_monotonic_ns());
-    uint64_t patience_ms = client->is_guest ? GREETING_MS : client->timeout_ms;
-    set_deadline(worker, client, client->heard_ns + patience_ms * NS_PER_MS);
+    uint64_t wait_ms = client->is_guest ? CONNECT_MS : client->timeout_ms;
+    set_deadline(worker, client, client->heard_ns + wait_ms * NS_PER_MS);
 }
 
 // ---- Sockets -----------------------------------------------------------------------------------
@@ -285,11 +285,11 @@ static void receive(struct zk_worker *worker, struct zk_client *client)
         return;
     if (length <= 0) {
         client->phase = ZK_LOST;
-    } else if (client->phase != ZK_PARTS && client->phase != ZK_PARTED) {
+    } else if (client->phase != ZK_CLOSING && client->phase != ZK_HALF_CLOSED) {
         worker->received_now += (size_t)length;
         buffer_append(&client->in, worker->received, (size_t)length);
         if (!zk_client_hear(client, clock_monotonic_ns()))
-            doubt(worker, client);
+            suspect(worker, client);
         make_due(worker, client);
     }
 }
@@ -333,7 +333,7 @@ static void poll_for(struct zk_worker *worker, struct zk_client *client)
 {
     struct epoll_event event = {.events = EPOLLRDHUP, .data.ptr = client};
 
-    if (zk_conversation_hears(client))
+    if (zk_conversation_wants_input(client))
         event.events = EPOLLIN;
 
     if (client->out.length > client->sent)
@@ -345,16 +345,16 @@ static void poll_for(struct zk_worker *worker, struct zk_client *client)
 }
 
 // Sends the pending output, then closes the connection or updates its epoll events.
-static void see_to(struct zk_worker *worker, struct zk_client *client)
+static void flush_client(struct zk_worker *worker, struct zk_client *client)
 {
     size_t unsent = client->out.length - client->sent;
 
     if (client->phase != ZK_LOST)
         transmit(client);
-    if (client->phase == ZK_PARTS && client->out.length == client->sent) {
-        client->phase = ZK_PARTED;
+    if (client->phase == ZK_CLOSING && client->out.length == client->sent) {
+        client->phase = ZK_HALF_CLOSED;
         shutdown(client->fd, SHUT_WR);
-        set_deadline(worker, client, clock_monotonic_ns() + PARTING_MS * NS_PER_MS);
+        set_deadline(worker, client, clock_monotonic_ns() + CLOSING_MS * NS_PER_MS);
     }
     if (client->phase == ZK_LOST || !zk_client_account(client)) {
         close_client(worker, client);
@@ -367,7 +367,7 @@ static void see_to(struct zk_worker *worker, struct zk_client *client)
     poll_for(worker, client);
 }
 
-static void see_to_all(struct zk_worker *worker)
+static void flush_clients(struct zk_worker *worker)
 {
     struct fifo touched = fifo_take(&worker->touched);
     struct fifo_link *link;
@@ -376,7 +376,7 @@ static void see_to_all(struct zk_worker *worker)
         struct zk_client *client = CONTAINER_OF(link, struct zk_client, touched);
         client->is_touched = false;
         if (client->fd >= 0)
-            see_to(worker, client);
+            flush_client(worker, client);
         else
             release(worker, client);
     }
@@ -390,21 +390,21 @@ static void take_inbox(struct zk_worker *worker, bool view_is_open)
     struct fifo_link *link;
 
     pthread_mutex_lock(&worker->lock);
-    struct fifo guests = fifo_take(&worker->guests);
+    struct fifo new_sockets = fifo_take(&worker->new_sockets);
     struct fifo results = fifo_take(&worker->results);
     struct fifo came = view_is_open ? (struct fifo){0} : fifo_take(&worker->passed);
     worker->ends = worker->stopping;
     pthread_mutex_unlock(&worker->lock);
-    while ((link = fifo_pop(&guests)) != NULL) {
-        struct guest *guest = CONTAINER_OF(link, struct guest, link);
-        add_client(worker, guest);
-        free(guest);
+    while ((link = fifo_pop(&new_sockets)) != NULL) {
+        struct new_socket *new_socket = CONTAINER_OF(link, struct new_socket, link);
+        add_client(worker, new_socket);
+        free(new_socket);
     }
     fifo_append(&worker->arrived, &results);
     while ((link = fifo_pop(&came)) != NULL) {
         struct zk_client *client = CONTAINER_OF(link, struct zk_client, arrival);
         zk_conversation_pass(client);
-        meet(worker, client);
+        resume_client(worker, client);
     }
 }
 
@@ -418,19 +418,20 @@ static void settle_until(struct zk_worker *worker, uint64_t zxid)
             return;
         fifo_pop(&worker->arrived);
         zk_queue_settle(client, pending);
-        meet(worker, client);
+        resume_client(worker, client);
     }
 }
 
 // Sends large output early. One transaction can cause megabytes of events for each of thousands of
 // clients, too much to keep until the end of the iteration.
-static void fire(void *context, struct zk_watcher *watcher, const struct zk_news *news)
+static void fire(void *context, struct zk_watcher *watcher, const struct zk_notification *news)
 {
     struct zk_client *client = CONTAINER_OF(watcher, struct zk_client, watcher);
 
-    zk_client_tell(client, news);
+    zk_client_notify(client, news);
     touch(context, client);
-    if (client->phase != ZK_SERVED || client->out.length - client->sent < client->held + TOLD_BYTES)
+    if (client->phase != ZK_SERVED ||
+        client->out.length - client->sent < client->held + EVENT_FLUSH_BYTES)
         return;
     transmit(client);
     make_due(context, client); // its requests may have waited for the output to shrink
@@ -473,13 +474,13 @@ static void advance(struct zk_worker *worker, struct view *view, uint64_t zxid)
 
 // ---- Sessions ----------------------------------------------------------------------------------
 
-static void doubt_session(void *context, uint64_t id)
+static void suspect_session(void *context, uint64_t id)
 {
     struct zk_worker *worker = context;
     struct zk_client *client = map_get(&worker->sessions, id);
 
     if (client != NULL)
-        doubt(worker, client);
+        suspect(worker, client);
 }
 
 static void take_changes(struct zk_worker *worker)
@@ -487,28 +488,28 @@ static void take_changes(struct zk_worker *worker)
     struct zk_client *client;
 
     if (LIST_EMPTY(&worker->clients) ||
-        session_changes_take(&worker->changes, doubt_session, worker))
+        session_changes_take(&worker->changes, suspect_session, worker))
         return;
     LIST_FOREACH (client, &worker->clients, link)
-        doubt(worker, client);
+        suspect(worker, client);
 }
 
 // Runs after the results, so that a session's last changes are answered before its client closes.
 static void check_sessions(struct zk_worker *worker, struct view *view)
 {
     for (struct zk_client *client = LIST_FIRST(&worker->clients);
-         client != NULL && worker->doubted > 0; client = LIST_NEXT(client, link)) {
-        if (!client->is_doubted)
+         client != NULL && worker->suspected > 0; client = LIST_NEXT(client, link)) {
+        if (!client->needs_check)
             continue;
-        worker->doubted--;
-        client->is_doubted = false;
+        worker->suspected--;
+        client->needs_check = false;
         if (client->phase == ZK_SERVED && !zk_client_has_session(client, view))
             lose(worker, client);
     }
 }
 
 // Returns whether the client acted as the user `anonymous`, and that user has been deleted.
-static bool is_forgotten(const struct zk_client *client)
+static bool has_lost_user(const struct zk_client *client)
 {
     return !client->is_guest && zk_identity_is_guest(&client->identity);
 }
@@ -523,8 +524,8 @@ static void renew_identities(struct zk_worker *worker, struct view *view)
         return;
     worker->access_zxid = changed;
     LIST_FOREACH (client, &worker->clients, link) {
-        if (client->phase == ZK_GREETS ||
-            (zk_identity_renew(&client->identity, view) == ERROR_OK && !is_forgotten(client)))
+        if (client->phase == ZK_CONNECTING ||
+            (zk_identity_renew(&client->identity, view) == ERROR_OK && !has_lost_user(client)))
             continue;
         lose(worker, client);
     }
@@ -533,12 +534,12 @@ static void renew_identities(struct zk_worker *worker, struct view *view)
 // ---- Iterations --------------------------------------------------------------------------------
 
 // During a stop: handles no new requests, and closes the connection once all others are answered.
-static enum zk_progress part(struct zk_client *client)
+static enum zk_progress drain_client(struct zk_client *client)
 {
     bool quiet = fifo_empty(&client->waiting) && !client->asks;
 
-    if (quiet && client->phase != ZK_PARTED && client->phase != ZK_LOST)
-        client->phase = ZK_PARTS;
+    if (quiet && client->phase != ZK_HALF_CLOSED && client->phase != ZK_LOST)
+        client->phase = ZK_CLOSING;
     return ZK_WAITS;
 }
 
@@ -555,14 +556,15 @@ static void run_due(struct zk_worker *worker, struct view *view)
             release(worker, client);
             continue;
         }
-        enum zk_progress progress = worker->ends ? part(client) : zk_conversation_run(client, view);
+        enum zk_progress progress =
+            worker->ends ? drain_client(client) : zk_conversation_run(client, view);
         if (progress != ZK_WAITS)
             make_due(worker, client);
         touch(worker, client);
     }
 }
 
-static void look(struct zk_worker *worker)
+static void run_with_view(struct zk_worker *worker)
 {
     struct zk_service *service = worker->service;
     struct live *live = atomic_load(&service->live);
@@ -591,7 +593,7 @@ static void look(struct zk_worker *worker)
 // Changes matter only if there are watches, or after a view that was too new (its client may have
 // left since). Otherwise a thread without clients would spin. Untested: the last client has to
 // leave within a fraction of a millisecond.
-static bool has_news(const struct zk_worker *worker)
+static bool has_new_changes(const struct zk_worker *worker)
 {
     bool listens = worker->watches.count > 0 || worker->behind;
 
@@ -605,11 +607,11 @@ static void take_turn(struct zk_worker *worker)
     if (worker->watches.count == 0)
         settle_until(worker, UINT64_MAX);
     run_due(worker, NULL);
-    if (worker->due_count > 0 || worker->doubted > 0 || worker->checks ||
-        !fifo_empty(&worker->arrived) || has_news(worker))
-        look(worker);
+    if (worker->due_count > 0 || worker->suspected > 0 || worker->checks ||
+        !fifo_empty(&worker->arrived) || has_new_changes(worker))
+        run_with_view(worker);
     hand_over(worker); // before the sockets, which take longer
-    see_to_all(worker);
+    flush_clients(worker);
     hand_over(worker); // commands of the connections just closed
     if (worker->counted == worker->watches.count)
         return;
@@ -657,14 +659,14 @@ static void tick(struct zk_worker *worker, uint64_t now_ns)
         if ((client->polled & EPOLLIN) == 0) // its socket is not read, but it may be sending
             zk_client_hear(client, now_ns);
         if (age_ms > client->timeout_ms * thirds / 3 ||
-            zk_identity_is_over(&client->identity, worker->service))
+            zk_identity_is_outdated(&client->identity, worker->service))
             lose(worker, client);
     }
     worker->checks = !LIST_EMPTY(&worker->clients); // pings must not outlive a token
     worker->next_tick_ns = now_ns + TICK_MS * NS_PER_MS;
 }
 
-static int patience_ms(struct zk_worker *worker, uint64_t now_ns)
+static int wait_ms(struct zk_worker *worker, uint64_t now_ns)
 {
     const struct deadline *first = deadlines_first(&worker->deadlines);
     bool listens = worker->watches.count > 0 || worker->behind;
@@ -672,7 +674,7 @@ static int patience_ms(struct zk_worker *worker, uint64_t now_ns)
 
     if (listens)
         atomic_store(&worker->listening, true);
-    if ((listens && has_news(worker)) || (worker->due_count > 0 && !worker->behind) ||
+    if ((listens && has_new_changes(worker)) || (worker->due_count > 0 && !worker->behind) ||
         !fifo_empty(&worker->touched))
         return 0;
     if (first == NULL)
@@ -700,7 +702,7 @@ static void take_event(struct zk_worker *worker, const struct epoll_event *event
     touch(worker, client);
 }
 
-static void part_from_all(struct zk_worker *worker, uint64_t now_ns)
+static void drain_clients(struct zk_worker *worker, uint64_t now_ns)
 {
     struct zk_client *client;
 
@@ -719,9 +721,9 @@ static void *run(void *argument)
     struct epoll_event events[EVENTS];
 
     pthread_setname_np(pthread_self(), "zookeeper");
-    while (!worker->ends || !LIST_EMPTY(&worker->clients) || worker->away > 0) {
+    while (!worker->ends || !LIST_EMPTY(&worker->clients) || worker->closed_count > 0) {
         uint64_t now_ns = clock_monotonic_ns();
-        int count = epoll_wait(worker->epoll, events, EVENTS, patience_ms(worker, now_ns));
+        int count = epoll_wait(worker->epoll, events, EVENTS, wait_ms(worker, now_ns));
         turn_begin(worker->turn);
         worker->received_now = 0;
         for (int i = 0; i < count && worker->received_now < RECEIVED_ENOUGH; i++)
@@ -731,7 +733,7 @@ static void *run(void *argument)
         if (now_ns >= worker->next_tick_ns)
             tick(worker, now_ns);
         if (worker->ends)
-            part_from_all(worker, now_ns);
+            drain_clients(worker, now_ns);
         take_turn(worker);
         turn_end(worker->turn);
     }

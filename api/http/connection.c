@@ -22,7 +22,7 @@ static struct connection *connection_of(struct request *request)
     return CONTAINER_OF(request, struct connection, request);
 }
 
-static void tell_gone(void *context, bool left)
+static void report_gone(void *context, bool left)
 {
     struct request *request = context;
 
@@ -30,12 +30,12 @@ static void tell_gone(void *context, bool left)
     request->gone(request);
 }
 
-static void set_patience(struct request *request, uint32_t milliseconds)
+static void set_ack_timeout(struct request *request, uint32_t milliseconds)
 {
     struct connection *connection = connection_of(request);
 
-    atomic_store(&connection->has_patience, true);
-    client_host_set_patience(connection->wire, milliseconds);
+    atomic_store(&connection->has_own_timeout, true);
+    client_host_set_timeout(connection->wire, milliseconds);
 }
 
 static bool has_room(struct request *request)
@@ -43,7 +43,7 @@ static bool has_room(struct request *request)
     return client_host_has_room(connection_of(request)->wire);
 }
 
-static bool is_answered(struct request *request, uint32_t milliseconds)
+static bool is_acknowledged(struct request *request, uint32_t milliseconds)
 {
     return client_host_answers(connection_of(request)->wire, milliseconds);
 }
@@ -63,7 +63,7 @@ static bool park(struct request *request)
     connection->parked = true;
     MHD_suspend_connection(connection->handle);
     if (request->gone != NULL)
-        hangups_arm(request->service->lobby->hangups, &connection->hangup, tell_gone, request);
+        hangups_arm(request->service->lobby->hangups, &connection->hangup, report_gone, request);
     return true;
 }
 
@@ -92,7 +92,7 @@ static void unpark_later(struct request *request)
     worker_resume_later(connection->worker, &connection->resume);
 }
 
-bool connection_give_way(struct connection *connection)
+bool connection_yield(struct connection *connection)
 {
     struct request *request = &connection->request;
 
@@ -112,8 +112,8 @@ void connections_init(struct connections *connections, struct service *service)
     service->park = park;
     service->unpark = unpark;
     service->unpark_later = unpark_later;
-    service->set_patience = set_patience;
-    service->is_answered = is_answered;
+    service->set_ack_timeout = set_ack_timeout;
+    service->is_acknowledged = is_acknowledged;
     service->has_room = has_room;
 }
 
@@ -209,7 +209,7 @@ bool connection_is_lost(const struct connection *connection)
 
 // When a content reader fails, libmicrohttpd 0.9.75 closes the connection only at the next event on
 // its socket. Without the shutdown, the client would wait for ever.
-void connection_break_off(struct connection *connection)
+void connection_abort_reply(struct connection *connection)
 {
     atomic_store(&connection->hangup.cut, true);
     shutdown(connection->fd, SHUT_RDWR);
@@ -240,25 +240,25 @@ void connections_expire(struct connections *connections, uint64_t reading_before
 
 // Returns whether the client may have unread data. Recent output may reach the socket only after
 // this check, so it counts for the next check too.
-static bool may_owe(struct connection *connection)
+static bool may_have_unread_output(struct connection *connection)
 {
-    int lately = TOLD_LATELY;
-    bool told = atomic_load(&connection->told) != TOLD_NOTHING;
-    bool may = told || connection->was_told || connection->reader.since_ns != 0;
+    int lately = OUTPUT_RECENT;
+    bool output = atomic_load(&connection->output) != OUTPUT_NONE;
+    bool may = output || connection->had_output || connection->reader.since_ns != 0;
 
-    if (told)
-        atomic_compare_exchange_strong(&connection->told, &lately, TOLD_NOTHING);
-    connection->was_told = told;
+    if (output)
+        atomic_compare_exchange_strong(&connection->output, &lately, OUTPUT_NONE);
+    connection->had_output = output;
     return may;
 }
 
-void connections_look_at_readers(struct connections *connections, uint64_t now_ns, bool spared)
+void connections_check_readers(struct connections *connections, uint64_t now_ns, bool spared)
 {
     pthread_mutex_lock(&connections->lock);
     for (struct connection *at = LIST_FIRST(&connections->list); at != NULL;
          at = LIST_NEXT(at, link)) {
-        if (!atomic_load(&at->has_patience) && may_owe(at))
-            pausing_reader_look(&at->reader, at->wire, now_ns, CONNECTION_PATIENCE_MS, spared);
+        if (!atomic_load(&at->has_own_timeout) && may_have_unread_output(at))
+            pausing_reader_check(&at->reader, at->wire, now_ns, CONNECTION_TIMEOUT_MS, spared);
     }
     pthread_mutex_unlock(&connections->lock);
 }

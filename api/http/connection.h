@@ -22,10 +22,10 @@ enum connection_phase {
 };
 
 // Whether the client may have unread data. Only such connections are checked for a paused reader.
-enum connection_told {
-    TOLD_NOTHING, // nothing was sent since the last check
-    TOLD_LATELY,
-    TOLD_MORE, // a reply is being sent
+enum connection_output {
+    OUTPUT_NONE, // nothing was sent since the last check
+    OUTPUT_RECENT,
+    OUTPUT_SENDING, // a reply is being sent
 };
 
 struct connection {
@@ -45,10 +45,10 @@ struct connection {
     char *subject;                 // owns `address.subject`
     atomic_int phase;              // enum connection_phase
     atomic_uint_fast64_t since_ns; // when the phase began
-    atomic_bool has_patience;      // the request has set its own acknowledgement timeout
-    atomic_int told;               // enum connection_told
+    atomic_bool has_own_timeout;   // the request has set its own acknowledgement timeout
+    atomic_int output;             // enum connection_output
     struct pausing_reader reader;  // door thread only
-    bool was_told;                 // data was sent before the last check; door thread only
+    bool had_output;               // data was sent before the last check; door thread only
     struct heads *arriving;        // set while the head arrives (http_heads.h)
     uint64_t discarded;            // body bytes thrown away
     bool head_seen;                // the head was dispatched, and the request counts as in flight
@@ -77,7 +77,7 @@ void connections_close(struct connections *connections, struct connection *conne
 void connection_leave_park(struct connection *connection);
 // Yields to other requests if the worker's current iteration has taken too long. Returns true if
 // the request is parked; it then continues in the next iteration.
-bool connection_give_way(struct connection *connection);
+bool connection_yield(struct connection *connection);
 
 // Changes the phase from `from` to `to`. Returns false if the connection is in another phase, for
 // example because it has expired.
@@ -103,7 +103,7 @@ bool connection_is_lost(const struct connection *connection);
 // Aborts a reply that cannot be completed. A content reader must call this before it returns an
 // error, because the library closes such a connection only at the next event on its socket. Thread:
 // the worker's.
-void connection_break_off(struct connection *connection);
+void connection_abort_reply(struct connection *connection);
 
 // How long the reader of a backup may pause: as long as the file is kept open for the download. All
 // other clients get --idle-timeout.
@@ -117,4 +117,4 @@ void connections_expire(struct connections *connections, uint64_t reading_before
                         uint64_t idle_before_ns);
 // Checks the connections whose clients may have paused reading (client_host.h). Skips requests that
 // have set their own timeout. Thread: always the same one.
-void connections_look_at_readers(struct connections *connections, uint64_t now_ns, bool spared);
+void connections_check_readers(struct connections *connections, uint64_t now_ns, bool spared);

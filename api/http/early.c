@@ -12,7 +12,7 @@
 struct early {
     struct hub_wait wait;
     struct request *request;
-    void (*go_on)(struct request *request);
+    void (*keep_going)(struct request *request);
     unsigned reasons;
 };
 
@@ -70,7 +70,7 @@ static void finish(struct request *request)
     else if (early_is(request))
         refuse(request, ERROR_STARTING);
     else
-        request->early->go_on(request);
+        request->early->keep_going(request);
 }
 
 // A long poll may wait here for as long as its ?wait, because its client expects a delay. Its later
@@ -89,7 +89,7 @@ static enum error set_deadline(struct early *early, struct problem *problem)
     return error;
 }
 
-void early_hold(struct request *request, void (*go_on)(struct request *request))
+void early_hold(struct request *request, void (*keep_going)(struct request *request))
 {
     struct service *service = request->service;
     struct early *early = memory_zalloc(sizeof *early);
@@ -97,7 +97,7 @@ void early_hold(struct request *request, void (*go_on)(struct request *request))
 
     request->early = early;
     early->request = request;
-    early->go_on = go_on;
+    early->keep_going = keep_going;
     early->wait.wake = wake;
     if (set_deadline(early, &problem) != ERROR_OK) {
         reply_problem(request, &problem);

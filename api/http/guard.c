@@ -164,12 +164,12 @@ static enum error check_host(const struct guard_rules *rules, const char *author
 static enum error check_origin(const struct guard_rules *rules, const char *origin,
                                const char *authority, size_t length, struct problem *problem)
 {
-    const char *behind = strstr(origin, "://");
+    const char *scheme_end = strstr(origin, "://");
 
     if (is_listed(rules->allowed_origins, origin))
         return ERROR_OK;
-    if (behind != NULL && strlen(behind + 3) == length &&
-        strncasecmp(behind + 3, authority, length) == 0)
+    if (scheme_end != NULL && strlen(scheme_end + 3) == length &&
+        strncasecmp(scheme_end + 3, authority, length) == 0)
         return ERROR_OK;
     return problem_set(problem, ERROR_CROSS_ORIGIN,
                        "the page's origin is \"%.200s\" but the host is \"%.*s\"; a proxy must "

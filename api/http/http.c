@@ -41,7 +41,7 @@ enum {
     TICK_MOST_MS = 500,       // interval between checks for slow senders
     TICK_LEAST_MS = 10,
     STOP_GRACE_MS = 2000, // how long http_stop waits for requests that are still arriving
-    STOP_LOOK_MS = 5,     // polling interval of http_stop
+    STOP_POLL_MS = 5,     // polling interval of http_stop
     STOP_QUIET_MS = 250,  // http_stop treats a connection that is idle for this long as unused
 };
 
@@ -62,9 +62,9 @@ struct http {
     atomic_size_t adopting; // sockets that their worker has not taken yet
     struct service *service;
     struct connections connections;
-    atomic_size_t under_way; // requests between their head and their end
+    atomic_size_t in_flight; // requests between their head and their end
     struct log_pace library; // limits the library's log lines
-    uint64_t looked_ns;      // time of the last check for slow senders; door thread only
+    uint64_t checked_ns;     // time of the last check for slow senders; door thread only
     bool spared;             // the last check was skipped; door thread only
     uint64_t readers_ns;     // time of the next check for paused readers; door thread only
 };
@@ -109,7 +109,7 @@ static enum MHD_Result queue_reply(struct connection *connection)
     auditing_replied(request);
     if (request->reply.stream != NULL)
         return http_stream_queue(connection);
-    atomic_store(&connection->told, TOLD_MORE);
+    atomic_store(&connection->output, OUTPUT_SENDING);
     if (request->reply.loan != NULL)
         return http_loan_queue(connection);
     return http_reply_queue(connection->handle, request, connection->kept, &connection->used);
@@ -136,7 +136,7 @@ static enum MHD_Result answer_head(struct http *http, struct connection *connect
     connection->head_seen = true;
     heads_end(connection);
     request->timing.begun_ns = clock_monotonic_ns();
-    atomic_fetch_add(&http->under_way, 1);
+    atomic_fetch_add(&http->in_flight, 1);
     request->headers.memory = request->target.length;
     MHD_get_connection_values_n(connection->handle, MHD_HEADER_KIND, take_header,
                                 &request->headers);
@@ -176,10 +176,10 @@ static enum MHD_Result answer(struct connection *connection)
     } else {
         if (!connection_enter(connection, PHASE_READING, PHASE_BUSY))
             return MHD_NO;
-        dispatch_hear(request);
+        dispatch_touch_session(request);
         request->finish = dispatch_run;
     }
-    if (request->reply.status != STATUS_NONE || !connection_give_way(connection))
+    if (request->reply.status != STATUS_NONE || !connection_yield(connection))
         request->finish(request);
     if (connection->parked)
         return MHD_YES;
@@ -253,8 +253,8 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
         connection_leave_park(connection);
     if (connection->request.reply.stream != NULL) {
         hangups_settle(http->service->lobby->hangups, &connection->hangup);
-        client_host_set_patience(connection->wire, CONNECTION_PATIENCE_MS);
-        atomic_store(&connection->has_patience, false);
+        client_host_set_timeout(connection->wire, CONNECTION_TIMEOUT_MS);
+        atomic_store(&connection->has_own_timeout, false);
     }
     if (connection->used != NULL)
         kept_replies_give(connection->kept, connection->used);
@@ -265,11 +265,11 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
     request_reset(&connection->request);
     connection->head_seen = false;
     connection->discarded = 0;
-    atomic_store(&connection->told, TOLD_LATELY);
+    atomic_store(&connection->output, OUTPUT_RECENT);
     if (!connection_enter(connection, PHASE_BUSY, PHASE_IDLE))
         connection_enter(connection, PHASE_READING, PHASE_IDLE);
     if (counted)
-        atomic_fetch_sub(&http->under_way, 1);
+        atomic_fetch_sub(&http->in_flight, 1);
 }
 
 static void notice_connection(void *context, struct MHD_Connection *handle_, void **socket_context,
@@ -310,7 +310,7 @@ log_library(void *context, const char *format, va_list arguments)
     char quoted[LOG_QUOTED_MAX];
     uint64_t left_out;
 
-    heads_hear(&lane->heads, format, arguments);
+    heads_inspect_log(&lane->heads, format, arguments);
     if (!log_pace_allows(&lane->http->library, 1, &left_out))
         return;
     vsnprintf(text, sizeof text, format, arguments);
@@ -394,7 +394,7 @@ enum error http_start(struct service *service, struct http **http, struct failur
 {
     *http = memory_zalloc(sizeof **http);
     (*http)->service = service;
-    (*http)->looked_ns = clock_monotonic_ns();
+    (*http)->checked_ns = clock_monotonic_ns();
     connections_init(&(*http)->connections, service);
     if (start_lanes(*http))
         return ERROR_OK;
@@ -441,26 +441,26 @@ static int tick_ms(const struct api_limits *limits)
 
 // Returns whether to skip this check for slow senders. After a pause of the whole node, the workers
 // must first read what has arrived. Never skips two checks in a row.
-static bool spares_the_slow(struct http *http, uint64_t now_ns)
+static bool should_skip_expiry(struct http *http, uint64_t now_ns)
 {
     uint64_t usual_ns = (uint64_t)tick_ms(&http->service->limits) * ns_per_ms;
-    bool late = now_ns - http->looked_ns > 2 * usual_ns;
+    bool late = now_ns - http->checked_ns > 2 * usual_ns;
 
-    http->looked_ns = now_ns;
+    http->checked_ns = now_ns;
     http->spared = late && !http->spared;
     return http->spared;
 }
 
 // Clients that pause while reading keep their connections, unless the memory for replies is running
 // out.
-static void look_at_readers(struct http *http, uint64_t now_ns)
+static void check_readers(struct http *http, uint64_t now_ns)
 {
     bool spared = budget_has_for_readers(&http->service->lobby->budget, BUDGET_SMALL_BYTES);
 
     if (now_ns < http->readers_ns)
         return;
-    http->readers_ns = now_ns + (uint64_t)CONNECTION_PATIENCE_MS / PAUSING_READER_LOOKS * ns_per_ms;
-    connections_look_at_readers(&http->connections, now_ns, spared);
+    http->readers_ns = now_ns + (uint64_t)CONNECTION_TIMEOUT_MS / PAUSING_READER_CHECKS * ns_per_ms;
+    connections_check_readers(&http->connections, now_ns, spared);
 }
 
 // The door's periodic tick: drops slow senders, checks paused readers and runs audit_tick. Returns
@@ -473,10 +473,10 @@ static int expire(void *context)
     uint64_t reading_ns = limits->request_timeout_ms * ns_per_ms;
     uint64_t idle_ns = reading_ns + (limits->idle_timeout_ms + 1000) * ns_per_ms;
 
-    if (!spares_the_slow(http, now_ns))
+    if (!should_skip_expiry(http, now_ns))
         connections_expire(&http->connections, now_ns > reading_ns ? now_ns - reading_ns : 0,
                            now_ns > idle_ns ? now_ns - idle_ns : 0);
-    look_at_readers(http, now_ns);
+    check_readers(http, now_ns);
     audit_tick(&http->service->lobby->audit);
     return tick_ms(limits);
 }
@@ -493,7 +493,7 @@ struct protocol http_protocol(struct http *http)
 static void wait_for_zero(const atomic_size_t *count, uint64_t deadline_ns)
 {
     while (atomic_load(count) > 0 && clock_monotonic_ns() < deadline_ns)
-        poll(NULL, 0, STOP_LOOK_MS);
+        poll(NULL, 0, STOP_POLL_MS);
 }
 
 // Checks in the order in which a request advances, so that it cannot slip between two checks.
@@ -502,7 +502,7 @@ static bool has_work(struct http *http)
     uint64_t quiet_ns = clock_monotonic_ns() - STOP_QUIET_MS * ns_per_ms;
 
     return atomic_load(&http->adopting) > 0 || connections_expect(&http->connections, quiet_ns) ||
-           atomic_load(&http->under_way) > 0;
+           atomic_load(&http->in_flight) > 0;
 }
 
 // Waits until no request is in flight or on its way to a worker. Proxies keep connections open and
@@ -511,10 +511,10 @@ static bool has_work(struct http *http)
 // to be closed.
 static void wait_until_served(struct http *http, uint64_t deadline_ns)
 {
-    wait_for_zero(&http->under_way, deadline_ns); // has_work walks all connections
+    wait_for_zero(&http->in_flight, deadline_ns); // has_work walks all connections
     while (has_work(http) && clock_monotonic_ns() < deadline_ns) {
-        poll(NULL, 0, STOP_LOOK_MS);
-        wait_for_zero(&http->under_way, deadline_ns);
+        poll(NULL, 0, STOP_POLL_MS);
+        wait_for_zero(&http->in_flight, deadline_ns);
     }
 }
 
@@ -527,7 +527,7 @@ void http_stop(struct http *http)
     connections_expire(&http->connections, UINT64_MAX, 0);
     atomic_store(&http->connections.closed, true);
     wait_for_zero(&http->connections.parked, UINT64_MAX);
-    wait_for_zero(&http->under_way, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
+    wait_for_zero(&http->in_flight, clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms);
     stop_lanes(http);
     http_free(http);
 }

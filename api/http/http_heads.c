@@ -24,7 +24,7 @@ void heads_end(struct connection *connection)
         heads->latest = NULL;
 }
 
-void heads_hear(struct heads *heads, const char *format, va_list arguments)
+void heads_inspect_log(struct heads *heads, const char *format, va_list arguments)
 {
     va_list copy;
 

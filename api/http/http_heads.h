@@ -20,4 +20,4 @@ void heads_begin(struct heads *heads, struct connection *connection);
 void heads_end(struct connection *connection);
 // Inspects a log message of the library, which precedes the library's own reply. Sends the problem
 // if the message reports headers that are too large.
-void heads_hear(struct heads *heads, const char *format, va_list arguments);
+void heads_inspect_log(struct heads *heads, const char *format, va_list arguments);

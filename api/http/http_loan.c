@@ -30,7 +30,7 @@ static ssize_t read_piece(void *context, uint64_t position, char *into, size_t r
     worker_progress(reading->connection->worker);
     if (connection_is_lost(reading->connection) ||
         loan_read(reading->loan, offset, into, length) != ERROR_OK) {
-        connection_break_off(reading->connection);
+        connection_abort_reply(reading->connection);
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
     if (length == left)

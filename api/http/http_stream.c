@@ -42,20 +42,20 @@ static ssize_t read_next(void *context, uint64_t position, char *into, size_t ro
     worker_progress(reading->connection->worker);
     if (reading->connection->parked)
         connection_leave_park(reading->connection);
-    if (connection_give_way(reading->connection))
+    if (connection_yield(reading->connection))
         return 0;
     ssize_t length = stream_read(reading->stream, into, room);
     size_t held = stream_held(reading->stream);
     request_hold(request, held > FREE_BYTES ? held : 0);
     if (length > 0) {
-        atomic_store(&reading->connection->told, TOLD_LATELY);
+        atomic_store(&reading->connection->output, OUTPUT_RECENT);
         return length;
     }
     if (length == STREAM_AT_END)
         return MHD_CONTENT_READER_END_OF_STREAM;
     bool waits = length == 0 && request->service->park(request);
     if (!waits && (length == STREAM_BROKEN_OFF || stream_is_cut(reading->stream))) {
-        connection_break_off(reading->connection);
+        connection_abort_reply(reading->connection);
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
     if (!waits)

@@ -84,7 +84,7 @@ bool timing_header(const struct request *request, char into[TIMING_MAX])
 
 // Returns whether the request is expected to be slow: a long poll, a stream, or a read with
 // ?min_zxid.
-static bool is_awaited(const struct request *request)
+static bool is_expected_to_wait(const struct request *request)
 {
     return query_has(&request->query, QUERY_WAIT) || query_has(&request->query, QUERY_MIN_ZXID) ||
            request->reply.stream != NULL;
@@ -116,7 +116,7 @@ void timing_log(const struct request *request, uint64_t sent_ns)
     uint64_t left_out;
 
     if (limit_ns == 0 || timing->replied_ns == 0 || sent_ns - timing->begun_ns < limit_ns ||
-        is_awaited(request) || !log_pace_allows(&service->slow, LINES_MAX, &left_out))
+        is_expected_to_wait(request) || !log_pace_allows(&service->slow, LINES_MAX, &left_out))
         return;
     buffer_printf(&pairs, "request=%s resource=%s status=%d", request->id,
                   request->route != NULL ? request->route->operation : "unknown",

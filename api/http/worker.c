@@ -115,7 +115,7 @@ static void take_group(struct worker *worker, struct fifo *resumes)
 }
 
 // Processes the inbox. Returns false if the thread must stop.
-static bool carry_in(struct worker *worker)
+static bool drain_inbox(struct worker *worker)
 {
     struct fifo_link *link;
 
@@ -163,7 +163,7 @@ static void *run(void *argument)
         turn_begin(worker->turn);
         if ((sources[1].revents & POLLIN) != 0) {
             eventfd_read(worker->wake, &ignored);
-            running = carry_in(worker);
+            running = drain_inbox(worker);
         }
         MHD_run(worker->daemon);
         turn_end(worker->turn);

@@ -47,14 +47,14 @@ enum error access_take_token(struct request *request, struct json_object *object
     return ERROR_OK;
 }
 
-enum error access_whose(const struct request *request, const char **name, size_t *length,
-                        struct problem *problem)
+enum error access_token_owner(const struct request *request, const char **name, size_t *length,
+                              struct problem *problem)
 {
     const struct principal *asker = &request->asker.principal;
-    bool himself = *name == NULL ||
+    bool is_self = *name == NULL ||
                    (strlen(asker->name) == *length && memcmp(asker->name, *name, *length) == 0);
 
-    if (request->asker.stranger || (!himself && !access_is_admin(request)))
+    if (request->asker.stranger || (!is_self && !access_is_admin(request)))
         return access_refuse(request, "/", 1, LEVEL_ADMIN, problem);
     if (*name != NULL)
         return ERROR_OK;

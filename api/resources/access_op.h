@@ -20,8 +20,8 @@ enum error access_take_token(struct request *request, struct json_object *object
 // Finds the user that a request about tokens refers to: `*name` if it is set, otherwise the
 // authenticated user.
 // Errors: BAD_ARGUMENTS, NO_AUTH, UNAUTHENTICATED.
-enum error access_whose(const struct request *request, const char **name, size_t *length,
-                        struct problem *problem);
+enum error access_token_owner(const struct request *request, const char **name, size_t *length,
+                              struct problem *problem);
 // Reads the command's result into `outcome`. On an error, replies with a problem and returns false.
 bool access_open_result(struct request *request, struct op_result *outcome);
 // Replies to the deletion of a user or token.

@@ -62,7 +62,7 @@ void format_get(struct request *request)
 
 // ---- The request to switch ----------------------------------------------------------------------
 
-static enum error read_without(struct json_object *root, struct format_wish *wish,
+static enum error read_without(struct json_object *root, struct format_request *wish,
                                struct problem *problem)
 {
     int64_t nodes[PAXOS_NODES_MAX];
@@ -79,8 +79,8 @@ static enum error read_without(struct json_object *root, struct format_wish *wis
     return error;
 }
 
-static enum error read_wish(struct json_object *root, struct format_wish *wish,
-                            struct problem *problem)
+static enum error read_switch_request(struct json_object *root, struct format_request *wish,
+                                      struct problem *problem)
 {
     enum json_presence presence;
     int64_t format = 0;
@@ -96,7 +96,7 @@ static enum error read_wish(struct json_object *root, struct format_wish *wish,
     return read_without(root, wish, problem);
 }
 
-static enum error parse(const struct request *request, struct format_wish *wish,
+static enum error parse(const struct request *request, struct format_request *wish,
                         struct problem *problem)
 {
     static const struct body_form form = {{"format", "without"},
@@ -108,14 +108,14 @@ static enum error parse(const struct request *request, struct format_wish *wish,
     if (error == ERROR_OK)
         error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
-        error = read_wish(json_root(document), wish, problem);
+        error = read_switch_request(json_root(document), wish, problem);
     json_free(document);
     return error;
 }
 
 // Refuses a request that cannot succeed, however long it waits.
-static enum error check_wish(const struct node_status *status, const struct format_wish *wish,
-                             struct problem *problem)
+static enum error check_switch_request(const struct node_status *status,
+                                       const struct format_request *wish, struct problem *problem)
 {
     if (wish->format < status->format)
         return problem_set(
@@ -134,7 +134,7 @@ static enum error check_wish(const struct node_status *status, const struct form
 
 // The state of a PUT while it waits.
 struct switching {
-    struct format_wish wish;
+    struct format_request wish;
     bool settled; // it has already waited SETTLE_MS
     bool sent;    // the request has left this node and may still succeed, so it must not be refused
 };
@@ -143,13 +143,13 @@ struct switching {
 static void ask_leader(struct request *request)
 {
     struct switching *switching = request->kept;
-    const struct format_wish *wish = &switching->wish;
+    const struct format_request *wish = &switching->wish;
     char why[UPGRADE_DETAIL_MAX] = "there is no leader";
     struct node_status status = {0};
     struct problem problem = {0};
 
     request->service->backend.status(request->service->backend.context, &status);
-    if (check_wish(&status, wish, &problem) != ERROR_OK) {
+    if (check_switch_request(&status, wish, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }

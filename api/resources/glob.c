@@ -8,7 +8,7 @@ static bool begins_character(char byte)
     return ((unsigned char)byte & 0xc0) != 0x80;
 }
 
-static size_t behind_character(const char *name, size_t length, size_t at)
+static size_t next_character(const char *name, size_t length, size_t at)
 {
     at++;
     while (at < length && !begins_character(name[at]))
@@ -30,12 +30,12 @@ bool glob_matches(struct glob *glob, const char *name, size_t length)
             taken = at;
         } else if (wanted == '?') {
             in_pattern++;
-            at = behind_character(name, length, at);
+            at = next_character(name, length, at);
         } else if (wanted == name[at]) {
             in_pattern++;
             at++;
         } else if (star != SIZE_MAX) {
-            at = taken = behind_character(name, length, taken);
+            at = taken = next_character(name, length, taken);
             in_pattern = star + 1;
         } else {
             return false;

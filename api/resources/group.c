@@ -113,7 +113,7 @@ static void write_service(struct group *group, const struct znode *node)
 
 // ---- Members ------------------------------------------------------------------------------------
 
-static bool pass_over(struct group *group)
+static bool skip_child(struct group *group)
 {
     return ++group->others <= OTHERS_MAX;
 }
@@ -126,7 +126,7 @@ static bool write_member(void *context, const struct znode *child)
     struct znode node;
 
     if ((child->kind != ZNODE_EPHEMERAL && !child->place) || child->denied)
-        return pass_over(group);
+        return skip_child(group);
     if (reply->body.length >= group->request->service->limits.page_bytes)
         return false;
     buffer_clear(&group->path);
@@ -135,7 +135,7 @@ static bool write_member(void *context, const struct znode *child)
     buffer_append(&group->path, child->name, child->name_length);
     const char *path = (const char *)group->path.data;
     if (access_level(group->request, path, group->path.length) < LEVEL_READ)
-        return pass_over(group);
+        return skip_child(group);
     group->error = view_get(group->view, path, group->path.length, true, &node);
     if (group->error != ERROR_OK)
         return false;

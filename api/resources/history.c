@@ -19,14 +19,14 @@
 enum {
     ITEMS_DEFAULT = 100,
     WINDOW_ZXIDS = 128,
-    LOOKED_MAX = 50000, // a page ends after scanning this many changes
-    ITEM_BYTES = 100,   // approximate size of an item, without its path
+    SCANNED_MAX = 50000, // a page ends after scanning this many changes
+    ITEM_BYTES = 100,    // approximate size of an item, without its path
     CURSOR_MAX = 40,
-    PLACE_BYTES = 12,
+    POSITION_BYTES = 12,
 };
 
 // The position of a change: its zxid, and its index among the changes of that zxid.
-struct history_place {
+struct history_position {
     uint64_t zxid;
     uint32_t index;
 };
@@ -34,14 +34,14 @@ struct history_place {
 struct history_page {
     struct request *request;
     struct list_page list;
-    struct history_place before; // list only changes before this position,
-    uint64_t first;              // after this zxid,
-    uint64_t since_ms;           // and not older than this time
-    uint32_t looked;
+    struct history_position before; // list only changes before this position,
+    uint64_t first;                 // after this zxid,
+    uint64_t since_ms;              // and not older than this time
+    uint32_t scanned;
     bool complete; // the history covers the whole requested range
 };
 
-static bool is_before(const struct history_place *place, uint64_t zxid, uint32_t index)
+static bool is_before(const struct history_position *place, uint64_t zxid, uint32_t index)
 {
     return zxid < place->zxid || (zxid == place->zxid && index < place->index);
 }
@@ -56,7 +56,7 @@ static bool is_full(const struct history_page *page)
 {
     const struct request *request = page->request;
 
-    return page->list.more || page->list.count == page->list.most || page->looked >= LOOKED_MAX ||
+    return page->list.more || page->list.count == page->list.most || page->scanned >= SCANNED_MAX ||
            (page->list.count > 0 &&
             request->reply.body.length >= request->service->limits.page_bytes);
 }
@@ -101,13 +101,13 @@ struct window {
     const struct history_page *page;
     uint64_t zxid; // of the previous change
     uint32_t index;
-    uint32_t looked;
+    uint32_t scanned;
     uint32_t matches;
-    uint32_t skipped;            // second pass: the oldest matches, which do not fit
-    struct buffer lengths;       // first pass: the path length of each match, as u32
-    struct buffer *items;        // the JSON items; NULL in the first pass
-    struct buffer offsets;       // where each item starts, as u64
-    struct history_place oldest; // the oldest change written
+    uint32_t skipped;               // second pass: the oldest matches, which do not fit
+    struct buffer lengths;          // first pass: the path length of each match, as u32
+    struct buffer *items;           // the JSON items; NULL in the first pass
+    struct buffer offsets;          // where each item starts, as u64
+    struct history_position oldest; // the oldest change written
 };
 
 static void write_change(struct window *window, const struct change *change)
@@ -127,7 +127,7 @@ static bool visit(void *context, const struct change *change)
     window->zxid = change->zxid;
     if (!is_before(&window->page->before, change->zxid, window->index))
         return false;
-    window->looked++;
+    window->scanned++;
     if (change->hidden ||
         !history_is_shown(window->page->request, change->path, change->path_length))
         return true;
@@ -136,7 +136,7 @@ static bool visit(void *context, const struct change *change)
     if (window->matches++ < window->skipped || window->items == NULL)
         return true;
     if (window->offsets.length == 0)
-        window->oldest = (struct history_place){.zxid = change->zxid, .index = window->index};
+        window->oldest = (struct history_position){.zxid = change->zxid, .index = window->index};
     write_change(window, change);
     return true;
 }
@@ -179,7 +179,7 @@ static enum error take_window(struct history_page *page, struct view *view, uint
     struct buffer items = {0};
 
     enum error error = view_changes(view, start, visit, &window);
-    page->looked += window.looked;
+    page->scanned += window.scanned;
     uint32_t skipped = window.matches - count_fitting(page, &window);
     buffer_deinit(&window.lengths);
     if (error == ERROR_OK && window.matches > 0) {
@@ -188,7 +188,7 @@ static enum error take_window(struct history_page *page, struct view *view, uint
         error = view_changes(view, start, visit, &window);
         append_newest_first(page, &window);
     }
-    page->before = page->list.more ? window.oldest : (struct history_place){.zxid = start + 1};
+    page->before = page->list.more ? window.oldest : (struct history_position){.zxid = start + 1};
     buffer_deinit(&window.offsets);
     buffer_deinit(&items);
     return error;
@@ -213,7 +213,7 @@ static enum error take_windows(struct history_page *page, struct view *view)
         if (error == ERROR_OK && last > page->first)
             error = take_window(page, view, start);
         else
-            page->before = (struct history_place){.zxid = page->first + 1};
+            page->before = (struct history_position){.zxid = page->first + 1};
     }
     page->list.more = last_zxid(page) > page->first;
     return error;
@@ -290,9 +290,9 @@ static enum error take_kept(struct history_page *page, struct view *view,
     enum error error = view_past_changes(view, history->id, page->first, collect, &collection);
     size_t at = collection.places.length;
     while (error == ERROR_OK && at > 0 && !is_full(page)) {
-        const uint8_t *place = collection.places.data + (at -= PLACE_BYTES);
-        page->before =
-            (struct history_place){.zxid = bytes_get_u64(place), .index = bytes_get_u32(place + 8)};
+        const uint8_t *place = collection.places.data + (at -= POSITION_BYTES);
+        page->before = (struct history_position){.zxid = bytes_get_u64(place),
+                                                 .index = bytes_get_u32(place + 8)};
         error = view_past_change(view, history->id, page->before.zxid, page->before.index, &change);
         if (error == ERROR_OK)
             write_kept(page, &change);
@@ -326,7 +326,7 @@ enum error history_explain_gone(const char *path, size_t length, struct problem 
 
 // ---- The request --------------------------------------------------------------------------------
 
-static bool read_cursor(struct buffer *text, struct history_place *before)
+static bool read_cursor(struct buffer *text, struct history_position *before)
 {
     int end = 0;
 
@@ -425,7 +425,7 @@ static void answer(struct request *request, struct view *view)
     enum error error = choose(request, view, end, &kept);
     if (error == ERROR_OK)
         error = find_first(page, view, &kept);
-    const struct history_place newest = {.zxid = end + 1};
+    const struct history_position newest = {.zxid = end + 1};
     if (!query_has(&request->query, QUERY_CURSOR) || page->before.zxid > newest.zxid)
         page->before = newest; // a client can forge a cursor with any zxid
     struct json_writer json = reply_json(request, 200);

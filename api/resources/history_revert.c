@@ -113,7 +113,7 @@ static bool keeps_children(const struct plan *plan, const struct trail_step *ste
     return now->stat.num_children > action_of(plan, step)->deleted_children;
 }
 
-static bool ends_alike(const struct znode *now, const struct znode *then)
+static bool same_lifetime(const struct znode *now, const struct znode *then)
 {
     return now->kind == then->kind && (now->kind != ZNODE_TTL || now->ttl_ms == then->ttl_ms);
 }
@@ -136,8 +136,8 @@ static enum error encode_delete(struct plan *plan, const struct trail_step *step
 
 // Restores a changed or deleted znode. No operation changes a znode's kind or TTL, so a leaf where
 // these differ is deleted and created again.
-static enum error encode_return(struct plan *plan, const struct trail_step *step,
-                                struct problem *problem)
+static enum error encode_restore(struct plan *plan, const struct trail_step *step,
+                                 struct problem *problem)
 {
     struct op op = op_of(plan, step, OP_CREATE);
     struct znode then, now;
@@ -156,8 +156,8 @@ static enum error encode_return(struct plan *plan, const struct trail_step *step
             "%.*s has become an ephemeral znode or a lock entry, so it cannot be restored",
             (int)(op.path_length < 300 ? op.path_length : 300), op.path);
     take_value(&op, &then);
-    if (exists &&
-        (plan->trail.history == 0 || ends_alike(&now, &then) || keeps_children(plan, step, &now))) {
+    if (exists && (plan->trail.history == 0 || same_lifetime(&now, &then) ||
+                   keeps_children(plan, step, &now))) {
         op.type = OP_SET;
         bind_to(&op, &now);
         if (!trail_same_value(&now, &then))
@@ -186,7 +186,7 @@ static enum error encode_step(struct plan *plan, const struct trail_step *step,
         trail_expires(&plan->trail, step))
         return ERROR_OK;
     enum error error = step->kind == CHANGE_CREATED ? encode_delete(plan, step)
-                                                    : encode_return(plan, step, problem);
+                                                    : encode_restore(plan, step, problem);
     if (error != ERROR_OK || !newer || action_of(plan, step)->kind == 0)
         return error;
     return problem_set(problem, ERROR_PRECONDITION_FAILED, "%.*s has changed in the meantime",
@@ -372,7 +372,7 @@ static enum error check_grants(const struct request *request, struct problem *pr
 }
 
 // Plans and submits the undo. The user's grants are checked as they are in `view`.
-static void go_back(struct request *request, struct view *view)
+static void revert_subtree(struct request *request, struct view *view)
 {
     struct command command = {.multi = true, .tries = true};
     struct plan plan = {.request = request, .view = view};
@@ -414,5 +414,5 @@ void history_post(struct request *request)
     if (problem.error != ERROR_OK || revision_begin(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else
-        revision_look(request, go_back);
+        revision_look(request, revert_subtree);
 }

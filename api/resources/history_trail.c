@@ -43,8 +43,8 @@ static size_t store(struct trail *trail, const void *data, size_t length)
 }
 
 // Compares the time of a change with ?time, and returns whether the change is in the subtree.
-static bool look_at(struct scan *scan, uint64_t zxid, uint64_t time_ms, const char *path,
-                    size_t length)
+static bool note_change(struct scan *scan, uint64_t zxid, uint64_t time_ms, const char *path,
+                        size_t length)
 {
     const struct request *request = scan->trail->request;
 
@@ -71,7 +71,7 @@ static bool take_kept(void *context, const struct past_change *change)
                               .kind = change->kind,
                               .expires = change->before.kind != ZNODE_PERSISTENT};
 
-    return !look_at(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
+    return !note_change(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
            add_step(scan->trail, &step, change->path, change->path_length);
 }
 
@@ -81,7 +81,7 @@ static bool take_watched(void *context, const struct change *change)
     struct trail *trail = scan->trail;
     const struct stat_fields *stat = &change->stat;
 
-    if (!look_at(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
+    if (!note_change(scan, change->zxid, change->time_ms, change->path, change->path_length) ||
         history_is_ephemeral(trail->view, change))
         return true;
     struct trail_step step = {

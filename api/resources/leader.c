@@ -29,8 +29,8 @@ static enum error parse(const struct request *request, uint16_t *node, struct pr
 
 // Checks whether `node` can lead. Temporary obstacles are reported only after the wait, because
 // they may clear up.
-static enum error judge(const struct node_status *status, uint16_t node, bool waited,
-                        struct problem *problem)
+static enum error check_candidate(const struct node_status *status, uint16_t node, bool waited,
+                                  struct problem *problem)
 {
     const struct member_status *member = node_status_member(status, node);
 
@@ -54,7 +54,7 @@ static enum error judge(const struct node_status *status, uint16_t node, bool wa
         (unsigned)node, (unsigned)status->leader);
 }
 
-static void tell(struct request *request, uint16_t leader)
+static void reply_leader(struct request *request, uint16_t leader)
 {
     struct json_writer json = reply_json(request, 200);
 
@@ -65,7 +65,7 @@ static void tell(struct request *request, uint16_t leader)
 }
 
 // The state of the request while it waits.
-struct handing {
+struct transfer {
     uint16_t node;
     bool waited; // it has already waited for that node to lead
 };
@@ -73,30 +73,30 @@ struct handing {
 // Replies if the outcome is clear. Otherwise waits, and is called again.
 static void hand_over(struct request *request)
 {
-    struct handing *handing = request->kept;
+    struct transfer *transfer = request->kept;
     struct node_status status = {0};
     struct problem problem = {0};
 
     request->service->backend.status(request->service->backend.context, &status);
-    if (status.leader == handing->node) {
-        tell(request, handing->node);
+    if (status.leader == transfer->node) {
+        reply_leader(request, transfer->node);
         return;
     }
-    problem.error = judge(&status, handing->node, handing->waited, &problem);
-    handing->waited = true;
+    problem.error = check_candidate(&status, transfer->node, transfer->waited, &problem);
+    transfer->waited = true;
     if (problem.error == ERROR_OK)
-        read_await(request, (struct read_wait){.leader = handing->node}, hand_over);
+        read_await(request, (struct read_wait){.leader = transfer->node}, hand_over);
     else
         reply_problem(request, &problem);
 }
 
 void leader_put(struct request *request)
 {
-    struct handing *handing = request_keep(request, sizeof *handing, NULL);
+    struct transfer *transfer = request_keep(request, sizeof *transfer, NULL);
     struct problem problem = {0};
 
     if (precondition_refuse(&request->headers, &problem) == ERROR_OK &&
-        parse(request, &handing->node, &problem) == ERROR_OK)
+        parse(request, &transfer->node, &problem) == ERROR_OK)
         read_check_session(request, hand_over);
     else
         reply_problem(request, &problem);

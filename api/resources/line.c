@@ -15,7 +15,7 @@
 
 enum { SHOWN_MAX = 1000 }; // for holders, and again for waiters
 
-struct standing {
+struct queue_item {
     struct place_name place;
     uint64_t czxid;
     size_t name; // offset into line.names
@@ -24,32 +24,32 @@ struct standing {
 };
 
 struct line {
-    struct buffer standings; // array of struct standing
+    struct buffer queue_items; // array of struct queue_item
     struct buffer names;
-    struct standing *sorted; // the data of `standings`
+    struct queue_item *sorted; // the data of `queue_items`
     uint32_t count;
 };
 
 static bool gather(void *context, const struct znode *node)
 {
     struct line *line = context;
-    struct standing standing = {
+    struct queue_item queue_item = {
         .czxid = node->stat.czxid, .name = line->names.length, .name_length = node->name_length};
 
-    if (!place_name_read(node->name, node->name_length, &standing.place) ||
-        standing.place.sort == PLACE_MEMBER)
+    if (!place_name_read(node->name, node->name_length, &queue_item.place) ||
+        queue_item.place.sort == PLACE_MEMBER)
         return true;
-    if (line->standings.length / sizeof standing >= LINE_PLACES_MAX ||
+    if (line->queue_items.length / sizeof queue_item >= LINE_PLACES_MAX ||
         line->names.length > (size_t)LINE_PLACES_MAX * ZNODE_NAME_MAX)
         return false;
     buffer_append(&line->names, node->name, node->name_length);
-    buffer_append(&line->standings, &standing, sizeof standing);
+    buffer_append(&line->queue_items, &queue_item, sizeof queue_item);
     return true;
 }
 
 static int by_number(const void *a, const void *b)
 {
-    const struct standing *left = a, *right = b;
+    const struct queue_item *left = a, *right = b;
 
     if (left->place.number == right->place.number) // format 18 repeats the last number
         return (left->czxid > right->czxid) - (left->czxid < right->czxid);
@@ -75,8 +75,8 @@ static enum error read_line(struct view *view, const char *path, size_t length, 
 
     enum error error =
         view_children(view, path, length, NULL, 0, false, gather, line, &parent, &more);
-    line->sorted = (struct standing *)(void *)line->standings.data;
-    line->count = (uint32_t)(line->standings.length / sizeof *line->sorted);
+    line->sorted = (struct queue_item *)(void *)line->queue_items.data;
+    line->count = (uint32_t)(line->queue_items.length / sizeof *line->sorted);
     if (error != ERROR_OK)
         return error == ERROR_NO_NODE ? ERROR_OK : error;
     if (more)
@@ -89,7 +89,7 @@ static enum error read_line(struct view *view, const char *path, size_t length, 
 
 static void line_deinit(struct line *line)
 {
-    buffer_deinit(&line->standings);
+    buffer_deinit(&line->queue_items);
     buffer_deinit(&line->names);
 }
 
@@ -149,7 +149,7 @@ static enum error read_value(struct view *view, const struct buffer *path, struc
     return error;
 }
 
-static enum error write_one(struct walk *walk, const struct standing *standing, uint32_t ahead)
+static enum error write_one(struct walk *walk, const struct queue_item *queue_item, uint32_t ahead)
 {
     const struct request *request = walk->request;
     struct buffer *path = &walk->path;
@@ -158,7 +158,7 @@ static enum error write_one(struct walk *walk, const struct standing *standing, 
     buffer_clear(path);
     buffer_append(path, request_path(request), request->path_length);
     buffer_u8(path, '/');
-    buffer_append(path, walk->line->names.data + standing->name, standing->name_length);
+    buffer_append(path, walk->line->names.data + queue_item->name, queue_item->name_length);
     if (access_level(request, (const char *)path->data, path->length) < LEVEL_READ)
         return ERROR_OK;
     enum error error = read_value(walk->view, path, &node);
@@ -173,7 +173,7 @@ static enum error write_one(struct walk *walk, const struct standing *standing, 
     return ERROR_OK;
 }
 
-static enum error write_those(struct walk *walk, bool holding)
+static enum error write_entries(struct walk *walk, bool holding)
 {
     const struct line *line = walk->line;
     enum error error = ERROR_OK;
@@ -198,12 +198,12 @@ static enum error write_line(struct walk *walk)
     json_member_text(&json, "path", request_path(request), request->path_length);
     json_key(&json, "held");
     json_open(&json, '[');
-    enum error error = write_those(walk, true);
+    enum error error = write_entries(walk, true);
     json_close(&json, ']');
     json_key(&json, "waiting");
     json_open(&json, '[');
     if (error == ERROR_OK)
-        error = write_those(walk, false);
+        error = write_entries(walk, false);
     json_close(&json, ']');
     json_close(&json, '}');
     json_end(&json);
@@ -215,7 +215,7 @@ static enum error write_values(struct walk *walk)
     walk->request->reply.status = 200;
     walk->request->reply.content_type = "text/plain; charset=utf-8";
     walk->request->reply.raw = true;
-    return write_those(walk, true);
+    return write_entries(walk, true);
 }
 
 // Replies with the holders and the waiters, or with ?raw the values of the holders.

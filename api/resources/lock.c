@@ -152,7 +152,7 @@ static void open_stream(struct request *request, uint64_t token)
         .timeout_ms = asked_timeout_ms(request),
         .grace_ms = op.session.grace_ms,
         .give_up_ns = query_has(query, QUERY_WAIT) ? clock_monotonic_ns() + wait_ns : UINT64_MAX,
-        .returned = request->reply.replayed};
+        .reconnected = request->reply.replayed};
     place_stream_open(request, &settings);
 }
 
@@ -196,7 +196,7 @@ static void submit_keyless(struct request *request, const struct op *op, uint64_
 // Binds the session to the stream of a client that has reconnected. The grace period that a renewal
 // promised applies to the new connection too. It is the requested timeout, because the session's
 // own timeout is shorter while the entry waits.
-static void come_back(struct request *request, const struct session_info *session)
+static void rebind_session(struct request *request, const struct session_info *session)
 {
     const struct backend *backend = &request->service->backend;
     struct op op = {.type = OP_SESSION_BIND,
@@ -267,7 +267,7 @@ static void finish_enter(struct request *request)
     } else if (query_has(&request->query, QUERY_TTL)) {
         reply_token(request, result.zxid);
     } else if (result.replayed) {
-        come_back(request, &session);
+        rebind_session(request, &session);
     } else {
         open_stream(request, result.zxid);
     }

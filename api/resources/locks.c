@@ -10,7 +10,7 @@
 #include "api/resources/session.h"
 #include "base/hash.h"
 
-enum { LOOKED_MAX = 10000, LINES_REMEMBERED = 64 };
+enum { SCANNED_MAX = 10000, LINES_REMEMBERED = 64 };
 
 struct known_line {
     struct hash128 path;
@@ -23,7 +23,7 @@ struct listing {
     struct request *request;
     struct view *view;
     struct list_page *page;
-    uint32_t looked; // queue entries read so far
+    uint32_t scanned; // queue entries read so far
     struct known_line lines[LINES_REMEMBERED];
     enum error error;
 };
@@ -41,7 +41,7 @@ static enum error look_at_line(struct listing *listing, const char *path, size_t
     line->path = hash;
     line->is_long = error == ERROR_TOO_MANY_NODES;
     line->is_hidden = error == ERROR_NO_AUTH;
-    listing->looked += line->count.places;
+    listing->scanned += line->count.places;
     if (!line->is_long)
         return line->is_hidden ? ERROR_OK : error;
     line->count.waiting = LINE_PLACES_MAX;
@@ -88,7 +88,7 @@ static bool write_held(void *context, const struct place_info *place)
     if (place->node.denied || access_level(listing->request, place->path, length) < LEVEL_READ ||
         access_level(listing->request, place->path, place->path_length) < LEVEL_READ)
         return true;
-    if (listing->looked >= LINE_PLACES_MAX)
+    if (listing->scanned >= LINE_PLACES_MAX)
         return false;
     listing->error = look_at_line(listing, place->path, length, &line);
     if (listing->error != ERROR_OK || !is_held(listing, place, &own, line))
@@ -108,7 +108,7 @@ static void list(struct request *request, struct view *view)
         .request = request, .view = view, .page = list_page_open(request, "locks")};
 
     enum error error =
-        view_places(view, &page->last, LOOKED_MAX, write_held, &listing, &page->list.more);
+        view_places(view, &page->last, SCANNED_MAX, write_held, &listing, &page->list.more);
     id_page_close(page, listing.error != ERROR_OK ? listing.error : error);
 }
 

@@ -72,8 +72,8 @@ static void refuse_unknown(struct request *request, const struct node_status *st
 
 // Reads the member rows and the node's status. After the read barrier, the status includes every
 // change that was acknowledged before the request.
-static bool look(struct request *request, struct view *view, struct node_status *status,
-                 struct members *members)
+static bool read_members(struct request *request, struct view *view, struct node_status *status,
+                         struct members *members)
 {
     struct problem problem = {0};
 
@@ -87,9 +87,9 @@ static bool look(struct request *request, struct view *view, struct node_status 
 // ---- Reading ------------------------------------------------------------------------------------
 
 // In the order of enum member_wish.
-static const char *const wishes[] = {"as-needed", "voter", "spare", "gone"};
+static const char *const preferred_role_names[] = {"as-needed", "voter", "spare", "gone"};
 
-static uint8_t wish_of(const struct members *members, uint16_t node)
+static uint8_t preferred_role_of(const struct members *members, uint16_t node)
 {
     const struct member *row = members_find(members, node);
 
@@ -113,7 +113,7 @@ static void write_member(struct json_writer *json, const struct member_status *m
     json_member_number(json, "id", member->id);
     json_member_string(json, "peer", member->peer);
     json_member_string(json, "role", member->spare ? "spare" : "voter");
-    json_member_string(json, "wanted", wishes[wish]);
+    json_member_string(json, "wanted", preferred_role_names[wish]);
     json_member_string(json, "state", state_of(member, wish));
     json_member_number(json, "lag_zxids", member->lag_zxids);
     json_known_string(json, "waiting_for", member->reason);
@@ -133,14 +133,14 @@ static void reply_members(struct request *request, struct view *view)
     struct node_status status = {0};
     struct members members;
 
-    if (!look(request, view, &status, &members))
+    if (!read_members(request, view, &status, &members))
         return;
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     json_key(&json, "members");
     json_open(&json, '[');
     for (size_t i = 0; i < status.member_count; i++)
-        write_member(&json, &status.members[i], wish_of(&members, status.members[i].id));
+        write_member(&json, &status.members[i], preferred_role_of(&members, status.members[i].id));
     json_close(&json, ']');
     json_key(&json, "invited");
     json_open(&json, '[');
@@ -161,7 +161,7 @@ static void reply_member(struct request *request, struct view *view)
     struct node_status status = {0};
     struct members members;
 
-    if (!look(request, view, &status, &members))
+    if (!read_members(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL) {
@@ -169,7 +169,7 @@ static void reply_member(struct request *request, struct view *view)
         return;
     }
     struct json_writer json = reply_json(request, 200);
-    write_member(&json, member, wish_of(&members, member->id));
+    write_member(&json, member, preferred_role_of(&members, member->id));
     json_end(&json);
 }
 
@@ -205,7 +205,7 @@ static bool has_substitute(const struct node_status *status, const struct member
     for (size_t i = 0; i < status->member_count; i++) {
         const struct member_status *member = &status->members[i];
         if (member->spare && member->reason[0] == '\0' &&
-            wish_of(members, member->id) <= MEMBER_ALWAYS_VOTES)
+            preferred_role_of(members, member->id) <= MEMBER_ALWAYS_VOTES)
             return true;
     }
     return false;
@@ -213,8 +213,9 @@ static bool has_substitute(const struct node_status *status, const struct member
 
 // Checks that the others keep a quorum without this voter, as far as this node knows; the leader
 // checks again. If the number of voters is odd, a ready spare replaces it.
-static enum error judge_loss(const struct node_status *status, const struct members *members,
-                             uint16_t node, struct problem *problem)
+static enum error check_voter_removal(const struct node_status *status,
+                                      const struct members *members, uint16_t node,
+                                      struct problem *problem)
 {
     size_t voters = status->voters - 1;
     unsigned missing;
@@ -270,7 +271,7 @@ static void submit_delete(struct request *request, struct view *view)
     struct problem problem = {0};
     struct members members;
 
-    if (!look(request, view, &status, &members))
+    if (!read_members(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL && request->headers.value[HEADER_IDEMPOTENCY_KEY] == NULL) {
@@ -280,8 +281,8 @@ static void submit_delete(struct request *request, struct view *view)
     if (member != NULL && !member->spare) {
         op.type = OP_MEMBER_WISH;
         op.member.wish = MEMBER_LEAVES;
-        if (wish_of(&members, member->id) != MEMBER_LEAVES &&
-            judge_loss(&status, &members, member->id, &problem) != ERROR_OK) {
+        if (preferred_role_of(&members, member->id) != MEMBER_LEAVES &&
+            check_voter_removal(&status, &members, member->id, &problem) != ERROR_OK) {
             reply_problem(request, &problem);
             return;
         }
@@ -359,7 +360,7 @@ static enum error read_role(const struct request *request, uint8_t *wish, struct
 
     enum error error = read_text(request, "role", &document, &text, problem);
     *wish = MEMBER_AS_NEEDED;
-    while (*wish < MEMBER_LEAVES && !json_string_is(&text, wishes[*wish]))
+    while (*wish < MEMBER_LEAVES && !json_string_is(&text, preferred_role_names[*wish]))
         ++*wish;
     json_free(document);
     if (error != ERROR_OK || *wish < MEMBER_LEAVES)
@@ -370,7 +371,7 @@ static enum error read_role(const struct request *request, uint8_t *wish, struct
 
 // Refuses an invitation that cannot work: no other node can reach this one, or a ready member
 // already has the address.
-static enum error judge_invitation(const struct request *request, const char *peer,
+static enum error check_invitation(const struct request *request, const char *peer,
                                    struct problem *problem)
 {
     struct node_status status = {0};
@@ -394,7 +395,7 @@ void members_post(struct request *request)
 
     enum error error = read_peer(request, peer, &problem);
     if (error == ERROR_OK)
-        error = judge_invitation(request, peer, &problem);
+        error = check_invitation(request, peer, &problem);
     if (error != ERROR_OK) {
         reply_problem(request, &problem);
         return;
@@ -414,12 +415,12 @@ static void finish_put(struct request *request)
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     json_member_number(&json, "id", op.node);
-    json_member_string(&json, "wanted", wishes[op.wish]);
+    json_member_string(&json, "wanted", preferred_role_names[op.wish]);
     json_close(&json, '}');
     json_end(&json);
 }
 
-static void submit_wish(struct request *request, struct view *view)
+static void submit_preferred_role(struct request *request, struct view *view)
 {
     const uint8_t *wish = request->kept;
     struct op op = {.type = OP_MEMBER_WISH, .member = {.address = "", .wish = *wish}};
@@ -427,7 +428,7 @@ static void submit_wish(struct request *request, struct view *view)
     struct problem problem = {0};
     struct members members;
 
-    if (!look(request, view, &status, &members))
+    if (!read_members(request, view, &status, &members))
         return;
     const struct member_status *member = find_named(&status, request_path(request));
     if (member == NULL) {
@@ -435,8 +436,8 @@ static void submit_wish(struct request *request, struct view *view)
         return;
     }
     if (!member->spare && op.member.wish == MEMBER_NEVER_VOTES &&
-        wish_of(&members, member->id) != MEMBER_NEVER_VOTES &&
-        judge_loss(&status, &members, member->id, &problem) != ERROR_OK) {
+        preferred_role_of(&members, member->id) != MEMBER_NEVER_VOTES &&
+        check_voter_removal(&status, &members, member->id, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
@@ -450,7 +451,7 @@ void member_put(struct request *request)
     struct problem problem = {0};
 
     if (read_role(request, wish, &problem) == ERROR_OK)
-        read_then(request, submit_wish);
+        read_then(request, submit_preferred_role);
     else
         reply_problem(request, &problem);
 }

@@ -80,7 +80,7 @@ static void reply_failure(struct request *request, struct result *result)
     struct problem problem = {0};
 
     explain_failure(*result, command, &problem);
-    result_tell_owner(request, &problem);
+    result_add_owner(request, &problem);
     result_name_quota(request, &problem);
     access_explain(request, &problem);
     struct json_writer json = reply_problem_open(request, &problem);

@@ -31,12 +31,12 @@
 #include "storage/state/places.h"
 
 enum {
-    BEATS = 6,         // minimum number of heartbeats per timeout
+    HEARTBEATS = 6,    // minimum number of heartbeats per timeout
     RENEWALS = 4,      // per timeout, in the state HOLDING
     SILENCE_MS = 5000, // time between the heartbeats sent to a waiting client
     HEARD_MS = 8000,   // SILENCE_MS plus one heartbeat interval, with a margin
     PROOF_MS = 5000,   // how long FIRST and PROVING may last beyond the client's ?wait
-    AHEAD_TOLD_MAX = 1000,
+    AHEAD_REPORTED_MAX = 1000,
 };
 
 static const uint64_t ns_per_ms = 1000000;
@@ -262,7 +262,7 @@ static enum error find_entry(struct place *place, struct view *view)
 static enum error choose_state(struct place *place, struct view *view, struct place_ahead *ahead)
 {
     uint32_t least = place->name.sort == PLACE_SLOT ? place->name.slots : 1;
-    uint32_t most = place->tether.text ? least : AHEAD_TOLD_MAX;
+    uint32_t most = place->tether.text ? least : AHEAD_REPORTED_MAX;
 
     enum error error =
         view_place_ahead(view, (const char *)place->path.data, place->path.length, most, ahead);
@@ -294,7 +294,7 @@ static enum error examine(struct place *place, struct view *view, struct place_a
     return choose_state(place, view, ahead);
 }
 
-static enum error look(struct place *place, struct place_ahead *ahead)
+static enum error check_queue(struct place *place, struct place_ahead *ahead)
 {
     struct live *live = place->tether.request->service->live;
     struct live_view view;
@@ -399,11 +399,11 @@ static enum stream_step advance(struct place *place, const struct place_ahead *a
     // A client that has reconnected may already hold the lock, so keep its entry. Not tested: the
     // majority would have to fail in the millisecond between the reconnect and its renewal.
     if (give_up_ns < UINT64_MAX && now_ns >= give_up_ns + PROOF_MS * ns_per_ms)
-        return place->settings.returned ? STREAM_BROKEN : leave(place);
+        return place->settings.reconnected ? STREAM_BROKEN : leave(place);
     if (state == FIRST) {
         // Raise the timeout only if the client's machine still answers. A dead one would block the
         // lock for the whole timeout. Not tested: it needs a machine that loses power.
-        if (request->service->is_answered(request, HEARD_MS))
+        if (request->service->is_acknowledged(request, HEARD_MS))
             extend(place);
         return STREAM_IDLE;
     }
@@ -411,7 +411,7 @@ static enum stream_step advance(struct place *place, const struct place_ahead *a
         renew(place);
         return STREAM_IDLE;
     }
-    request->service->set_patience(request, atomic_load(&place->tether.timeout_ms));
+    request->service->set_ack_timeout(request, atomic_load(&place->tether.timeout_ms));
     write_token(place);
     atomic_store(&place->state, HOLDING);
     return await(place, ahead, renewed_until_ns(place));
@@ -429,14 +429,14 @@ static enum stream_step fill(void *context, struct buffer *into)
     if (held && clock_monotonic_ns() >= renewed_until_ns(place))
         return STREAM_BROKEN;
     uint64_t confirmed_ns = atomic_load(&place->confirmed_ns);
-    if (look(place, &ahead) != ERROR_OK)
+    if (check_queue(place, &ahead) != ERROR_OK)
         return STREAM_BROKEN;
     if (tether->ended != NULL) {
         write_lost(tether);
         return tether->ended == freed ? leave(place) : STREAM_END;
     }
     enum stream_step step = advance(place, &ahead, confirmed_ns);
-    if (step == STREAM_IDLE && tether->beat_due)
+    if (step == STREAM_IDLE && tether->heartbeat_due)
         write_heartbeat(place);
     return step;
 }
@@ -479,7 +479,7 @@ void place_stream_open(struct request *request, const struct place_settings *set
                         .binding = settings->binding,
                         .grace_ms = settings->grace_ms,
                         .timeout_ms = timeout_ms < PLACE_WAITING_MS ? timeout_ms : PLACE_WAITING_MS,
-                        .beats = BEATS,
+                        .heartbeats = HEARTBEATS,
                         .text = !accept_prefers_lines(accept) && !accept_prefers_events(accept),
                         .renew = keep_alive};
     place->settings = *settings;

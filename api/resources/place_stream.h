@@ -12,7 +12,7 @@ struct place_settings {
     uint32_t grace_ms;
     uint64_t give_up_ns; // when to stop waiting, in clock_monotonic_ns; UINT64_MAX: never
     // The client has reconnected, and its earlier stream may have granted it the lock.
-    bool returned;
+    bool reconnected;
 };
 
 // Turns the reply into such a stream. The session must exist.

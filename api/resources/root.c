@@ -12,7 +12,7 @@
 #include "api/resources/handlers.h"
 #include "api/reply.h"
 
-enum { PLACE_MAX = 300 };
+enum { EXAMPLE_HOST_MAX = 300 };
 
 #define ABOUT "a coordination service that you talk to with curl"
 #define STYLE                                                                                      \
@@ -56,7 +56,7 @@ enum {
 // Gets the host that the request names, for the examples. If the node accepts any host, the name
 // may contain characters that are special in a shell or in HTML. In that case it uses the
 // placeholder "HOST".
-static void find_place(const struct request *request, char place[PLACE_MAX])
+static void find_host(const struct request *request, char example_host[EXAMPLE_HOST_MAX])
 {
     static const char safe[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]";
@@ -68,14 +68,14 @@ static void find_place(const struct request *request, char place[PLACE_MAX])
         host = parts->authority;
         length = parts->authority_length;
     }
-    snprintf(place, PLACE_MAX, "HOST");
-    if (length > 0 && length < PLACE_MAX && strspn(host, safe) >= length)
-        snprintf(place, PLACE_MAX, "%.*s", (int)length, host);
+    snprintf(example_host, EXAMPLE_HOST_MAX, "HOST");
+    if (length > 0 && length < EXAMPLE_HOST_MAX && strspn(host, safe) >= length)
+        snprintf(example_host, EXAMPLE_HOST_MAX, "%.*s", (int)length, host);
 }
 
 // ---- For programs and terminals -----------------------------------------------------------------
 
-static void write_json(struct request *request, const char *place)
+static void write_json(struct request *request, const char *example_host)
 {
     struct json_writer json = reply_json(request, 200);
     struct buffer example = {0};
@@ -86,7 +86,7 @@ static void write_json(struct request *request, const char *place)
     json_member_string(&json, "about", ABOUT);
     for (size_t i = 0; i < EXAMPLE_COUNT; i++) {
         buffer_clear(&example);
-        buffer_printf(&example, "%s%s%s", examples[i].command, place, examples[i].target);
+        buffer_printf(&example, "%s%s%s", examples[i].command, example_host, examples[i].target);
         json_member_text(&json, examples[i].name, example.data, example.length);
     }
     buffer_deinit(&example);
@@ -129,7 +129,7 @@ static void write_state(struct buffer *into, const struct request *request)
 }
 
 // Links are relative, so that they also work behind a proxy that adds a path prefix.
-static void write_page(struct request *request, const char *place)
+static void write_page(struct request *request, const char *example_host)
 {
     struct buffer *body = &request->reply.body;
 
@@ -143,7 +143,7 @@ static void write_page(struct request *request, const char *place)
     buffer_text(body, "<pre>");
     for (size_t i = 0; i < EXAMPLE_COUNT; i++) {
         write_escaped(body, examples[i].command);
-        write_escaped(body, place);
+        write_escaped(body, example_host);
         write_escaped(body, examples[i].target);
         buffer_text(body, "\n");
     }
@@ -162,13 +162,13 @@ static void write_page(struct request *request, const char *place)
 
 void root_get(struct request *request)
 {
-    char place[PLACE_MAX];
+    char example_host[EXAMPLE_HOST_MAX];
 
-    find_place(request, place);
+    find_host(request, example_host);
     if (!accept_prefers_page(request->headers.value[HEADER_ACCEPT]))
-        write_json(request, place);
+        write_json(request, example_host);
     else if (request->service->console == CONSOLE_OFF)
-        write_page(request, place);
+        write_page(request, example_host);
     else
         console_redirect(request);
     request->reply.no_store = true; // the reply depends on the request's headers

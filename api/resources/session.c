@@ -18,7 +18,7 @@
 
 enum {
     BODY_VALUES_MAX = 20,
-    PASSED_MAX = 10000, // the most sessions of other users that one page skips
+    SKIPPED_MAX = 10000, // the most sessions of other users that one page skips
 };
 // DEL, and the end of Unicode's C1 control characters.
 enum { DELETE_CODE = 0x7f, CONTROLS_END = 0xa0 };
@@ -374,8 +374,8 @@ void session_delete(struct request *request)
 
 struct listing {
     struct id_page *page;
-    bool own_only;   // the user may not see the sessions of other users
-    uint32_t passed; // sessions of other users skipped so far
+    bool own_only;    // the user may not see the sessions of other users
+    uint32_t skipped; // sessions of other users skipped so far
 };
 
 static bool write_item(void *context, const struct session_info *info)
@@ -384,14 +384,14 @@ static bool write_item(void *context, const struct session_info *info)
     struct list_page *list = &listing->page->list;
     uint64_t user = principal_owner(&list->request->asker.principal);
 
-    list->more = list->count == list->most || listing->passed == PASSED_MAX;
+    list->more = list->count == list->most || listing->skipped == SKIPPED_MAX;
     if (list->more)
         return false;
     listing->page->last = info->id;
     // Sessions without an owner, such as those of all ZooKeeper clients, do not count as an
     // unauthenticated client's own.
     if (listing->own_only && (user == 0 || info->owner != user)) {
-        listing->passed++;
+        listing->skipped++;
         return true;
     }
     json_open(&list->json, '{');

@@ -12,7 +12,7 @@
 #include "api/submit.h"
 #include "base/memory.h"
 
-enum { BEATS = 3 }; // minimum number of heartbeats per timeout
+enum { HEARTBEATS = 3 }; // minimum number of heartbeats per timeout
 
 // ---- The stream ---------------------------------------------------------------------------------
 
@@ -33,7 +33,7 @@ static void write_bound(struct tether *tether)
     event_close(&tether->writer, false);
 }
 
-static enum stream_step look(struct tether *tether)
+static enum stream_step check_session(struct tether *tether)
 {
     struct live *live = tether->request->service->live;
     struct problem problem = {0};
@@ -66,8 +66,8 @@ static enum stream_step fill(void *context, struct buffer *into)
         return STREAM_END;
     if (first)
         write_bound(tether);
-    enum stream_step step = look(tether);
-    if (step == STREAM_IDLE && tether->beat_due && request->service->has_room(request))
+    enum stream_step step = check_session(tether);
+    if (step == STREAM_IDLE && tether->heartbeat_due && request->service->has_room(request))
         event_comment(&tether->writer);
     return step;
 }
@@ -96,7 +96,7 @@ static void open_stream(struct request *request, uint32_t timeout_ms, uint64_t z
                               .binding = submit_last_op(request).session.binding,
                               .grace_ms = (uint32_t)request->query.value[QUERY_GRACE],
                               .timeout_ms = timeout_ms,
-                              .beats = BEATS,
+                              .heartbeats = HEARTBEATS,
                               .renew = tether_touch,
                               .zxid = zxid,
                               .proof_known = true};

@@ -96,7 +96,7 @@ static void complete(struct loan_wait *wait, enum error error, struct loan *loan
     request->service->unpark(request);
 }
 
-static void borrow(struct request *request, struct view *view)
+static void request_checkpoint(struct request *request, struct view *view)
 {
     struct service *service = request->service;
     struct problem problem = {0};
@@ -121,5 +121,5 @@ static void borrow(struct request *request, struct view *view)
 
 void snapshot_get(struct request *request)
 {
-    read_then(request, borrow);
+    read_then(request, request_checkpoint);
 }

@@ -19,8 +19,8 @@
 #include "storage/state/session.h"
 
 enum {
-    BEATS_PER_S = 1000,   // target for all sessions of this node, if their timeouts allow
-    RETRY_LEAST_MS = 250, // the same as for other streams
+    HEARTBEATS_PER_S = 1000, // target for all sessions of this node, if their timeouts allow
+    RETRY_LEAST_MS = 250,    // the same as for other streams
     RETRY_SPREAD_MS = 1750,
 };
 
@@ -39,7 +39,7 @@ void tether_open(struct tether *tether, const struct stream_source *source)
 
     tether->writer.lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
     tether->stream = stream_new(source, tether);
-    request->service->set_patience(request, atomic_load(&tether->timeout_ms));
+    request->service->set_ack_timeout(request, atomic_load(&tether->timeout_ms));
     request->reply.status = 200;
     request->reply.content_type =
         tether->text ? "text/plain; charset=utf-8" : tether_event_type(request);
@@ -64,7 +64,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
     struct request *request = tether->request;
 
     if ((reasons & HUB_DEADLINE) != 0 &&
-        request->service->is_answered(request, atomic_load(&tether->timeout_ms) / 3))
+        request->service->is_acknowledged(request, atomic_load(&tether->timeout_ms) / 3))
         tether->renew(tether);
     atomic_fetch_or(&tether->reasons, reasons);
     stream_wake(tether->stream);
@@ -73,19 +73,19 @@ static void wake(struct hub_wait *wait, unsigned reasons)
 // Returns the heartbeat interval. It is one second, because some proxies notice that their client
 // has left only when a write fails. It is longer if the node has thousands of sessions, and shorter
 // if the timeout requires it.
-static uint64_t beat_ns(const struct tether *tether, struct hub *hub)
+static uint64_t heartbeat_period_ns(const struct tether *tether, struct hub *hub)
 {
-    uint64_t longest_ns = atomic_load(&tether->timeout_ms) * ns_per_ms / tether->beats;
+    uint64_t longest_ns = atomic_load(&tether->timeout_ms) * ns_per_ms / tether->heartbeats;
     struct hub_counts counts;
 
     hub_count(hub, &counts);
-    uint64_t period_ns = (1 + counts.sessions / BEATS_PER_S) * 1000 * ns_per_ms;
+    uint64_t period_ns = (1 + counts.sessions / HEARTBEATS_PER_S) * 1000 * ns_per_ms;
     return period_ns < longest_ns ? period_ns : longest_ns;
 }
 
 static bool start(struct tether *tether, struct hub *hub)
 {
-    uint64_t period_ns = beat_ns(tether, hub);
+    uint64_t period_ns = heartbeat_period_ns(tether, hub);
 
     tether->key = (struct hub_key){.path = (const char *)&tether->session,
                                    .length = sizeof tether->session,
@@ -110,7 +110,7 @@ bool tether_resume(struct tether *tether, struct buffer *into)
     uint64_t looked = 0;
 
     tether->writer.into = into;
-    tether->beat_due = (reasons & HUB_DEADLINE) != 0;
+    tether->heartbeat_due = (reasons & HUB_DEADLINE) != 0;
     if ((reasons & HUB_DRAINING) != 0 || (!tether->started && !start(tether, hub)))
         return false;
     while (hub_take(hub, &tether->wait, &looked, &range))

@@ -16,7 +16,7 @@ struct tether {
     struct session_binding binding; // the binding that names this stream
     uint32_t grace_ms;
     atomic_uint timeout_ms; // the session's timeout; tether_look updates it
-    unsigned beats;         // minimum number of heartbeats per timeout
+    unsigned heartbeats;    // minimum number of heartbeats per timeout
     bool text;              // the reply is plain text instead of events
     uint64_t zxid;          // initially that of the binding; tether_look updates it
     // Called at each heartbeat while the client's host answers. Thread: the hub's.
@@ -30,8 +30,8 @@ struct tether {
 
     // Results of tether_resume:
     struct event_writer writer;
-    bool started;  // `wait` is registered with the hub
-    bool beat_due; // a heartbeat has woken the stream
+    bool started;       // `wait` is registered with the hub
+    bool heartbeat_due; // a heartbeat has woken the stream
 
     struct stream *stream;
     struct hub_key key;

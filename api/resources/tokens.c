@@ -38,14 +38,14 @@ static void write_made(struct request *request, struct json_writer *json,
     struct token made;
     struct live_view view;
 
-    bool looks = live_acquire(live, &view) == ERROR_OK;
-    if (looks && view_token(view.view, access->hash, &made) == ERROR_OK)
+    bool has_view = live_acquire(live, &view) == ERROR_OK;
+    if (has_view && view_token(view.view, access->hash, &made) == ERROR_OK)
         token = made;
     json_member_text(json, "label", token.label, token.label_length);
     json_known_number(json, "expires", expires_ms, expires_ms != 0);
     if (token.narrowed)
         grants_json_write(json, token.grants);
-    if (looks)
+    if (has_view)
         live_release(live, &view);
 }
 
@@ -106,8 +106,9 @@ static enum error parse_strings(const struct request *request, struct json_objec
     access->user_length = user.length;
     access->label = label.text;
     access->label_length = label.length;
-    return error == ERROR_OK ? access_whose(request, &access->user, &access->user_length, problem)
-                             : error;
+    return error == ERROR_OK
+               ? access_token_owner(request, &access->user, &access->user_length, problem)
+               : error;
 }
 
 static enum error parse_post(struct request *request, struct json_document **document,
@@ -167,7 +168,7 @@ static enum error find_user(const struct request *request, const char **name, si
 
     *name = given ? (const char *)request->query.text.data : NULL;
     *length = given ? request->query.text.length - 1 : 0;
-    return access_whose(request, name, length, problem);
+    return access_token_owner(request, name, length, problem);
 }
 
 void token_delete(struct request *request)

@@ -155,7 +155,7 @@ static void *write_file(void *context)
 
 // ---- The stream --------------------------------------------------------------------------------
 
-static bool may_go_on(struct spool *spool)
+static bool may_continue(struct spool *spool)
 {
     struct service *service = spool->service;
     struct problem problem = {0}; // the client sees only that the stream is cut
@@ -176,7 +176,7 @@ static enum stream_step fill(void *context, struct buffer *into)
     uint64_t left = atomic_load(&spool->written) - spool->sent;
     size_t length = left < STREAM_PIECE_BYTES ? (size_t)left : STREAM_PIECE_BYTES;
 
-    if (end == STREAM_BROKEN || !may_go_on(spool))
+    if (end == STREAM_BROKEN || !may_continue(spool))
         return STREAM_BROKEN;
     if (length == 0)
         return end;

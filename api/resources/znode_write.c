@@ -35,7 +35,7 @@ void znode_explain(struct request *request, struct problem *problem)
     const struct op op = submit_last_op(request);
 
     result_explain(problem, problem->error, &op, NULL, false);
-    result_tell_owner(request, problem);
+    result_add_owner(request, problem);
     access_explain(request, problem);
 }
 

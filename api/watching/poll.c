@@ -14,8 +14,8 @@
 #include "storage/state/history.h"
 #include "storage/state/path.h"
 
-enum { ROWS_OF_A_LOOK = 10000 }; // history rows per check, so that other requests can run
-enum { AT_ITS_END_NS = 100 * 1000000 };
+enum { ROWS_PER_CHECK = 10000 }; // history rows per check, so that other requests can run
+enum { DEADLINE_SLACK_NS = 100 * 1000000 };
 
 struct poll {
     struct hub_wait wait;
@@ -27,7 +27,7 @@ struct poll {
     uint64_t since;
     uint64_t looked; // no relevant change lies between `since` and this zxid
     bool behind;     // the last check stopped before the end of the history
-    bool last_look;  // timed out, or the server is stopping: do not wait for more changes
+    bool last_check; // timed out, or the server is stopping: do not wait for more changes
     unsigned reasons;
 };
 
@@ -45,7 +45,7 @@ static bool compare(void *context, const struct change *change)
 {
     struct search *search = context;
 
-    search->stopped = search->rows++ >= ROWS_OF_A_LOOK && change->zxid != search->zxid;
+    search->stopped = search->rows++ >= ROWS_PER_CHECK && change->zxid != search->zxid;
     if (search->stopped)
         return false;
     search->zxid = change->zxid;
@@ -81,7 +81,7 @@ static uint64_t newest(const struct poll *poll, const struct stat_fields *stat)
     return poll->subject == POLL_CHILDREN ? stat->pzxid : stat->mzxid;
 }
 
-static enum error look(struct poll *poll, struct view *view, bool *differs)
+static enum error check_for_change(struct poll *poll, struct view *view, bool *differs)
 {
     const struct request *request = poll->request;
     struct znode node;
@@ -117,7 +117,7 @@ static void gone(struct request *request)
 }
 
 static void answer_or_wait(struct request *request, struct view *view);
-static void look_after_barrier(struct request *request);
+static void check_after_barrier(struct request *request);
 
 // If the barrier timed out without a leader, tries again while the poll has time left, because a
 // failover may take longer than an ordinary request waits.
@@ -125,18 +125,18 @@ static void finish_barrier(struct request *request)
 {
     struct problem problem = {.error = request->outcome};
     uint64_t now_ns = clock_monotonic_ns();
-    bool has_time = !request->poll->last_look && now_ns < request->poll->wait.deadline_ns;
+    bool has_time = !request->poll->last_check && now_ns < request->poll->wait.deadline_ns;
 
     if (problem.error == ERROR_OK)
         read_again(request, answer_or_wait);
     else if (problem.error == ERROR_NO_LEADER && has_time &&
-             now_ns + AT_ITS_END_NS >= request->read.deadline_ns)
-        look_after_barrier(request);
+             now_ns + DEADLINE_SLACK_NS >= request->read.deadline_ns)
+        check_after_barrier(request);
     else
         reply_problem(request, &problem);
 }
 
-static void look_after_barrier(struct request *request)
+static void check_after_barrier(struct request *request)
 {
     if (read_needs_barrier(request))
         read_park(request, (struct read_wait){.barrier = true}, finish_barrier);
@@ -157,8 +157,8 @@ static void finish(struct request *request)
         return;
     }
     if ((reasons & (HUB_DEADLINE | HUB_DRAINING)) != 0) {
-        poll->last_look = true;
-        look_after_barrier(request);
+        poll->last_check = true;
+        check_after_barrier(request);
     } else {
         read_again(request, answer_or_wait);
     }
@@ -185,7 +185,7 @@ static void wait(struct poll *poll)
         return;
     if (added != HUB_LATE)
         poll->reasons |= added == HUB_ENDED ? HUB_GONE : HUB_DRAINING;
-    else if (clock_monotonic_ns() >= poll->wait.deadline_ns && !poll->last_look)
+    else if (clock_monotonic_ns() >= poll->wait.deadline_ns && !poll->last_check)
         poll->reasons |= HUB_DEADLINE;
     service->unpark_later(request);
 }
@@ -208,7 +208,7 @@ void poll_start(struct request *request, enum poll_subject subject, read_answer 
     poll->answer = answer;
     poll->has_since = query_has(&request->query, QUERY_SINCE);
     poll->since = poll->looked = request->query.since.zxid;
-    poll->last_look = wait_ns == 0;
+    poll->last_check = wait_ns == 0;
     poll->wait.keys = poll->keys;
     add_key(poll, subject == POLL_NODE ? HUB_NODE : HUB_PRESENCE);
     if (subject == POLL_CHILDREN)
@@ -216,7 +216,7 @@ void poll_start(struct request *request, enum poll_subject subject, read_answer 
     poll->wait.deadline_ns = clock_monotonic_ns() + wait_ns;
     poll->wait.wake = wake;
     request->poll = poll;
-    look_after_barrier(request);
+    check_after_barrier(request);
 }
 
 // Replies 304 if the ordinary GET would, otherwise 204.
@@ -244,12 +244,12 @@ static void answer_or_wait(struct request *request, struct view *view)
     if (!poll->has_since)
         poll->since = poll->looked = view_position(view)->zxid;
     poll->has_since = true;
-    problem.error = look(poll, view, &differs);
+    problem.error = check_for_change(poll, view, &differs);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
     else if (differs)
         poll->answer(request, view);
-    else if (poll->last_look && !poll->behind)
+    else if (poll->last_check && !poll->behind)
         answer_unchanged(poll, view);
     else
         wait(poll);

@@ -137,7 +137,7 @@ static enum stream_step begin_at_time(struct watch *watch, struct view *view)
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
     event_boolean(&watch->writer, "complete", complete);
     event_close(&watch->writer, true);
-    watch->owes = true; // send a bookmark once the past changes are written
+    watch->keep_alive_due = true; // send a bookmark once the past changes are written
     return STREAM_MORE;
 }
 
@@ -180,7 +180,7 @@ static enum stream_step begin(struct watch *watch, bool tick)
     watch->writer.tag = service->cluster_tag;
     if (!is_reached(watch) && !pass_barrier(watch, tick))
         return STREAM_IDLE;
-    return watch_look(watch, begin_in);
+    return watch_with_view(watch, begin_in);
 }
 
 // ---- The stream --------------------------------------------------------------------------------
@@ -193,7 +193,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
     stream_wake(watch->stream);
 }
 
-static bool greet(struct watch *watch)
+static bool register_with_hub(struct watch *watch)
 {
     event_retry(&watch->writer, RETRY_LEAST_MS + (unsigned)(random_u64() % RETRY_SPREAD_MS));
     watch->wait.deadline_ns = clock_monotonic_ns() + random_u64() % watch->wait.period_ns;
@@ -212,7 +212,7 @@ static enum stream_step advance(struct watch *watch, bool tick)
     if (watch->phase == WATCH_SNAPSHOT)
         return watch_snapshot(watch);
     if (tick && watch->request->asker.principal.who.kind != WHO_OPEN)
-        step = watch_look(watch, NULL);
+        step = watch_with_view(watch, NULL);
     return step == STREAM_IDLE ? watch_follow(watch) : step;
 }
 
@@ -224,7 +224,7 @@ static void keep_alive(struct watch *watch)
 
     if (watch->phase == WATCH_FOLLOW && backend->in_contact(backend->context))
         watch_bookmark(watch);
-    else if (clock_monotonic_ns() - watch->spoke_ns >= silence_ns)
+    else if (clock_monotonic_ns() - watch->last_write_ns >= silence_ns)
         event_comment(&watch->writer);
 }
 
@@ -236,16 +236,16 @@ static enum stream_step fill(void *context, struct buffer *into)
 
     watch->writer.into = into;
     watch_begin_piece(watch);
-    if ((reasons & HUB_DRAINING) != 0 || (!watch->waiting && !greet(watch)))
+    if ((reasons & HUB_DRAINING) != 0 || (!watch->waiting && !register_with_hub(watch)))
         return STREAM_END;
-    watch->owes = watch->owes || tick;
+    watch->keep_alive_due = watch->keep_alive_due || tick;
     enum stream_step step = advance(watch, tick);
-    if (step == STREAM_IDLE && watch->owes) {
+    if (step == STREAM_IDLE && watch->keep_alive_due) {
         keep_alive(watch);
-        watch->owes = false;
+        watch->keep_alive_due = false;
     }
     if (into->length > 0)
-        watch->spoke_ns = clock_monotonic_ns();
+        watch->last_write_ns = clock_monotonic_ns();
     return step;
 }
 
@@ -371,7 +371,7 @@ static struct watch *watch_new(struct request *request)
     watch->with_data = query->value[QUERY_DATA] != 0;
     watch->sample.most = (uint32_t)query->value[QUERY_SAMPLE];
     watch->writer.lines = accept_prefers_lines(request->headers.value[HEADER_ACCEPT]);
-    watch->spoke_ns = clock_monotonic_ns();
+    watch->last_write_ns = clock_monotonic_ns();
     take_position(watch, request);
     return watch;
 }

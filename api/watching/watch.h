@@ -54,16 +54,16 @@ struct watch {
     // The progress of the stream.
     enum watch_phase phase;
     struct event_writer writer;
-    uint64_t position;    // all changes up to this zxid are written or irrelevant
-    uint64_t last;        // the last zxid that currently needs to be read
-    uint32_t written;     // changes of zxid `position` + 1 that are already handled
-    bool behind;          // the last read stopped early, so there may be more changes
-    size_t root;          // snapshot: index of the filter path being listed
-    struct buffer cursor; // snapshot: the last znode listed; empty if none
-    uint32_t passed;      // znodes skipped in this piece because the user may not read them
-    uint64_t spoke_ns;    // when something was last written
-    bool owes;            // a bookmark or heartbeat is due
-    size_t piece_bytes;   // the piece ends once it reaches this size
+    uint64_t position;      // all changes up to this zxid are written or irrelevant
+    uint64_t last;          // the last zxid that currently needs to be read
+    uint32_t written;       // changes of zxid `position` + 1 that are already handled
+    bool behind;            // the last read stopped early, so there may be more changes
+    size_t root;            // snapshot: index of the filter path being listed
+    struct buffer cursor;   // snapshot: the last znode listed; empty if none
+    uint32_t passed;        // znodes skipped in this piece because the user may not read them
+    uint64_t last_write_ns; // when something was last written
+    bool keep_alive_due;    // a bookmark or heartbeat is due
+    size_t piece_bytes;     // the piece ends once it reaches this size
     // The barrier before the first read.
     pthread_mutex_t lock;     // guards `stream`
     struct stream *stream;    // NULL once closed
@@ -83,10 +83,10 @@ void watch_begin_piece(struct watch *watch);
 enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t zxid);
 // Ends the stream with a `problem` event, for a permanent error. `detail` may be NULL.
 enum stream_step watch_fail(struct watch *watch, enum error error, const char *detail);
-// watch_look opens a view and calls `look` (may be NULL). Instead, it ends the stream if the user
+// watch_with_view opens a view and calls `look` (may be NULL). Instead, it ends the stream if the user
 // has lost access, and resets it if the user's rights have changed. It returns a step for the
 // stream's `fill`.
 typedef enum stream_step (*watch_step)(struct watch *watch, struct view *view);
-enum stream_step watch_look(struct watch *watch, watch_step look);
+enum stream_step watch_with_view(struct watch *watch, watch_step look);
 // Writes a bookmark at the current position.
 void watch_bookmark(struct watch *watch);

@@ -68,7 +68,7 @@ static void write_value(struct watch *watch, const uint8_t *data, size_t length,
 
 static const uint64_t second_ns = 1000000000;
 
-static void tell_skipped(struct watch *watch, uint64_t zxid)
+static void report_skipped(struct watch *watch, uint64_t zxid)
 {
     struct sample *sample = &watch->sample;
 
@@ -90,7 +90,7 @@ static bool take_sample(struct watch *watch, uint32_t events, uint64_t zxid)
         return true;
     uint64_t now_ns = clock_monotonic_ns();
     if (now_ns - sample->begun_ns >= second_ns) {
-        tell_skipped(watch, zxid);
+        report_skipped(watch, zxid);
         sample->begun_ns = now_ns;
         sample->written = 0;
     }
@@ -102,7 +102,7 @@ static bool take_sample(struct watch *watch, uint32_t events, uint64_t zxid)
     return true;
 }
 
-static enum stream_step pass_over(struct watch *watch, const char *reason, uint64_t zxid)
+static enum stream_step skip_to(struct watch *watch, const char *reason, uint64_t zxid)
 {
     event_open(&watch->writer, "skipped", NULL, 0, zxid);
     event_text(&watch->writer, "reason", reason);
@@ -120,7 +120,7 @@ static enum stream_step pass_over(struct watch *watch, const char *reason, uint6
 
 void watch_bookmark(struct watch *watch)
 {
-    tell_skipped(watch, watch->position);
+    report_skipped(watch, watch->position);
     event_open(&watch->writer, "bookmark", NULL, 0, watch->position);
     event_close(&watch->writer, true);
 }
@@ -135,7 +135,7 @@ enum stream_step watch_fail(struct watch *watch, enum error error, const char *d
 enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t zxid)
 {
     if (watch->sample.most != 0)
-        return pass_over(watch, reason, zxid);
+        return skip_to(watch, reason, zxid);
     event_open(&watch->writer, "reset", NULL, 0, zxid);
     event_text(&watch->writer, "reason", reason);
     counter_add(&watch->service->metrics.resets, 1);
@@ -149,7 +149,7 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
 }
 
 // A stream that has started is reset when its user's rights change.
-enum stream_step watch_look(struct watch *watch, watch_step look)
+enum stream_step watch_with_view(struct watch *watch, watch_step look)
 {
     const struct asker *asker = &watch->request->asker;
     uint32_t changes = asker->changes;
@@ -183,7 +183,7 @@ struct reading {
 };
 
 // Returns whether `path` is watched, visible to the user and, during a snapshot, already listed.
-static bool is_due(const struct watch *watch, const char *path, size_t length)
+static bool needs_event(const struct watch *watch, const char *path, size_t length)
 {
     const struct buffer *cursor = &watch->cursor;
     long root = filter_find(&watch->filter, path, length);
@@ -245,10 +245,10 @@ static bool write_change(struct reading *reading, const struct change *change)
     struct watch *watch = reading->watch;
     size_t parent_length =
         change->path_length > 1 ? path_parent_length(change->path, change->path_length) : 0;
-    bool node = !change->hidden && is_due(watch, change->path, change->path_length);
+    bool node = !change->hidden && needs_event(watch, change->path, change->path_length);
     bool parent = !watch->filter.recursive && change->kind != CHANGE_CHANGED &&
                   !change->parent_hidden && parent_length > 0 &&
-                  is_due(watch, change->path, parent_length);
+                  needs_event(watch, change->path, parent_length);
 
     if ((node || parent) && is_full(watch))
         return false;
@@ -408,12 +408,12 @@ enum stream_step watch_follow(struct watch *watch)
     enum stream_step step = STREAM_IDLE;
 
     while (step == STREAM_IDLE && (watch->behind || take_range(watch)))
-        step = watch_look(watch, read_on);
+        step = watch_with_view(watch, read_on);
     return step;
 }
 
 enum stream_step watch_snapshot(struct watch *watch)
 {
     watch->last = UINT64_MAX;
-    return watch_look(watch, read_on);
+    return watch_with_view(watch, read_on);
 }

@@ -105,7 +105,7 @@ enum status word_diff(struct call *call)
         if (status == STATUS_DONE && sides[i].count == 0 && ++missing > 0)
             notify("there is no znode %s", source);
         sides[i].has_lists |= sides[i].count == 0;
-        copy_tell_left_out(&sides[i], source);
+        copy_report_left_out(&sides[i], source);
     }
     if (status == STATUS_DONE && missing < 2)
         status = compare(sides);

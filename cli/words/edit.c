@@ -124,7 +124,7 @@ static enum status store(struct edit *edit, const struct buffer *value, bool *la
     enum status status = STATUS_DONE;
     if (!client_send(&edit->call->client, &request, &reply)) {
         *late = reply.status == 412;
-        status = *late ? STATUS_LATE : call_fail(edit->call, &request, &reply);
+        status = *late ? STATUS_CONFLICT : call_fail(edit->call, &request, &reply);
     }
     reply_deinit(&reply);
     buffer_deinit(&target);
@@ -225,7 +225,7 @@ enum next { NEXT_EDIT, NEXT_STORE, NEXT_END };
 
 // Handles a conflict with another client: shows its change, and asks whether to merge, overwrite or
 // leave.
-static enum next settle(struct edit *edit, enum status *status)
+static enum next resolve_conflict(struct edit *edit, enum status *status)
 {
     struct buffer theirs = {0};
     enum next next = NEXT_END;
@@ -235,7 +235,7 @@ static enum next settle(struct edit *edit, enum status *status)
         fprintf(stderr, "curlew: another client has changed %s in the meantime:\n", edit->path);
         show_difference(edit, &theirs);
         char answer = ask("[m]erge and edit, [o]verwrite, or [l]eave?", "mol");
-        *status = STATUS_LATE;
+        *status = STATUS_CONFLICT;
         if (answer == 'm' && !merge(edit, &theirs))
             answer = ask("git could not merge them: [o]verwrite, or [l]eave?", "ol");
         next = answer == 'm' ? NEXT_EDIT : answer == 'o' ? NEXT_STORE : NEXT_END;
@@ -272,7 +272,7 @@ static bool has_marks(const struct buffer *value)
 
 // Returns why the edited value looks broken, or NULL. Users close an editor out of habit, so such a
 // value needs a confirmation.
-static const char *doubt(const struct edit *edit, const struct buffer *value)
+static const char *find_damage(const struct edit *edit, const struct buffer *value)
 {
     if (has_marks(value) && !has_marks(&edit->base))
         return "the text still has git's conflict markers";
@@ -280,7 +280,7 @@ static const char *doubt(const struct edit *edit, const struct buffer *value)
 }
 
 // Decides whether to store the edited value, edit it again, or end.
-static enum next judge(const struct edit *edit, const struct buffer *value)
+static enum next decide_next(const struct edit *edit, const struct buffer *value)
 {
     char question[NAME_MAX_BYTES];
 
@@ -289,7 +289,7 @@ static enum next judge(const struct edit *edit, const struct buffer *value)
                 value->length == 0 ? "the file is empty" : "unchanged");
         return NEXT_END;
     }
-    const char *wrong = doubt(edit, value);
+    const char *wrong = find_damage(edit, value);
     if (wrong == NULL)
         return NEXT_STORE;
     snprintf(question, sizeof question, "%s: [e]dit again, [s]tore it, or [l]eave?", wrong);
@@ -309,7 +309,7 @@ static enum next try_to_store(struct edit *edit, const struct buffer *value, enu
     }
     *status = store(edit, value, &late);
     edit->stored = *status == STATUS_DONE;
-    return late ? settle(edit, status) : NEXT_END;
+    return late ? resolve_conflict(edit, status) : NEXT_END;
 }
 
 // Returns when the value is stored or the edit is abandoned.
@@ -326,7 +326,7 @@ static enum status edit_until_done(struct edit *edit, struct buffer *value)
             return complain(STATUS_NO, "the editor exited with status %d; nothing was stored",
                             failed);
         if (next == NEXT_EDIT) {
-            next = judge(edit, value);
+            next = decide_next(edit, value);
             status =
                 buffer_equal(value, &edit->base) || value->length == 0 ? STATUS_DONE : STATUS_NO;
         }

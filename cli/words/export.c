@@ -68,7 +68,7 @@ static enum status export_copy(const struct merge *merge, const char *where, boo
         copy_keep_only(&copy, is_lasting);
     if (merge->drops_lists)
         copy_drop_lists(&copy);
-    copy_tell_left_out(&copy, merge->source_top);
+    copy_report_left_out(&copy, merge->source_top);
     if (status == STATUS_DONE && copy.count == 0)
         status = complain(STATUS_NO, "%s is ephemeral; use --all to export it",
                           brief(merge->source).text);

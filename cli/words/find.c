@@ -86,7 +86,7 @@ static enum status search_subtree(struct search *search, const char *path)
                                 .context = search};
     enum status status = pages_read(search->call, &pages);
     buffer_deinit(&target);
-    return search->node_is_old ? STATUS_NOBODY : status;
+    return search->node_is_old ? STATUS_UNAVAILABLE : status;
 }
 
 // ---- Everything that the user may read ----------------------------------------------------------

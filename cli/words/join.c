@@ -18,13 +18,13 @@ enum {
     VALUE_MAX = 4096,
     START_MS = 2000, // how long the command waits for the membership, without --wait
     LEAVE_MS = 700,  // how long to wait for the cluster to confirm that the member has left
-    LOOK_MS = 100,
+    CHECK_INTERVAL_MS = 100,
     SIGNALLED = 128,
 };
 #define MS_NS 1000000l
 
 struct join {
-    struct place_wish wish;
+    struct place_spec spec;
     struct outage outage;
     struct place *place; // NULL after leaving
     bool abandoned;      // a thread is still trying to leave
@@ -61,14 +61,14 @@ static void leave(struct join *join)
 // An external signal during this wait ends the program.
 static void wait_without_command(struct join *join, uint64_t until_ns)
 {
-    const struct timespec look = {.tv_nsec = LOOK_MS * MS_NS};
+    const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * MS_NS};
 
     for (;;) {
         enum place_state state = place_state(join->place);
         if (state == PLACE_FAILED ||
-            (join->wish.tireless && (state == PLACE_HELD || clock_monotonic_ns() >= until_ns)))
+            (join->spec.always_retry && (state == PLACE_HELD || clock_monotonic_ns() >= until_ns)))
             return;
-        int received = sigtimedwait(&join->waited, NULL, join->wish.tireless ? &look : NULL);
+        int received = sigtimedwait(&join->waited, NULL, join->spec.always_retry ? &look : NULL);
         if (received > 0 && received != SIGCHLD && received != PLACE_SIGNAL) {
             leave(join);
             guarded_die(received);
@@ -146,11 +146,11 @@ static enum status run(struct call *call, struct join *join, char *const *comman
     sigset_t blocked;
     sigorset(&blocked, &join->waited, &join->before);
     sigprocmask(SIG_SETMASK, &blocked, NULL);
-    join->place = place_take(call, &join->wish);
+    join->place = place_take(call, &join->spec);
     wait_without_command(join, clock_monotonic_ns() + (uint64_t)start_ms * MS_NS);
     enum place_state state = place_state(join->place);
     if (state == PLACE_WAITS)
-        notify("not a member of %s yet; starting the command anyway", join->wish.path);
+        notify("not a member of %s yet; starting the command anyway", join->spec.path);
     int status =
         state == PLACE_FAILED ? (int)place_failure(join->place) : run_command(join, command);
     leave(join);
@@ -161,30 +161,30 @@ static enum status run(struct call *call, struct join *join, char *const *comman
 
 // Returns what is wrong with the arguments, or NULL. The service checks them too, but the command
 // starts even if no node answers.
-static const char *check(const struct place_wish *wish)
+static const char *check(const struct place_spec *spec)
 {
     size_t length = 0;
 
-    while ((unsigned char)wish->value[length] >= ' ' && wish->value[length] != '\x7f')
+    while ((unsigned char)spec->value[length] >= ' ' && spec->value[length] != '\x7f')
         length++;
-    if (length == 0 || length > VALUE_MAX || wish->value[length] != '\0')
+    if (length == 0 || length > VALUE_MAX || spec->value[length] != '\0')
         return "VALUE must be one line of 1 to 4096 bytes, such as 10.0.0.7:8080";
-    if (wish->path[strspn(wish->path, "/")] == '\0')
+    if (spec->path[strspn(spec->path, "/")] == '\0')
         return "GROUP must be a path below /, such as /web";
-    if (wish->timeout_ms < PLACE_TIMEOUT_LEAST_MS || wish->timeout_ms > PLACE_TIMEOUT_MOST_MS)
+    if (spec->timeout_ms < PLACE_TIMEOUT_LEAST_MS || spec->timeout_ms > PLACE_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     return NULL;
 }
 
 enum status word_join(struct call *call)
 {
-    struct join join = {.wish = {.timeout_ms = PLACE_TIMEOUT_MS,
+    struct join join = {.spec = {.timeout_ms = PLACE_TIMEOUT_MS,
                                  .wait_ms = -1,
                                  .slots = PLACE_ALONE,
                                  .member = true,
                                  .outage = &join.outage}};
     const struct argument rows[] = {
-        {'t', "timeout", ARGUMENT_DURATION, &join.wish.timeout_ms, "TIME",
+        {'t', "timeout", ARGUMENT_DURATION, &join.spec.timeout_ms, "TIME",
          "how long the member stays if this machine or its network fails; default: 10s"},
         {0},
     };
@@ -197,15 +197,15 @@ enum status word_join(struct call *call)
     // In `join /web -- ./server -v`, the command must not be taken for the value.
     if (call->operands.count - call->after_dashes != 2)
         return complain(STATUS_USAGE, "usage: curlew join [OPTION]... %s", call->word->operands);
-    join.wish.path = call->operands.at[0];
-    join.wish.value = call->operands.at[1];
-    join.wish.tireless = call->after_dashes > 0;
-    const char *wrong = check(&join.wish);
+    join.spec.path = call->operands.at[0];
+    join.spec.value = call->operands.at[1];
+    join.spec.always_retry = call->after_dashes > 0;
+    const char *wrong = check(&join.spec);
     if (wrong != NULL)
         return complain(STATUS_USAGE, "%s", wrong);
     if (!call_prepare(call))
         return STATUS_USAGE;
-    if (!call_permits(call, false, "join %s as %s", join.wish.path, join.wish.value))
+    if (!call_permits(call, false, "join %s as %s", join.spec.path, join.spec.value))
         return call_declined(call);
     return run(call, &join, call->operands.at + 2);
 }

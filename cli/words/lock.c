@@ -20,24 +20,24 @@ enum {
     HOST_MAX_BYTES = 256,
     SHOWN_MAX = 200,
     NOT_HELD = -1,
-    LOOK_MS = 250,
+    CHECK_INTERVAL_MS = 250,
     SIGNALLED = 128
 };
-#define MS_NS       1000000ull
-#define YEAR_MS     (365 * 86400000ll)
-#define FAREWELL_NS (2000 * MS_NS) // time allowed for releasing the entry after a signal
+#define MS_NS              1000000ull
+#define YEAR_MS            (365 * 86400000ll)
+#define RELEASE_TIMEOUT_NS (2000 * MS_NS) // time allowed for releasing the entry after a signal
 // Two signals within this time count as one: timeout(1) sends two, and so does closing a terminal
 // window.
-#define AT_ONCE_NS  (200 * MS_NS)
+#define SAME_SIGNAL_NS     (200 * MS_NS)
 // After Ctrl-Z, the job stays stopped for at most this long, so that the shell can notice the stop.
-#define STANDING_NS (2000 * MS_NS)
+#define STOPPED_MAX_NS     (2000 * MS_NS)
 
 struct lock {
     struct call *call;
-    struct place_wish wish;
+    struct place_spec spec;
     struct guarded guarded;
     int64_t taken_status; // exit status if other clients hold the lock
-    bool at_once;
+    bool nonblock;
     uint64_t until_ns;    // deadline for getting the lock; UINT64_MAX: none
     bool again;           // `elect`: queue again after losing the lock
     struct outage outage; // used only with `again`
@@ -75,7 +75,7 @@ static bool name_lock(struct lock *lock, struct client *client, struct reply *re
         return false;
     struct json_object *cluster = json_read(reply->body.data, reply->body.length);
     snprintf(lock->name, sizeof lock->name, "%s%s", json_text(cluster, "cluster_id"),
-             lock->wish.path);
+             lock->spec.path);
     json_object_put(cluster);
     return true;
 }
@@ -116,12 +116,12 @@ static void rename_lock(struct lock *lock, struct place *place)
 
 // Handles Ctrl-Z while waiting: the job continues in the background. A stopped process would still
 // get the lock, and block all clients after it in the queue.
-static void step_back(void)
+static void move_to_background(void)
 {
     struct foreground foreground;
 
     foreground_init(&foreground);
-    foreground_step_back(&foreground, STANDING_NS);
+    foreground_to_background(&foreground, STOPPED_MAX_NS);
     foreground_deinit(&foreground);
     fputs("curlew: cannot be suspended while waiting for a lock; still waiting\n", stderr);
 }
@@ -135,13 +135,13 @@ static bool take_signal(struct lock *lock, uint64_t within_ns)
     int received = sigtimedwait(&lock->waited, NULL, &time);
 
     if (received == SIGTSTP)
-        step_back();
+        move_to_background();
     if (received <= 0 || received == PLACE_SIGNAL || received == SIGCHLD || received == SIGTSTP)
         return received > 0;
     if (lock->ending == 0) {
         lock->ending = received;
         lock->asked_ns = clock_monotonic_ns();
-    } else if (clock_monotonic_ns() - lock->asked_ns >= AT_ONCE_NS) {
+    } else if (clock_monotonic_ns() - lock->asked_ns >= SAME_SIGNAL_NS) {
         guarded_die(received);
     }
     return true;
@@ -151,7 +151,7 @@ static bool take_signal(struct lock *lock, uint64_t within_ns)
 // kept lock is never overdue: its request has its own deadline, and its reply must not be missed.
 static bool is_overdue(const struct lock *lock)
 {
-    if (lock->until_ns == UINT64_MAX || lock->wish.keep_ms != 0)
+    if (lock->until_ns == UINT64_MAX || lock->spec.keep_ms != 0)
         return false;
     return clock_monotonic_ns() >= lock->until_ns + lock->call->client.options.wait_ms * MS_NS;
 }
@@ -161,7 +161,7 @@ static bool is_overdue(const struct lock *lock)
 static enum place_state wait_for_lock(struct lock *lock, struct place *place)
 {
     while (place_state(place) == PLACE_WAITS && lock->ending == 0 && !is_overdue(lock))
-        take_signal(lock, LOOK_MS * MS_NS);
+        take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
     if (place_state(place) == PLACE_WAITS)
         return PLACE_WAITS;
     if (lock->again && lock->ending == 0 && place_state(place) == PLACE_HELD)
@@ -174,7 +174,7 @@ static enum place_state wait_for_lock(struct lock *lock, struct place *place)
 // ---- Releasing the lock -------------------------------------------------------------------------
 
 // The release of an entry. It runs in its own thread, because the cluster may not answer.
-struct farewell {
+struct release {
     struct place *place;
     bool reached;
     pthread_t waits;
@@ -183,39 +183,39 @@ struct farewell {
 
 static void *leave(void *context)
 {
-    struct farewell *farewell = context;
+    struct release *release = context;
 
-    place_leave(farewell->place, farewell->reached);
-    atomic_store(&farewell->done, true);
-    pthread_kill(farewell->waits, PLACE_SIGNAL);
+    place_leave(release->place, release->reached);
+    atomic_store(&release->done, true);
+    pthread_kill(release->waits, PLACE_SIGNAL);
     return NULL;
 }
 
 static void leave_in_time(struct lock *lock, struct place *place, bool reached)
 {
-    struct farewell farewell = {.place = place, .reached = reached, .waits = pthread_self()};
+    struct release release = {.place = place, .reached = reached, .waits = pthread_self()};
     pthread_t thread;
 
-    if (pthread_create(&thread, NULL, leave, &farewell) != 0) {
+    if (pthread_create(&thread, NULL, leave, &release) != 0) {
         place_leave(place, reached);
         return;
     }
-    while (!atomic_load(&farewell.done)) {
-        if (lock->ending != 0 && clock_monotonic_ns() - lock->asked_ns >= FAREWELL_NS)
+    while (!atomic_load(&release.done)) {
+        if (lock->ending != 0 && clock_monotonic_ns() - lock->asked_ns >= RELEASE_TIMEOUT_NS)
             guarded_die(lock->ending);
-        take_signal(lock, LOOK_MS * MS_NS);
+        take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
     }
     pthread_join(thread, NULL);
 }
 
 // Updates the remaining wait, and returns whether there is time to queue again. A waiting entry can
 // end if the network is down for longer than its timeout, or if the service's longest wait is over.
-static bool waits_on(struct lock *lock)
+static bool update_wait(struct lock *lock)
 {
     uint64_t now = clock_monotonic_ns();
 
     if (lock->until_ns != UINT64_MAX)
-        lock->wish.wait_ms = now < lock->until_ns ? (int64_t)((lock->until_ns - now) / MS_NS) : 0;
+        lock->spec.wait_ms = now < lock->until_ns ? (int64_t)((lock->until_ns - now) / MS_NS) : 0;
     return now < lock->until_ns;
 }
 
@@ -225,22 +225,22 @@ static void warn_if_kept(const struct lock *lock, const struct place *place)
         notify(
             "the job did not run, but %s may be taken, so other machines may skip it too; `curlew "
             "unlock` frees the lock",
-            lock->wish.path);
+            lock->spec.path);
 }
 
 // Reports why a --keep job is skipped. Does so only at a terminal, because cron would mail it.
 static void explain_skip(struct lock *lock)
 {
-    if (lock->wish.keep_ms == 0 || isatty(STDERR_FILENO) != 1)
+    if (lock->spec.keep_ms == 0 || isatty(STDERR_FILENO) != 1)
         return;
     sigdelset(&lock->waited, PLACE_SIGNAL);
     sigprocmask(SIG_UNBLOCK, &lock->waited, NULL);
-    who_report_holder(lock->call, lock->wish.path);
+    who_report_holder(lock->call, lock->spec.path);
 }
 
 static int run_once(struct lock *lock)
 {
-    struct place *place = place_take(lock->call, &lock->wish);
+    struct place *place = place_take(lock->call, &lock->spec);
     int status = GUARDED_FAILED;
 
     enum place_state state = wait_for_lock(lock, place);
@@ -252,7 +252,7 @@ static int run_once(struct lock *lock)
     switch (state) {
     case PLACE_HELD:
         status =
-            guarded_run(&lock->guarded, place, lock->wish.timeout_ms, &lock->waited, &lock->before);
+            guarded_run(&lock->guarded, place, lock->spec.timeout_ms, &lock->waited, &lock->before);
         break;
     case PLACE_TAKEN:
         status = NOT_HELD;
@@ -278,28 +278,28 @@ static int run_once(struct lock *lock)
 // full limit again.
 static void begin_wait(struct lock *lock, int64_t wait_ms, uint64_t from_ns)
 {
-    lock->wish.wait_ms = wait_ms;
+    lock->spec.wait_ms = wait_ms;
     if (wait_ms >= 0 && wait_ms < 100 * YEAR_MS) // more would overflow
         lock->until_ns = from_ns + (uint64_t)wait_ms * MS_NS;
 }
 
 static enum status run(struct lock *lock)
 {
-    const int64_t wait_ms = lock->wish.wait_ms;
+    const int64_t wait_ms = lock->spec.wait_ms;
     int status;
 
     if (!call_permits(lock->call, false, "run %s under the lock %s", lock->guarded.command[0],
-                      lock->wish.path))
+                      lock->spec.path))
         return call_declined(lock->call);
     begin_wait(lock, wait_ms, lock->call->began_ns);
     if (!reach_cluster(lock))
         return (enum status)GUARDED_FAILED;
     if (lock->again)
-        waits_on(lock); // the start has used up a part of -w
+        update_wait(lock); // the start has used up a part of -w
     else
         begin_wait(lock, wait_ms, clock_monotonic_ns());
     struct json_object *value = describe(lock->guarded.command);
-    lock->wish.value = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
+    lock->spec.value = json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
     lock->guarded.lock = lock->name;
     guarded_block(&lock->waited, &lock->before);
     do {
@@ -307,7 +307,7 @@ static enum status run(struct lock *lock)
         if (status == GUARDED_LOST)
             begin_wait(lock, wait_ms, clock_monotonic_ns());
     } while (lock->ending == 0 &&
-             (status == NOT_HELD ? waits_on(lock) : lock->again && status == GUARDED_LOST));
+             (status == NOT_HELD ? update_wait(lock) : lock->again && status == GUARDED_LOST));
     json_object_put(value);
     if (lock->ending != 0 && status == NOT_HELD)
         guarded_die(lock->ending);
@@ -326,16 +326,16 @@ static enum status run(struct lock *lock)
 // than the lock is kept could run the job a second time.
 static const char *check_keep(const struct lock *lock)
 {
-    const struct place_wish *wish = &lock->wish;
+    const struct place_spec *spec = &lock->spec;
 
-    if (wish->keep_ms < 2 * PLACE_TIMEOUT_LEAST_MS || wish->keep_ms > YEAR_MS)
+    if (spec->keep_ms < 2 * PLACE_TIMEOUT_LEAST_MS || spec->keep_ms > YEAR_MS)
         return "--keep must be from 1s to 365d";
-    if (wish->wait_ms > 0 || wish->shared)
+    if (spec->wait_ms > 0 || spec->shared)
         return "--keep excludes -w and -s, because other machines would run the job too";
-    if (wish->timeout_ms > wish->keep_ms / 2 || lock->call->common.wait_ms > wish->keep_ms / 2)
+    if (spec->timeout_ms > spec->keep_ms / 2 || lock->call->common.wait_ms > spec->keep_ms / 2)
         return "-t and --wait must be at most half of --keep";
-    if ((wish->timeout_ms >= 0 && wish->timeout_ms < PLACE_TIMEOUT_LEAST_MS) ||
-        wish->timeout_ms > PLACE_TIMEOUT_MOST_MS)
+    if ((spec->timeout_ms >= 0 && spec->timeout_ms < PLACE_TIMEOUT_LEAST_MS) ||
+        spec->timeout_ms > PLACE_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     if (lock->call->after_dashes == lock->call->operands.count)
         return "PATH is missing before `--`: is a variable not set?";
@@ -344,35 +344,35 @@ static const char *check_keep(const struct lock *lock)
 
 static void set_defaults(struct lock *lock)
 {
-    struct place_wish *wish = &lock->wish;
-    unsigned *patience_ms = &lock->call->client.options.wait_ms;
-    bool kept = wish->keep_ms > 0;
-    int64_t most_ms = kept ? wish->keep_ms / 2 : INT64_MAX;
+    struct place_spec *spec = &lock->spec;
+    unsigned *request_timeout_ms = &lock->call->client.options.wait_ms;
+    bool kept = spec->keep_ms > 0;
+    int64_t most_ms = kept ? spec->keep_ms / 2 : INT64_MAX;
 
-    if (wish->timeout_ms < 0)
-        wish->timeout_ms = PLACE_TIMEOUT_MS < most_ms ? PLACE_TIMEOUT_MS : most_ms;
-    if (*patience_ms > most_ms)
-        *patience_ms = (unsigned)most_ms;
+    if (spec->timeout_ms < 0)
+        spec->timeout_ms = PLACE_TIMEOUT_MS < most_ms ? PLACE_TIMEOUT_MS : most_ms;
+    if (*request_timeout_ms > most_ms)
+        *request_timeout_ms = (unsigned)most_ms;
     if (!kept)
-        wish->keep_ms = 0;
-    if (lock->at_once || kept)
-        wish->wait_ms = 0;
+        spec->keep_ms = 0;
+    if (lock->nonblock || kept)
+        spec->wait_ms = 0;
     if (lock->again)
-        wish->outage = &lock->outage;
+        spec->outage = &lock->outage;
 }
 
 // Reports invalid options instead of guessing what they mean. Returns whether all are valid.
-static bool is_right(const struct lock *lock)
+static bool options_are_valid(const struct lock *lock)
 {
     const char *wrong = NULL;
 
-    if (lock->wish.slots < 1 && lock->wish.slots != PLACE_ALONE)
+    if (lock->spec.slots < 1 && lock->spec.slots != PLACE_ALONE)
         wrong = "--slots must be at least 1";
     else if (lock->taken_status < 0 || lock->taken_status > UINT8_MAX)
         wrong = "--conflict-exit-code must be from 0 to 255";
-    else if (lock->wish.path[strspn(lock->wish.path, "/")] == '\0')
+    else if (lock->spec.path[strspn(lock->spec.path, "/")] == '\0')
         wrong = "PATH must be below /, such as /jobs/report";
-    else if (lock->wish.keep_ms >= 0)
+    else if (lock->spec.keep_ms >= 0)
         wrong = check_keep(lock);
     if (wrong != NULL)
         fprintf(stderr, "curlew: %s\n", wrong);
@@ -381,21 +381,21 @@ static bool is_right(const struct lock *lock)
 
 static enum status take_arguments(struct lock *lock)
 {
-    struct place_wish *wish = &lock->wish;
+    struct place_spec *spec = &lock->spec;
     const struct argument rows[] = {
-        {0, "keep", ARGUMENT_DURATION, &wish->keep_ms, "TIME",
+        {0, "keep", ARGUMENT_DURATION, &spec->keep_ms, "TIME",
          "keep the lock for this long, even if CMD ends sooner; implies -n"},
-        {'n', "nonblock", ARGUMENT_FLAG, &lock->at_once, NULL,
+        {'n', "nonblock", ARGUMENT_FLAG, &lock->nonblock, NULL,
          "exit immediately if the lock is taken"},
-        {'w', "max-wait", ARGUMENT_DURATION, &wish->wait_ms, "TIME",
+        {'w', "max-wait", ARGUMENT_DURATION, &spec->wait_ms, "TIME",
          "wait at most this long for the lock"},
         {'E', "conflict-exit-code", ARGUMENT_NUMBER, &lock->taken_status, "N",
          "exit status if the lock is taken; default: 1"},
-        {'s', "shared", ARGUMENT_FLAG, &wish->shared, NULL,
+        {'s', "shared", ARGUMENT_FLAG, &spec->shared, NULL,
          "share the lock with other clients that use -s"},
-        {'N', "slots", ARGUMENT_NUMBER, &wish->slots, "N",
+        {'N', "slots", ARGUMENT_NUMBER, &spec->slots, "N",
          "allow up to N holders at a time, as a semaphore"},
-        {'t', "timeout", ARGUMENT_DURATION, &wish->timeout_ms, "TIME",
+        {'t', "timeout", ARGUMENT_DURATION, &spec->timeout_ms, "TIME",
          "how long the lock is kept if this machine or its network fails; default: 10s"},
         {'o', "close", ARGUMENT_FLAG, &lock->guarded.free, NULL,
          "do not pass the lock's token and connection on to CMD, for commands that start daemons"},
@@ -406,10 +406,10 @@ static enum status take_arguments(struct lock *lock)
     // `elect` has no --keep, which is the first row.
     if (!call_parse(lock->call, lock->again ? rows + 1 : rows, 2, -1, &status))
         return status;
-    wish->path = lock->call->operands.at[0];
-    if (lock->at_once || wish->wait_ms >= 0)
-        lock->call->start_most_ms = lock->at_once ? 0 : wish->wait_ms;
-    if (!is_right(lock) || !call_prepare(lock->call))
+    spec->path = lock->call->operands.at[0];
+    if (lock->nonblock || spec->wait_ms >= 0)
+        lock->call->start_most_ms = lock->nonblock ? 0 : spec->wait_ms;
+    if (!options_are_valid(lock) || !call_prepare(lock->call))
         return STATUS_USAGE;
     lock->guarded.command = lock->call->operands.at + 1;
     set_defaults(lock);
@@ -420,7 +420,7 @@ static enum status lock_or_elect(struct call *call, bool again)
 {
     struct lock lock = {
         .call = call,
-        .wish = {.timeout_ms = -1, .wait_ms = -1, .keep_ms = -1, .slots = PLACE_ALONE},
+        .spec = {.timeout_ms = -1, .wait_ms = -1, .keep_ms = -1, .slots = PLACE_ALONE},
         .taken_status = STATUS_NO,
         .until_ns = UINT64_MAX,
         .again = again};

@@ -17,7 +17,7 @@ enum { ANY_VERSION = -1, ATTEMPTS = 100, INPUT_MS = 200 };
 
 // At a terminal, reports whether the znode was created or changed, because a typo in the path
 // creates a new znode.
-static void tell(const struct call *call, const struct reply *reply)
+static void report_result(const struct call *call, const struct reply *reply)
 {
     struct json_object *written = json_read(reply->body.data, reply->body.length);
 
@@ -53,7 +53,7 @@ static bool write_value(struct call *call, int64_t version, const char *conditio
 
 // For a write without a value: refuses if the znode has a value, and otherwise sets a precondition
 // that keeps the write from erasing one.
-static enum status look(struct call *call, char *condition, size_t size)
+static enum status find_precondition(struct call *call, char *condition, size_t size)
 {
     const char *path = call->operands.at[0];
     struct buffer target = {0};
@@ -91,7 +91,8 @@ static enum status put(struct call *call, int64_t version, bool create, const st
     char condition[ETAG_MAX] = NEW;
     struct reply reply = {0};
 
-    enum status status = guarded ? look(call, condition, sizeof condition) : STATUS_DONE;
+    enum status status =
+        guarded ? find_precondition(call, condition, sizeof condition) : STATUS_DONE;
     if (status != STATUS_DONE)
         return status;
     if (!call_permits(call, false, "set %s to %zu byte%s", call->operands.at[0], value->length,
@@ -103,11 +104,11 @@ static enum status put(struct call *call, int64_t version, bool create, const st
          attempt++) {
         bool changed = strcmp(problem_slug(&reply).text, "precondition-failed") == 0;
         status = guarded && changed && attempt < ATTEMPTS
-                     ? look(call, condition, sizeof condition)
+                     ? find_precondition(call, condition, sizeof condition)
                      : call_fail(call, &(struct request){.method = "PUT"}, &reply);
     }
     if (status == STATUS_DONE)
-        tell(call, &reply);
+        report_result(call, &reply);
     reply_deinit(&reply);
     return status;
 }

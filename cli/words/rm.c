@@ -77,7 +77,7 @@ static enum status delete_in_pieces(struct call *call, const char *path, int64_t
     if (status != STATUS_DONE && count > 0)
         notify("%" PRId64 " znodes below %s were already deleted", count, brief(path).text);
     if (count > PIECE)
-        problem_name_undo(first, path);
+        problem_suggest_undo(first, path);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
@@ -112,7 +112,7 @@ static enum status explain(struct call *call, const struct request *request, con
     int64_t children = children_of(call, path);
     fprintf(stderr, "curlew: %s has %" PRId64 " %s, nothing was deleted; `rm -r` deletes %s too\n",
             path, children, children == 1 ? "child" : "children", children == 1 ? "it" : "them");
-    return STATUS_LATE;
+    return STATUS_CONFLICT;
 }
 
 static enum status delete_znode(struct call *call, int64_t version, bool recursive)

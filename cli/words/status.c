@@ -48,7 +48,7 @@ static void add_member(struct table *table, struct json_object *member, int64_t 
     table_text(table, json_flag(member, "ready") ? "yes" : reason);
 }
 
-static bool are_well(struct json_object *members)
+static bool are_healthy(struct json_object *members)
 {
     size_t well = 0;
 
@@ -71,7 +71,7 @@ static void print_reason(const char *text)
     puts(".");
 }
 
-static void tell_troubles(const struct call *call, struct json_object *members)
+static void print_troubles(const struct call *call, struct json_object *members)
 {
     for (size_t i = 0; i < json_length(members); i++) {
         struct json_object *member = json_object_array_get_idx(members, i);
@@ -84,7 +84,7 @@ static void tell_troubles(const struct call *call, struct json_object *members)
     }
 }
 
-static void tell_cluster(struct json_object *cluster, bool well)
+static void print_summary(struct json_object *cluster, bool well)
 {
     int64_t leader = json_number(cluster, "leader"), spare = json_number(cluster, "tolerates");
 
@@ -100,23 +100,23 @@ static void tell_cluster(struct json_object *cluster, bool well)
 
 // Scripts written for earlier releases count the lines of a healthy cluster, so a pipe gets this
 // line only during an upgrade.
-static void tell_upgrade(const struct call *call, struct json_object *upgrade)
+static void print_upgrade(const struct call *call, struct json_object *upgrade)
 {
     const char *state = json_text(upgrade, "state");
     bool under_way = strcmp(state, "waiting") == 0 || strcmp(state, "scheduled") == 0;
 
     if (under_way || (call->output.terminal && upgrade != NULL))
-        upgrade_tell(upgrade);
+        upgrade_print(upgrade);
 }
 
-static void tell(struct call *call, struct json_object *cluster, bool well)
+static void print_status(struct call *call, struct json_object *cluster, bool well)
 {
     struct json_object *members = json_member(cluster, "members");
     struct table table;
 
-    tell_troubles(call, members);
-    tell_cluster(cluster, well);
-    tell_upgrade(call, json_member(cluster, "upgrade"));
+    print_troubles(call, members);
+    print_summary(cluster, well);
+    print_upgrade(call, json_member(cluster, "upgrade"));
     table_init(&table, &call->output, headings);
     for (size_t i = 0; i < json_length(members); i++)
         add_member(&table, json_object_array_get_idx(members, i), json_number(cluster, "node"));
@@ -126,7 +126,7 @@ static void tell(struct call *call, struct json_object *cluster, bool well)
 
 // Ranks a node's reply. A node without a leader knows little, and one that has just started has not
 // heard from all others yet.
-static int worth_of(struct json_object *answer)
+static int rank_of(struct json_object *answer)
 {
     struct json_object *members = json_member(answer, "members");
     bool ready = false;
@@ -142,7 +142,7 @@ static int worth_of(struct json_object *answer)
 // Keeps the reply with the higher rank, or the earlier one on a tie. Releases the other.
 static void choose(struct json_object **best, struct json_object *answer)
 {
-    if (*best == NULL || worth_of(answer) > worth_of(*best)) {
+    if (*best == NULL || rank_of(answer) > rank_of(*best)) {
         json_object_put(*best);
         *best = answer;
     } else {
@@ -151,15 +151,15 @@ static void choose(struct json_object **best, struct json_object *answer)
 }
 
 // Prints a node's warnings, except those that another node has already given.
-static void tell_warnings(struct json_object *answer, struct json_object *told)
+static void print_warnings(struct json_object *answer, struct json_object *printed)
 {
     struct json_object *warnings = json_member(answer, "warnings");
 
     for (size_t i = 0; i < json_length(warnings); i++) {
         const char *text = json_object_get_string(json_object_array_get_idx(warnings, i));
-        if (json_object_object_get_ex(told, text, NULL))
+        if (json_object_object_get_ex(printed, text, NULL))
             continue;
-        json_object_object_add(told, text, NULL);
+        json_object_object_add(printed, text, NULL);
         printf("Node %" PRId64 " warns", json_number(answer, "node"));
         print_reason(text);
     }
@@ -192,7 +192,7 @@ static bool print_name(const struct call *call, struct json_object *answer)
 static struct json_object *ask(struct call *call, const struct request *request,
                                struct reply *reply, bool *all_answer)
 {
-    struct json_object *best = NULL, *told = json_object_new_object();
+    struct json_object *best = NULL, *printed = json_object_new_object();
     const struct settings *settings = &call->settings;
     // Scripts count the lines, so a pipe gets the name only with --json.
     bool wants_name = call->output.terminal && !call->common.json;
@@ -203,7 +203,7 @@ static struct json_object *ask(struct call *call, const struct request *request,
             struct json_object *answer = json_read(reply->body.data, reply->body.length);
             wants_name = wants_name && !print_name(call, answer);
             if (!call->common.json)
-                tell_warnings(answer, told);
+                print_warnings(answer, printed);
             choose(&best, answer);
             continue;
         }
@@ -214,7 +214,7 @@ static struct json_object *ask(struct call *call, const struct request *request,
         print_alarm(call, reply->status == 0 ? "does not answer" : "refuses the request");
         print_reason(reply->status == 0 ? reply->trouble : problem_slug(reply).text);
     }
-    json_object_put(told);
+    json_object_put(printed);
     return best;
 }
 
@@ -229,7 +229,7 @@ enum status word_status(struct call *call)
         return status;
     struct json_object *cluster = ask(call, &request, &reply, &all_answer);
     bool well = all_answer && json_number(cluster, "leader") != 0 &&
-                are_well(json_member(cluster, "members"));
+                are_healthy(json_member(cluster, "members"));
     if (cluster == NULL)
         status = call_fail(call, &request, &reply);
     else
@@ -237,7 +237,7 @@ enum status word_status(struct call *call)
     if (cluster != NULL && call->common.json)
         json_print(cluster);
     else if (cluster != NULL)
-        tell(call, cluster, well);
+        print_status(call, cluster, well);
     json_object_put(cluster);
     reply_deinit(&reply);
     return status;

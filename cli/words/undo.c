@@ -73,7 +73,8 @@ static enum status post(struct call *call, const char *query, bool final,
     bool done = client_send(&call->client, &request, &reply);
     *answer = done ? json_read(reply.body.data, reply.body.length) : NULL;
     if (strcmp(problem_slug(&reply).text, "bad-query") == 0)
-        status = complain(STATUS_NOBODY, "the node is too old for undo: upgrade the nodes first");
+        status =
+            complain(STATUS_UNAVAILABLE, "the node is too old for undo: upgrade the nodes first");
     else if (!done && !final)
         status = call_fail(call, &request, &reply);
     if (status == STATUS_NO && strcmp(problem_slug(&reply).text, "no-node") == 0)

@@ -42,11 +42,11 @@ static enum status report_absence(struct call *call, const char *path)
     json_object_put(list);
     if (status != STATUS_DONE)
         return status;
-    return held ? complain(STATUS_LATE, "another client holds %s; nothing was changed", path)
+    return held ? complain(STATUS_CONFLICT, "another client holds %s; nothing was changed", path)
                 : complain(STATUS_NO, "no client holds %s", path);
 }
 
-// Returns STATUS_LATE if the entry had already ended.
+// Returns STATUS_CONFLICT if the entry had already ended.
 static enum status remove_entry(struct call *call, const char *path, int64_t token)
 {
     struct buffer target = {0};
@@ -57,7 +57,7 @@ static enum status remove_entry(struct call *call, const char *path, int64_t tok
     buffer_printf(&target, "?token=%" PRId64, token);
     const struct request request = {.method = "DELETE", .target = target_text(&target)};
     if (!client_send(&call->client, &request, &reply))
-        status = reply.status == 412 ? STATUS_LATE : call_fail(call, &request, &reply);
+        status = reply.status == 412 ? STATUS_CONFLICT : call_fail(call, &request, &reply);
     reply_deinit(&reply);
     buffer_deinit(&target);
     return status;
@@ -71,7 +71,7 @@ static enum status remove_entries(struct call *call, const char *path, struct js
     for (size_t i = 0; i < json_length(entries); i++) {
         int64_t token = json_number(json_object_array_get_idx(entries, i), "token");
         enum status status = remove_entry(call, path, token);
-        if (status != STATUS_DONE && status != STATUS_LATE)
+        if (status != STATUS_DONE && status != STATUS_CONFLICT)
             return status;
         removed |= status == STATUS_DONE;
     }

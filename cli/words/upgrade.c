@@ -38,7 +38,7 @@ static bool write_body(struct buffer *body, const char *format, const char *with
     return valid;
 }
 
-void upgrade_tell(struct json_object *upgrade)
+void upgrade_print(struct json_object *upgrade)
 {
     const char *detail = json_text(upgrade, "detail");
 
@@ -70,7 +70,7 @@ static enum status send(struct call *call, const struct buffer *body, bool dry,
     return status;
 }
 
-static enum status send_and_tell(struct call *call, const struct buffer *body)
+static enum status send_and_print(struct call *call, const struct buffer *body)
 {
     struct json_object *upgrade = NULL;
 
@@ -78,7 +78,7 @@ static enum status send_and_tell(struct call *call, const struct buffer *body)
     if (status == STATUS_DONE && call->common.json)
         json_print(upgrade);
     else if (status == STATUS_DONE)
-        upgrade_tell(upgrade);
+        upgrade_print(upgrade);
     json_object_put(upgrade);
     return status;
 }
@@ -99,7 +99,7 @@ static enum status switch_to(struct call *call, const char *format, const struct
         notify("format %s is a preview: later releases may not open its data", format);
     if (changes && !call_permits(call, true, "switch to format %s, with no way back", format))
         return call_declined(call);
-    return send_and_tell(call, changes ? body : &(struct buffer){0});
+    return send_and_print(call, changes ? body : &(struct buffer){0});
 }
 
 enum status word_upgrade(struct call *call)
@@ -121,7 +121,7 @@ enum status word_upgrade(struct call *call)
             STATUS_USAGE,
             "usage: curlew upgrade [FORMAT [--without n3,n4]]; FORMAT is a number, such as 19");
     else
-        status = format != NULL ? switch_to(call, format, &body) : send_and_tell(call, &body);
+        status = format != NULL ? switch_to(call, format, &body) : send_and_print(call, &body);
     buffer_deinit(&body);
     return status;
 }

@@ -108,7 +108,7 @@ static enum status set(struct call *call, const char *target, struct json_object
     } else if (!done && find(call, target, &now) != STATUS_DONE) {
         status = STATUS_UNKNOWN;
     } else if (!done && !is_as_wanted(now.user, body)) {
-        status = complain(STATUS_LATE,
+        status = complain(STATUS_CONFLICT,
                           "another client has changed user %s in the meantime; that change is kept",
                           call->operands.at[0]);
     } else if (!done && !json_is_null(body, "token")) {

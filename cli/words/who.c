@@ -138,7 +138,7 @@ static bool has_members(struct json_object *group)
     return json_number(first, "token") == 0 || (name != NULL && strncmp(name, "/member-", 8) == 0);
 }
 
-static enum status tell_line(struct call *call, const char *path)
+static enum status print_entries(struct call *call, const char *path)
 {
     struct json_object *lock, *group = NULL;
 
@@ -233,7 +233,7 @@ enum status word_who(struct call *call)
     if (!call_begin(call, NULL, 0, 1, &status))
         return status;
     if (call->operands.count > 0)
-        return tell_line(call, call->operands.at[0]);
+        return print_entries(call, call->operands.at[0]);
     if (call->output.terminal && !call->common.json)
         return print_overview(call);
     return pages_print(call, "/v1/locks", "locks", lock_headings, add_lock);

@@ -6,7 +6,7 @@
 #include "cli/target.h"
 #include "cli/words/words.h"
 
-static void tell(struct json_object *identity)
+static void print_identity(struct json_object *identity)
 {
     const char *user = json_text(identity, "user"), *path = json_text(identity, "path");
     const char *because = json_text(identity, "because");
@@ -39,7 +39,7 @@ enum status word_whoami(struct call *call)
     if (status == STATUS_DONE && call->common.json)
         json_print(identity);
     else if (status == STATUS_DONE)
-        tell(identity);
+        print_identity(identity);
     json_object_put(identity);
     buffer_deinit(&target);
     return status;

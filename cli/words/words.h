@@ -40,4 +40,4 @@ enum status word_who(struct call *call);
 enum status word_whoami(struct call *call);
 
 // Prints a line about the `upgrade` of /v1/cluster.
-void upgrade_tell(struct json_object *upgrade);
+void upgrade_print(struct json_object *upgrade);

@@ -30,8 +30,8 @@ struct connection {
     uv_timer_t deadline;
     unsigned handles; // how many of these two are not yet closed
     int fd;
-    struct tls *tls; // NULL: plain TCP
-    bool shaking;    // the TLS handshake is in progress; nothing else can be done
+    struct tls *tls;  // NULL: plain TCP
+    bool handshaking; // the TLS handshake is in progress; nothing else can be done
     enum state state;
     struct session *session;
     struct buffer out; // HTTP/2 output that is being written
@@ -39,7 +39,7 @@ struct connection {
     bool bulk;         // fewer reads and one write per loop iteration
     bool woken;        // the `turn` callback is due
     bool failed;       // a write has failed
-    bool deaf;         // received bytes are discarded
+    bool discarding;   // received bytes are discarded
     bool half_closed;  // the sending direction is shut down
     int watched;       // events that the loop polls for
     const struct connection_events *events;
@@ -68,7 +68,7 @@ struct connection *connection_new(struct connections *set, int fd, struct tls *t
     connection->set = set;
     connection->fd = fd;
     connection->tls = tls;
-    connection->shaking = tls != NULL;
+    connection->handshaking = tls != NULL;
     connection->session = session;
     connection->events = events;
     connection->context = context;
@@ -111,10 +111,10 @@ static void connection_close(struct connection *connection)
 
 static void lose(struct connection *connection, enum loss how, const char *why)
 {
-    bool told = connection->state == OPEN;
+    bool was_open = connection->state == OPEN;
 
     connection_close(connection);
-    if (told)
+    if (was_open)
         connection->events->lost(connection->context, how, why);
 }
 
@@ -139,7 +139,7 @@ void connection_end(struct connection *connection, uint64_t linger_ms)
     if (connection->state != OPEN)
         return;
     session_mute(connection->session);
-    if (linger_ms == 0 || connection->shaking || connection->set->ending >= ENDING_MAX) {
+    if (linger_ms == 0 || connection->handshaking || connection->set->ending >= ENDING_MAX) {
         connection_close(connection);
         return;
     }
@@ -236,7 +236,7 @@ void connection_send(struct connection *connection, const void *data, size_t len
 
 void connection_flush(struct connection *connection)
 {
-    if (connection->state == OPEN && !connection->shaking && !pump(connection))
+    if (connection->state == OPEN && !connection->handshaking && !pump(connection))
         connection_wake(connection);
 }
 
@@ -254,7 +254,7 @@ static void lose_session(struct connection *connection)
     if (problem != NULL)
         lose(connection, LOSS_BROKEN, problem);
     else if (session_farewell(connection->session))
-        lose(connection, LOSS_FAREWELL, "it closed the connection in order to reconnect");
+        lose(connection, LOSS_GOAWAY, "it closed the connection in order to reconnect");
     else
         lose(connection, LOSS_BROKEN, "it ended the HTTP/2 stream");
 }
@@ -264,7 +264,7 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
     bool gone = got == 0 || error == ECONNRESET || error == EPIPE;
 
     if (gone && session_farewell(connection->session))
-        lose(connection, LOSS_FAREWELL, "it closed the connection in order to reconnect");
+        lose(connection, LOSS_GOAWAY, "it closed the connection in order to reconnect");
     else if (gone)
         lose(connection, LOSS_GONE,
              got == 0 ? "the other end closed the connection" : strerror(error));
@@ -277,9 +277,9 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
 // A connection that is ending still needs to receive flow control updates.
 static void take_in(struct connection *connection, const uint8_t *data, size_t length)
 {
-    if (connection->deaf || session_receive(connection->session, data, length))
+    if (connection->discarding || session_receive(connection->session, data, length))
         return;
-    connection->deaf = true;
+    connection->discarding = true;
     if (connection->state == OPEN)
         lose_session(connection);
 }
@@ -328,7 +328,7 @@ static void shake_hands(struct connection *connection)
 {
     switch (tls_handshake(connection->tls)) {
     case TLS_DONE:
-        connection->shaking = false;
+        connection->handshaking = false;
         connection_wake(connection);
         break;
     case TLS_WANTS_READ:
@@ -347,9 +347,9 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct connection *connection = poll->data;
 
-    if (connection->shaking) {
+    if (connection->handshaking) {
         shake_hands(connection);
-        if (status < 0 && connection->shaking && connection->state == OPEN)
+        if (status < 0 && connection->handshaking && connection->state == OPEN)
             lose(connection, LOSS_GONE, "the connection broke");
         return;
     }

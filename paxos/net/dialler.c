@@ -162,7 +162,7 @@ static void try_next(struct attempt *attempt)
 }
 
 // The name service may be down while the node is up, so try the node's last known address.
-static void seek_without_name(struct attempt *attempt, const char *why)
+static void dial_last_known(struct attempt *attempt, const char *why)
 {
     struct dialler *dialler = attempt->dialler;
 
@@ -184,7 +184,7 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
     if (attempt->dialler == NULL)
         attempt_free(attempt);
     else if (status != 0)
-        seek_without_name(attempt, uv_strerror(status));
+        dial_last_known(attempt, uv_strerror(status));
     else
         try_next(attempt);
 }
@@ -210,7 +210,7 @@ static void resolve(struct attempt *attempt)
                                dialler->address->host, service, &hints);
     attempt->resolving = wrong == 0;
     if (wrong != 0)
-        seek_without_name(attempt, uv_strerror(wrong));
+        dial_last_known(attempt, uv_strerror(wrong));
 }
 
 static void on_time(uv_timer_t *timer)

@@ -11,10 +11,10 @@
 
 // ---- Pending connections -----------------------------------------------------------------------
 
-static void remove_stranger(struct guest *guest)
+static void remove_pending(struct guest *guest)
 {
-    TAILQ_REMOVE(&guest->peers->strangers, guest, link);
-    guest->peers->stranger_count--;
+    TAILQ_REMOVE(&guest->peers->pending, guest, link);
+    guest->peers->pending_count--;
     guest->stranger = false;
 }
 
@@ -48,7 +48,7 @@ static bool forget(struct guest *guest)
     if (settled)
         peer->guests[guest->channel] = NULL;
     if (guest->stranger)
-        remove_stranger(guest);
+        remove_pending(guest);
     free(guest);
     if (control)
         peer_changed(peer);
@@ -104,8 +104,8 @@ static void end_all(struct guest *guest, bool goodbye, uint64_t linger_ms)
 
 void guests_end(struct peers *peers, bool goodbye, uint64_t linger_ms)
 {
-    while (!TAILQ_EMPTY(&peers->strangers))
-        end_all(TAILQ_FIRST(&peers->strangers), goodbye, linger_ms);
+    while (!TAILQ_EMPTY(&peers->pending))
+        end_all(TAILQ_FIRST(&peers->pending), goodbye, linger_ms);
     for (size_t i = 0; i < peers->count; i++) {
         for (int channel = 0; channel < PEER_CHANNELS; channel++)
             end_all(peers->table[i]->guests[channel], goodbye, linger_ms);
@@ -115,7 +115,7 @@ void guests_end(struct peers *peers, bool goodbye, uint64_t linger_ms)
 void guests_end_of(struct peers *peers, uint16_t node)
 {
     const struct peer *peer = table_peer(peers, node);
-    struct guest *guest = TAILQ_FIRST(&peers->strangers);
+    struct guest *guest = TAILQ_FIRST(&peers->pending);
 
     while (guest != NULL) {
         struct guest *next = TAILQ_NEXT(guest, link);
@@ -149,23 +149,23 @@ static bool is_new(const struct guest *guest, const struct hello *hello)
     if (peer == NULL)
         return hello->node == 0 || hello->node != guest->peers->hello.node;
     memcpy(known.known, peer->address.incarnation, sizeof known.known);
-    return hello_misses(hello, &known);
+    return hello_expects_other_disk(hello, &known);
 }
 
 // Whether the hello goes to the `stranger` port: it cannot be accepted as it is, but may matter to
 // the owner.
-static bool is_stranger(const struct guest *guest, const struct hello *hello)
+static bool is_unknown_peer(const struct guest *guest, const struct hello *hello)
 {
     const struct peers *peers = guest->peers;
 
     return peers->ports.stranger != NULL &&
-           (peers->hello.node == 0 || hello_renames(&peers->hello, hello) ||
-            hello_misses(&peers->hello, hello) || is_new(guest, hello));
+           (peers->hello.node == 0 || hello_expects_other_number(&peers->hello, hello) ||
+            hello_expects_other_disk(&peers->hello, hello) || is_new(guest, hello));
 }
 
 // Whether a peer dials a node that used to have this address: one that has left, or whose address
 // is unknown here. The peer will learn of the change and close the connection.
-static bool is_belated(const struct guest *guest, const struct hello *hello)
+static bool seeks_former_node(const struct guest *guest, const struct hello *hello)
 {
     const struct peers *peers = guest->peers;
     const struct peer *sought = table_peer(peers, hello->to);
@@ -187,21 +187,21 @@ static void on_hello(void *context, enum peer_channel channel,
     guest->node = hello->node;
     guest->run = hello->run;
     guest->serial = introduction->serial;
-    if (!hello_counts(&peers->hello, peers->secret != NULL, introduction, sentence)) {
+    if (!hello_is_compatible(&peers->hello, peers->secret != NULL, introduction, sentence)) {
         guest_refuse(guest, sentence);
         return;
     }
-    if (is_stranger(guest, hello)) {
+    if (is_unknown_peer(guest, hello)) {
         guest->peer = NULL;
         ask(guest, hello, peers->ports.stranger);
         return;
     }
-    if (is_belated(guest, hello)) {
+    if (seeks_former_node(guest, hello)) {
         guest->peer = NULL;
         connection_set_deadline(guest->connection, 0);
         return;
     }
-    if (!hello_suits(&peers->hello, hello, guest->peer != NULL ? hello->node : 0, sentence)) {
+    if (!hello_check_nodes(&peers->hello, hello, guest->peer != NULL ? hello->node : 0, sentence)) {
         guest_refuse(guest, sentence);
         return;
     }
@@ -221,16 +221,16 @@ static bool is_older(const struct guest *guest, const struct guest *other)
 void guest_accept(struct guest *guest)
 {
     struct peer *peer = guest->peer;
-    struct guest **place = &peer->guests[guest->channel];
+    struct guest **current = &peer->guests[guest->channel];
 
     guest->token = 0;
-    if (*place != NULL && is_older(guest, *place)) {
+    if (*current != NULL && is_older(guest, *current)) {
         end(guest, LINGER_MS);
         return;
     }
-    end_all(*place, true, LINGER_MS);
-    remove_stranger(guest);
-    *place = guest;
+    end_all(*current, true, LINGER_MS);
+    remove_pending(guest);
+    *current = guest;
     struct introduction introduction = table_introduction(guest->peers, peer->address.node);
     session_introduce(connection_session(guest->connection), &introduction);
     connection_wake(guest->connection);
@@ -277,9 +277,9 @@ void guest_arrived(struct peers *peers, int fd)
                                        session, &connection_events, guest);
     connection_set_deadline(guest->connection, INTRODUCE_MS);
     guest->stranger = true;
-    TAILQ_INSERT_TAIL(&peers->strangers, guest, link);
-    if (++peers->stranger_count > STRANGERS_MAX) {
-        struct guest *oldest = TAILQ_FIRST(&peers->strangers);
+    TAILQ_INSERT_TAIL(&peers->pending, guest, link);
+    if (++peers->pending_count > PENDING_INBOUND_MAX) {
+        struct guest *oldest = TAILQ_FIRST(&peers->pending);
         log_trouble(oldest, "too many connections are waiting for their handshake");
         end(oldest, 0);
     }

@@ -83,14 +83,14 @@ static bool is_zero(const uint8_t bytes[16])
     return memcmp(bytes, zero, sizeof zero) == 0;
 }
 
-bool hello_is_blank(const struct hello *hello)
+bool hello_has_no_cluster(const struct hello *hello)
 {
     return is_zero(hello->cluster);
 }
 
-bool hello_misses(const struct hello *own, const struct hello *theirs)
+bool hello_expects_other_disk(const struct hello *own, const struct hello *theirs)
 {
-    return hello_is_blank(own) && !is_zero(theirs->known) &&
+    return hello_has_no_cluster(own) && !is_zero(theirs->known) &&
            memcmp(theirs->known, own->incarnation, sizeof own->incarnation) != 0;
 }
 
@@ -121,8 +121,8 @@ static bool knows_format(const struct hello *node, const struct hello *other,
     return false;
 }
 
-bool hello_counts(const struct hello *own, bool secret, const struct introduction *theirs,
-                  char sentence[SENTENCE_MAX])
+bool hello_is_compatible(const struct hello *own, bool secret, const struct introduction *theirs,
+                         char sentence[SENTENCE_MAX])
 {
     static const uint8_t none[NONCE_BYTES];
     bool has_one = memcmp(theirs->nonce, none, sizeof none) != 0;
@@ -151,14 +151,14 @@ bool hello_counts(const struct hello *own, bool secret, const struct introductio
     return false;
 }
 
-bool hello_renames(const struct hello *own, const struct hello *theirs)
+bool hello_expects_other_number(const struct hello *own, const struct hello *theirs)
 {
     return theirs->to != own->node &&
            memcmp(theirs->known, own->incarnation, sizeof own->incarnation) == 0;
 }
 
-bool hello_suits(const struct hello *own, const struct hello *theirs, uint16_t expected,
-                 char sentence[SENTENCE_MAX])
+bool hello_check_nodes(const struct hello *own, const struct hello *theirs, uint16_t expected,
+                       char sentence[SENTENCE_MAX])
 {
     unsigned we = own->node, they = theirs->node;
 

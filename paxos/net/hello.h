@@ -26,13 +26,13 @@ bool hello_decode(const void *data, size_t length, struct introduction *introduc
 // Returns whether the nodes are compatible: the other one speaks this protocol, has proved the
 // secret if there is one, and each knows the other's active format. If not, `sentence` says what to
 // correct. `secret`: this node has one.
-bool hello_counts(const struct hello *own, bool secret, const struct introduction *theirs,
-                  char sentence[SENTENCE_MAX]);
+bool hello_is_compatible(const struct hello *own, bool secret, const struct introduction *theirs,
+                         char sentence[SENTENCE_MAX]);
 // Returns whether the sender expects this node's incarnation, but under another node number.
-bool hello_renames(const struct hello *own, const struct hello *theirs);
+bool hello_expects_other_number(const struct hello *own, const struct hello *theirs);
 // Returns whether `own` has an empty directory, and `theirs` expects a different incarnation.
-bool hello_misses(const struct hello *own, const struct hello *theirs);
+bool hello_expects_other_disk(const struct hello *own, const struct hello *theirs);
 // Returns whether `theirs` is addressed to `own` and comes from the peer `expected` (0: the sender
 // is not a peer). If not, `sentence` says what to correct.
-bool hello_suits(const struct hello *own, const struct hello *theirs, uint16_t expected,
-                 char sentence[SENTENCE_MAX]);
+bool hello_check_nodes(const struct hello *own, const struct hello *theirs, uint16_t expected,
+                       char sentence[SENTENCE_MAX]);

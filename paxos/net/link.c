@@ -47,15 +47,15 @@ static void say_goodbye(struct link *link)
 
 // Logs the first failure, then at most one a minute. Only the control link logs, because the other
 // links fail in the same way.
-static void complain(struct link *link, const char *why)
+static void log_unreachable(struct link *link, const char *why)
 {
     const struct peer_address *address = &link->peer->address;
     char quoted[LOG_QUOTED_MAX];
 
-    if (link->channel != PEER_CONTROL ||
-        (link->complained_ms != 0 && now(link) < link->complained_ms + LOG_AGAIN_MS))
+    if (link->channel != PEER_CONTROL || (link->unreachable_logged_ms != 0 &&
+                                          now(link) < link->unreachable_logged_ms + LOG_AGAIN_MS))
         return;
-    link->complained_ms = now(link);
+    link->unreachable_logged_ms = now(link);
     log_write(LOG_WARNING, "another node cannot be reached",
               "node=%u host=%s port=%u address=%s reason=%s", address->node, address->host,
               address->port, link->dialler.resolved, log_quote(quoted, why));
@@ -72,9 +72,10 @@ static void on_lost(void *context, enum loss how, const char *why)
         log_write(LOG_INFO, "connection to another node lost", "node=%u channel=%s reason=%s",
                   link->peer->address.node, channel_name(link->channel), log_quote(quoted, why));
     else if (how != LOSS_GONE)
-        complain(link, why);
+        log_unreachable(link, why);
     else if (link->silent_ends++ > 0) // once is normal for a process that has just died
-        complain(link, "it closed the connection during the handshake (do both nodes use TLS?)");
+        log_unreachable(link,
+                        "it closed the connection during the handshake (do both nodes use TLS?)");
     if (worked)
         dialler_start(&link->dialler);
     else
@@ -111,8 +112,9 @@ static void on_hello(void *context, enum peer_channel channel,
     char sentence[SENTENCE_MAX];
 
     (void)channel;
-    if (!hello_counts(&peers->hello, peers->secret != NULL, introduction, sentence) ||
-        !hello_suits(&peers->hello, &introduction->hello, link->peer->address.node, sentence)) {
+    if (!hello_is_compatible(&peers->hello, peers->secret != NULL, introduction, sentence) ||
+        !hello_check_nodes(&peers->hello, &introduction->hello, link->peer->address.node,
+                           sentence)) {
         link_refuse(link, sentence);
         return;
     }
@@ -144,7 +146,7 @@ static void on_turn(void *context)
         return;
     link->up = true;
     link->up_since_ms = now(link);
-    link->complained_ms = 0;
+    link->unreachable_logged_ms = 0;
     link->silent_ends = 0;
     log_write(LOG_INFO, "connected to another node", "node=%u channel=%s address=%s",
               link->peer->address.node, channel_name(link->channel), link->dialler.resolved);
@@ -194,7 +196,7 @@ static void on_connected(void *context, int fd)
 
 static void on_failed(void *context, const char *why)
 {
-    complain(context, why);
+    log_unreachable(context, why);
 }
 
 static void on_closed(void *context)

@@ -124,7 +124,7 @@ enum error peers_open(uv_loop_t *loop, const struct peers_settings *settings,
         free(made);
         return error;
     }
-    TAILQ_INIT(&made->strangers);
+    TAILQ_INIT(&made->pending);
     made->ports = *ports;
     made->hello = settings->hello;
     made->silence_ms = settings->silence_ms;
@@ -208,7 +208,7 @@ static struct guest *guest_by_token(const struct peers *peers, uint64_t token)
 {
     struct guest *guest;
 
-    TAILQ_FOREACH (guest, &peers->strangers, link) {
+    TAILQ_FOREACH (guest, &peers->pending, link) {
         if (token != 0 && guest->token == token)
             return guest;
     }

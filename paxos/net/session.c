@@ -43,19 +43,19 @@ struct session {
     char own_format[NUMBER_MAX]; // the newest format that this node knows
     bool dialled;
     bool muted;
-    bool speaks;    // HTTP/2 frames have arrived
-    bool answers;   // a SETTINGS ack or a proof has shown that the other side is alive
-    bool talking;   // the stream carries frames between nodes
-    bool met;       // the other node's hello has arrived
-    bool doubted;   // its proof of the secret is awaited
-    bool told;      // its hello was passed to the callback
-    bool asked;     // the listener has sent a challenge
-    bool over;      // the stream between the nodes has ended
-    bool farewell;  // the other side has sent a GOAWAY without an error
-    bool finish;    // the stream ends when the outbox is empty
-    bool deferred;  // nghttp2 waits to be resumed when the outbox has data
-    int32_t stream; // the one stream; -1: none
-    int64_t budget; // bytes other than data that may still arrive
+    bool speaks_http2;   // HTTP/2 frames have arrived
+    bool has_replied;    // a SETTINGS ack or a proof has shown that the other side is alive
+    bool is_peer_stream; // the stream carries frames between nodes
+    bool hello_received; // the other node's hello has arrived
+    bool proof_awaited;  // its proof of the secret is awaited
+    bool hello_reported; // its hello was passed to the callback
+    bool challenged;     // the listener has sent a challenge
+    bool over;           // the stream between the nodes has ended
+    bool farewell;       // the other side has sent a GOAWAY without an error
+    bool finish;         // the stream ends when the outbox is empty
+    bool deferred;       // nghttp2 waits to be resumed when the outbox has data
+    int32_t stream;      // the one stream; -1: none
+    int64_t budget;      // bytes other than data that may still arrive
     enum peer_channel channel;
     struct outbox outbox;
     struct frame_reader frames;
@@ -79,7 +79,7 @@ static void prove(struct session *session, const uint8_t nonce[NONCE_BYTES]);
 // ---- Receiving ---------------------------------------------------------------------------------
 
 // Records a fatal problem. Returns the error code for an nghttp2 callback.
-static int give_up(struct session *session, const char *problem)
+static int fail_callback(struct session *session, const char *problem)
 {
     session->problem = problem;
     return NGHTTP2_ERR_CALLBACK_FAILURE;
@@ -103,12 +103,12 @@ static uint64_t read_number(const char *digits, uint64_t otherwise)
 
 // Bytes from a dead process can still arrive, even after the hello of its successor. So a listener
 // passes on a hello only once the dialler has replied to it.
-static void tell_hello(struct session *session)
+static void report_hello(struct session *session)
 {
-    if (!session->met || session->doubted || session->told ||
-        (!session->dialled && !session->answers))
+    if (!session->hello_received || session->proof_awaited || session->hello_reported ||
+        (!session->dialled && !session->has_replied))
         return;
-    session->told = true;
+    session->hello_reported = true;
     struct hello *hello = &session->theirs.hello;
     hello->log_end = read_number(session->log_end, LOG_END_UNKNOWN);
     hello->newest_format = (uint32_t)read_number(session->format, hello->format);
@@ -120,26 +120,26 @@ static int take_hello(struct session *session, const struct frame *frame)
 {
     static const uint8_t none[NONCE_BYTES];
 
-    if (session->met)
-        return give_up(session, "it sent its hello twice");
+    if (session->hello_received)
+        return fail_callback(session, "it sent its hello twice");
     if (!hello_decode(frame->body, frame->length, &session->theirs))
-        return give_up(session, "its hello is malformed");
-    session->met = true;
+        return fail_callback(session, "its hello is malformed");
+    session->hello_received = true;
     bool has_secret = memcmp(session->theirs.nonce, none, sizeof none) != 0;
-    session->doubted = has_secret && session->secret != NULL;
+    session->proof_awaited = has_secret && session->secret != NULL;
     session->theirs.proven = !has_secret && session->secret == NULL;
-    if (session->doubted && !session->dialled)
+    if (session->proof_awaited && !session->dialled)
         challenge(session);
-    tell_hello(session);
+    report_hello(session);
     return 0;
 }
 
 static int take_challenge(struct session *session, const struct frame *frame)
 {
-    if (!session->dialled || session->secret == NULL || session->asked || session->met ||
-        frame->length != NONCE_BYTES)
-        return give_up(session, "it sent an unexpected challenge for the secret");
-    session->asked = true;
+    if (!session->dialled || session->secret == NULL || session->challenged ||
+        session->hello_received || frame->length != NONCE_BYTES)
+        return fail_callback(session, "it sent an unexpected challenge for the secret");
+    session->challenged = true;
     prove(session, frame->body);
     return 0;
 }
@@ -148,20 +148,20 @@ static int take_proof(struct session *session, const struct frame *frame)
 {
     enum prover other = session->dialled ? PROVER_LISTENER : PROVER_DIALLER;
 
-    if (!session->doubted || frame->length != PROOF_BYTES)
-        return give_up(session, "it sent an unexpected proof of the secret");
+    if (!session->proof_awaited || frame->length != PROOF_BYTES)
+        return fail_callback(session, "it sent an unexpected proof of the secret");
     session->theirs.proven =
         secret_is_proved(session->secret, other, &session->theirs, session->own.nonce, frame->body);
-    session->doubted = false;
-    session->answers = true;
-    tell_hello(session);
+    session->proof_awaited = false;
+    session->has_replied = true;
+    report_hello(session);
     return 0;
 }
 
 static int take_refusal(struct session *session, const struct frame *frame)
 {
-    if (session->dialled ? session->met : session->frames.data_max == 0)
-        return give_up(session, "it sent an unexpected refusal");
+    if (session->dialled ? session->hello_received : session->frames.data_max == 0)
+        return fail_callback(session, "it sent an unexpected refusal");
     keep_sentence(session, frame->body, frame->length);
     session->muted = true;
     session->events->refused(session->context, session->sentence);
@@ -198,7 +198,7 @@ static int take_bytes(struct session *session, const uint8_t *data, size_t lengt
         case FRAME_MORE:
             return 0;
         case FRAME_BAD:
-            return give_up(session, session->frames.problem);
+            return fail_callback(session, session->frames.problem);
         }
     }
     return wrong;
@@ -217,7 +217,7 @@ static int on_data(nghttp2_session *h2, uint8_t flags, int32_t stream, const uin
         keep_sentence(session, data, length);
         return 0;
     }
-    if (!session->talking)
+    if (!session->is_peer_stream)
         return 0;
     session->budget += 2 * (int64_t)length;
     return take_bytes(session, data, length);
@@ -256,7 +256,7 @@ static int on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint
     (void)flags;
     session->header_bytes += name_length + value_length + 32;
     if (session->header_bytes > HEADER_BYTES_MAX)
-        return give_up(session, "the headers of a request are too long");
+        return fail_callback(session, "the headers of a request are too long");
     if (name_length == 7 && memcmp(name, ":method", 7) == 0)
         keep_value(session->method, sizeof session->method, value, value_length);
     if (name_length == 5 && memcmp(name, ":path", 5) == 0)
@@ -332,10 +332,10 @@ static nghttp2_nv header(const char *name, const char *value)
 static void respond(struct session *session, const char *status, const char *type)
 {
     const nghttp2_nv headers[] = {header(":status", status), header("content-type", type),
-                                  session->talking ? header(log_end_name, session->own_end)
-                                                   : header("allow", "POST"),
+                                  session->is_peer_stream ? header(log_end_name, session->own_end)
+                                                          : header("allow", "POST"),
                                   header(format_name, session->own_format)};
-    size_t header_count = session->talking ? 4 : strcmp(status, "405") == 0 ? 3 : 2;
+    size_t header_count = session->is_peer_stream ? 4 : strcmp(status, "405") == 0 ? 3 : 2;
     const nghttp2_data_provider provider = {.read_callback = read_outbox};
     bool bare = strcmp(session->method, "HEAD") == 0;
 
@@ -347,7 +347,7 @@ static void respond(struct session *session, const char *status, const char *typ
 // The challenge starts a 200 response, so a later refusal must be a frame.
 static void challenge(struct session *session)
 {
-    session->asked = true;
+    session->challenged = true;
     put_frame(session, FRAME_CHALLENGE, session->own.nonce, sizeof session->own.nonce);
     respond(session, "200", "application/octet-stream");
 }
@@ -393,7 +393,7 @@ static bool is_channel(const char *path, enum peer_channel *channel)
     return false;
 }
 
-static void tell_purpose(struct session *session)
+static void respond_with_purpose(struct session *session)
 {
     char text[TEXT_MAX];
 
@@ -410,12 +410,12 @@ static void answer_request(struct session *session, bool has_body)
     bool reads = strcmp(session->method, "GET") == 0 || strcmp(session->method, "HEAD") == 0;
 
     if (known && has_body && strcmp(session->method, "POST") == 0)
-        session->talking = true;
+        session->is_peer_stream = true;
     else if (known)
         respond_problem(session, "405", "Method not allowed",
                         "This path is only for POST requests from other nodes of the cluster.");
     else if (strcmp(session->path, "/") == 0 && reads)
-        tell_purpose(session);
+        respond_with_purpose(session);
     else
         respond_problem(session, "404", "Not found",
                         "This port is for connections between the nodes of a cluster; the HTTP API "
@@ -426,9 +426,9 @@ static void answer_request(struct session *session, bool has_body)
 // tries the port with a tool.
 static void end_request(struct session *session)
 {
-    session->over = session->met;
-    session->talking = false;
-    if (!session->met)
+    session->over = session->hello_received;
+    session->is_peer_stream = false;
+    if (!session->hello_received)
         respond_problem(session, "400", "Bad request",
                         "The body is not a stream of frames from a node of the cluster.");
 }
@@ -449,24 +449,24 @@ static int on_frame(nghttp2_session *h2, const nghttp2_frame *frame, void *conte
     bool ends = frame->hd.flags & NGHTTP2_FLAG_END_STREAM;
 
     (void)h2;
-    session->speaks = true;
+    session->speaks_http2 = true;
     if (frame->hd.type == NGHTTP2_GOAWAY)
         session->farewell = frame->goaway.error_code == NGHTTP2_NO_ERROR;
     if (frame->hd.type == NGHTTP2_SETTINGS && frame->hd.flags & NGHTTP2_FLAG_ACK &&
         !session->muted) {
-        session->answers = true;
-        tell_hello(session);
+        session->has_replied = true;
+        report_hello(session);
     }
     if (session->muted || frame->hd.stream_id != session->stream ||
         (frame->hd.type != NGHTTP2_DATA && frame->hd.type != NGHTTP2_HEADERS))
         return 0;
     if (session->dialled) {
-        session->talking = session->status == 200;
+        session->is_peer_stream = session->status == 200;
         if (ends)
             end_response(session);
     } else if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
         answer_request(session, !ends);
-    } else if (ends && session->talking) {
+    } else if (ends && session->is_peer_stream) {
         end_request(session);
     }
     return 0;
@@ -492,7 +492,7 @@ static int on_stream_close(nghttp2_session *h2, int32_t stream, uint32_t error, 
     if (stream != session->stream)
         return 0;
     session->stream = -1;
-    session->over |= session->talking || session->dialled;
+    session->over |= session->is_peer_stream || session->dialled;
     session->finish = session->deferred = false;
     outbox_deinit(&session->outbox);
     return 0;
@@ -603,7 +603,7 @@ void session_free(struct session *session)
 
 // ---- Input and output --------------------------------------------------------------------------
 
-static bool of_use(struct session *session)
+static bool is_usable(struct session *session)
 {
     if (session->over)
         return false;
@@ -631,7 +631,7 @@ bool session_receive(struct session *session, const void *data, size_t length)
     }
     if (session->budget > BUDGET_BYTES)
         session->budget = BUDGET_BYTES;
-    return of_use(session);
+    return is_usable(session);
 }
 
 bool session_pull(struct session *session, struct buffer *into, size_t limit)
@@ -647,7 +647,7 @@ bool session_pull(struct session *session, struct buffer *into, size_t limit)
     }
     if (length < 0 && session->problem == NULL)
         session->problem = nghttp2_strerror((int)length);
-    return length >= 0 && of_use(session);
+    return length >= 0 && is_usable(session);
 }
 
 const char *session_problem(const struct session *session)
@@ -662,7 +662,7 @@ bool session_farewell(const struct session *session)
 
 bool session_waits(const struct session *session)
 {
-    return session->dialled && session->speaks;
+    return session->dialled && session->speaks_http2;
 }
 
 void session_introduce(struct session *session, const struct introduction *introduction)
@@ -678,7 +678,7 @@ void session_introduce(struct session *session, const struct introduction *intro
     if (session->dialled)
         return;
     session->frames.data_max = PEER_FRAME_MAX;
-    if (session->asked)
+    if (session->challenged)
         prove(session, session->theirs.nonce);
     else
         respond(session, "200", "application/octet-stream");
@@ -687,7 +687,7 @@ void session_introduce(struct session *session, const struct introduction *intro
 void session_refuse(struct session *session, const char *sentence)
 {
     session->finish = true;
-    if (session->dialled || session->asked)
+    if (session->dialled || session->challenged)
         put_frame(session, FRAME_REFUSAL, sentence, strlen(sentence));
     else
         respond_text(session, "403", "text/plain; charset=utf-8", sentence);

@@ -58,7 +58,7 @@ void peer_changed(struct peer *peer)
 void peer_established(struct peer *peer, enum peer_channel channel)
 {
     if (channel == PEER_CONTROL)
-        peer->loss_told = false;
+        peer->down_reported = false;
     peer_changed(peer);
 }
 
@@ -67,9 +67,9 @@ void peer_gone(struct peer *peer)
 {
     struct peers *peers = peer->peers;
 
-    if (peer->loss_told)
+    if (peer->down_reported)
         return;
-    peer->loss_told = true;
+    peer->down_reported = true;
     peers->ports.down(peers->ports.context, peer->address.node);
 }
 

@@ -31,9 +31,10 @@ struct link {
     bool accepted;                 // the owner has accepted the other node
     bool up;
     uint64_t up_since_ms;
-    uint64_t complained_ms; // when "cannot be reached" was last logged; 0: not since it was up
-    unsigned silent_ends;   // connections closed during the handshake since it was last up
-    uint64_t dropped;       // frames dropped on a full queue since the last log line
+    uint64_t
+        unreachable_logged_ms; // when "cannot be reached" was last logged; 0: not since it was up
+    unsigned silent_ends;      // connections closed during the handshake since it was last up
+    uint64_t dropped;          // frames dropped on a full queue since the last log line
     uint64_t dropped_logged_ms;
 };
 
@@ -61,8 +62,8 @@ struct peer {
     int closed; // number of closed links; the peer is freed with the last
     struct link links[PEER_CHANNELS];
     struct guest *guests[PEER_CHANNELS]; // the accepted inbound connections; NULL: none
-    bool loss_told; // `down` was called since a control connection was last established
-    bool connected; // control is up in both directions
+    bool down_reported; // `down` was called since a control connection was last established
+    bool connected;     // control is up in both directions
     uint64_t since_ms;
     struct refusal refusals[2]; // [0]: by the other node; [1]: by this one
 };
@@ -77,8 +78,8 @@ struct peers {
     struct secret *secret;   // NULL: none
     struct connections connections;
     struct listener listener;
-    TAILQ_HEAD(, guest) strangers;
-    unsigned stranger_count;
+    TAILQ_HEAD(, guest) pending;
+    unsigned pending_count;
     uint64_t tokens;            // tokens issued so far
     uint64_t serials;           // hellos made so far
     uint64_t guests;            // inbound connections so far

@@ -19,7 +19,7 @@ enum {
     PEER_HEARTBEAT_QUEUE_MAX = 1 << 20,   // bytes queued for one peer; further frames are dropped
     PEER_CONTROL_QUEUE_MAX = 64 << 20,    // as above
     PEER_BULK_QUEUE_MAX = 8 * PAXOS_VALUE_MAX, // as above
-    STRANGERS_MAX = 64, // limit on pending inbound connections; the oldest is closed
+    PENDING_INBOUND_MAX = 64, // limit on pending inbound connections; the oldest is closed
 };
 
 #define LOG_END_UNKNOWN UINT64_MAX // nodes of release 0.2.0 do not send it
@@ -43,7 +43,7 @@ struct hello {
     uint32_t newest_format; // the newest that its program knows; `format` if not stated
 };
 
-bool hello_is_blank(const struct hello *hello);
+bool hello_has_no_cluster(const struct hello *hello);
 
 struct peer_address {
     uint16_t node;

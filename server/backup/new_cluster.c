@@ -103,17 +103,17 @@ static enum error empty(struct disk *disk)
 static enum error prepare_directory(struct new_cluster *cluster)
 {
     struct disk *disk = cluster->disk;
-    bool broken_off;
-    enum error error = find_marker(disk, &broken_off);
+    bool interrupted;
+    enum error error = find_marker(disk, &interrupted);
 
-    if (error == ERROR_OK && !broken_off) {
+    if (error == ERROR_OK && !interrupted) {
         error = identity_require_none(disk, cluster->failure);
         if (error != ERROR_OK)
             return error;
         error = disk_replace(disk, "", marker, "", 0);
         cluster->marked = true;
     }
-    if (error == ERROR_OK && broken_off)
+    if (error == ERROR_OK && interrupted)
         error = empty(disk);
     if (error != ERROR_OK)
         return failure_set(cluster->failure, error, "the data directory cannot be prepared: %s",
@@ -136,9 +136,10 @@ enum error new_cluster_open(struct new_cluster *cluster, const struct options *o
 {
     char *live = options_live_dir(options);
 
-    *cluster = (struct new_cluster){.options = options,
-                                    .failure = failure,
-                                    .traces = {if_new(memory_string(live)),
+    *cluster =
+        (struct new_cluster){.options = options,
+                             .failure = failure,
+                             .created_paths = {if_new(memory_string(live)),
                                                if_new(memory_format("%s/lock", options->data_dir)),
                                                if_new(memory_string(options->data_dir))}};
     enum error error = disk_posix_open(options->data_dir, &cluster->disk, failure);
@@ -255,10 +256,10 @@ void new_cluster_close(struct new_cluster *cluster, bool undo)
     state_close(cluster->state);
     if (undo && cluster->marked)
         remove_marker(cluster->disk);
-    for (size_t i = 0; i < NEW_CLUSTER_TRACES; i++) {
-        if (undo && cluster->disk != NULL && cluster->traces[i] != NULL)
-            remove(cluster->traces[i]);
-        free(cluster->traces[i]);
+    for (size_t i = 0; i < NEW_CLUSTER_CREATED_PATHS; i++) {
+        if (undo && cluster->disk != NULL && cluster->created_paths[i] != NULL)
+            remove(cluster->created_paths[i]);
+        free(cluster->created_paths[i]);
     }
     disk_posix_close(cluster->disk);
 }

@@ -13,7 +13,7 @@
 #define PREPARED_STATE "prepared.mdb" // for the next adopt
 #define FIRST_STATE    "first.mdb" // for the first start, which then need not load the checkpoint
 
-enum { NEW_CLUSTER_TRACES = 3 };
+enum { NEW_CLUSTER_CREATED_PATHS = 3 };
 
 struct new_cluster {
     struct state *state; // initially empty
@@ -22,8 +22,9 @@ struct new_cluster {
     struct failure *failure;
     struct disk *disk;
     struct identity identity;
-    bool marked;                      // this process created the file "restoring"
-    char *traces[NEW_CLUSTER_TRACES]; // directories and files that this process created
+    bool marked; // this process created the file "restoring"
+    char *
+        created_paths[NEW_CLUSTER_CREATED_PATHS]; // directories and files that this process created
 };
 
 // Fails if a restore or adopt has not completed the directory. Errors: FOREIGN, IO, with a message.

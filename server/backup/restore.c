@@ -69,7 +69,7 @@ static enum error read_position(struct restore *restore, struct state_position *
 
 // Returns the wall clock. If `last_ms` is at most SKEW_MAX_MS in the future, waits for that time
 // first.
-static uint64_t wall_ms_behind(uint64_t last_ms)
+static uint64_t wall_ms_after(uint64_t last_ms)
 {
     uint64_t now_ms;
 
@@ -79,9 +79,9 @@ static uint64_t wall_ms_behind(uint64_t last_ms)
 }
 
 // Turns the state into that of a new cluster, whose first zxid is derived from the clock.
-static enum error begin_anew(struct restore *restore)
+static enum error start_new_cluster(struct restore *restore)
 {
-    uint64_t last_ms = restore->position.wall_ms, now_ms = wall_ms_behind(last_ms);
+    uint64_t last_ms = restore->position.wall_ms, now_ms = wall_ms_after(last_ms);
 
     if (now_ms < last_ms)
         return failure_set(&restore->failure, ERROR_USAGE,
@@ -113,7 +113,7 @@ static enum error load(struct restore *restore)
                            "%s: nothing was written before the damage", restore->chosen);
     if (error == ERROR_OK && restore->source->without_tokens)
         error = state_drop_tokens(restore->cluster.state);
-    return error == ERROR_OK ? begin_anew(restore) : error;
+    return error == ERROR_OK ? start_new_cluster(restore) : error;
 }
 
 // Verifies a backup before anything is written, so that a truncated one leaves the data directory
@@ -164,7 +164,7 @@ static enum error run(struct restore *restore)
     return error;
 }
 
-static void tell_last_write(const struct restore *restore)
+static void print_last_write(const struct restore *restore)
 {
     time_t seconds = (time_t)(restore->position.wall_ms / 1000);
     char text[32];
@@ -188,7 +188,7 @@ int restore_run(const struct options *options, const struct restore_source *sour
                restore.chosen, (unsigned)new_cluster_members(options).node[0], options->data_dir,
                restore.zxid, restore.position.node_count, restore.sessions);
         if (source->up_to_damage)
-            tell_last_write(&restore);
+            print_last_write(&restore);
         if (restore.position.user_count > 0 && !source->without_tokens)
             puts(
                 "all tokens of the backup are valid, even those that were deleted since; "

@@ -21,7 +21,7 @@ struct growth growth_begin(const struct growth_start *start)
 }
 
 // Returns whether the database is short of space, but would have enough if the view were closed.
-static bool is_strangled(const struct growth *growth, const struct state_room *room)
+static bool is_blocked_by_view(const struct growth *growth, const struct state_room *room)
 {
     return room->free_bytes < growth->least_bytes &&
            room->free_bytes + room->held_bytes >= growth->least_bytes + growth->least_bytes / 16;
@@ -33,7 +33,7 @@ enum growth_advice growth_look(const struct growth *growth, const struct state_r
     uint64_t grown =
         room->used_bytes > growth->used_bytes ? room->used_bytes - growth->used_bytes : 0;
 
-    if (grown > growth->disk_bytes || is_strangled(growth, room))
+    if (grown > growth->disk_bytes || is_blocked_by_view(growth, room))
         return GROWTH_GIVE_UP;
     if (grown > growth->disk_bytes / 2 || room->free_bytes < growth->comfortable_bytes)
         return GROWTH_HURRY;

@@ -30,7 +30,7 @@ enum {
     CHECK_NEAR_MS = 10,
     NEAR_RESERVES = 8,       // space is "near" with fewer reserves left than this
     NO_ROOM_PAUSE_MS = 5000, // after a checkpoint that did not fit on the disk
-    GIVEN_UP_PAUSE_MS = 1000,
+    CANCELLED_PAUSE_MS = 1000,
     // Recovery loads this many bytes of a checkpoint in the time that it takes to execute one
     // change.
     CHANGE_BYTES = 1024,
@@ -50,7 +50,7 @@ struct keeper {
     atomic_uint_fast64_t newest_slot; // for other threads
     bool full;                        // the disk is nearly full
     bool journal_full;                // so is the journal's disk, which may be a separate one
-    bool cramped;                     // the database is nearly full
+    bool database_full;               // the database is nearly full
     bool near;                        // not full yet, but close to it
     uint64_t available;               // free bytes of the disk at the last check
     uint64_t journal_available;       // the same for the journal's disk
@@ -67,12 +67,12 @@ struct keeper {
     struct checkpoint_pace pace;       // of the checkpoint that is being written
     struct growth growth;              // of the database during that checkpoint
     bool is_reading;                   // that checkpoint's view is open
-    bool given_up;     // the last one was cancelled because the database grew too much
-    struct loan *lent; // the file open for downloads; NULL: none
-    uint64_t lent_until_ns;
-    struct fifo borrowers;   // struct loan_wait; under `lock`
-    struct fifo patient;     // requests that wait for another download to end
-    atomic_bool has_lagging; // see keeper_note_lagging
+    bool cancelled;      // the last one was cancelled because the database grew too much
+    struct loan *served; // the file open for downloads; NULL: none
+    uint64_t served_until_ns;
+    struct fifo download_waits; // struct loan_wait; under `lock`
+    struct fifo deferred_waits; // requests that wait for another download to end
+    atomic_bool has_lagging;    // see keeper_note_lagging
     atomic_bool draining;
     pthread_t thread;
     pthread_mutex_t lock;
@@ -82,7 +82,7 @@ struct keeper {
 
 // Removes the checkpoints and journal segments that the two newest checkpoints make unnecessary.
 //
-// The core loop may call keeper_ask during the removal. It must not wait, because peers consider a
+// The core loop may call keeper_begin_install during the removal. It must not wait, because peers consider a
 // silent node dead. It sees the checkpoint that was protected before the removal began, and that
 // one stays.
 static void trim(struct keeper *keeper)
@@ -179,7 +179,7 @@ static bool checkpoint_due(struct keeper *keeper)
 }
 
 // Removes the older checkpoint and the journal before the newest one, if that frees enough.
-static void relieve(struct keeper *keeper)
+static void drop_older_checkpoint(struct keeper *keeper)
 {
     paxos_slot slot = keeper_newest(keeper);
     uint64_t bytes = superfluous_bytes(keeper);
@@ -219,17 +219,19 @@ static void check_live(struct keeper *keeper)
     if (reserve > quarter)
         reserve = quarter;
     keeper->live_reserve = reserve;
-    bool cramped = room.free_bytes < (keeper->cramped ? reserve + reserve / 16 : reserve);
-    if (cramped != keeper->cramped)
-        log_write(cramped ? LOG_ERROR : LOG_INFO,
-                  cramped ? "the database is nearly full: only reads and deletes are served; check "
-                            "--map-size and the free space of the live directory"
-                          : "the database has room again: all requests are served",
+    bool database_full =
+        room.free_bytes < (keeper->database_full ? reserve + reserve / 16 : reserve);
+    if (database_full != keeper->database_full)
+        log_write(database_full ? LOG_ERROR : LOG_INFO,
+                  database_full
+                      ? "the database is nearly full: only reads and deletes are served; check "
+                        "--map-size and the free space of the live directory"
+                      : "the database has room again: all requests are served",
                   "free_bytes=%" PRIu64 " reserve_bytes=%" PRIu64 " total_bytes=%" PRIu64,
                   room.free_bytes, reserve, room.total_bytes);
-    keeper->cramped = cramped;
+    keeper->database_full = database_full;
     if (room.free_bytes < NEAR_RESERVES * reserve && room.free_bytes < room.total_bytes / 2)
-        keeper->near |= !cramped;
+        keeper->near |= !database_full;
 }
 
 // The database is never flushed, so btrfs reports the space of its new pages late, and all in one
@@ -304,7 +306,7 @@ static uint64_t check_pause_ns(const struct keeper *keeper)
 
 static bool refuses_writes(const struct keeper *keeper)
 {
-    return keeper->full || keeper->journal_full || keeper->cramped;
+    return keeper->full || keeper->journal_full || keeper->database_full;
 }
 
 static void check_space(struct keeper *keeper, uint64_t written)
@@ -355,8 +357,8 @@ static void begin_growth(struct keeper *keeper)
     if (tree_room_read(keeper->ports.live, UINT64_MAX, &start.room) != ERROR_OK)
         fatal_exit("the free space of the database could not be read", ERROR_IO);
     keeper->growth = growth_begin(&start);
-    keeper->pace.hurry = keeper->given_up || is_short_of_room(keeper);
-    keeper->given_up = false;
+    keeper->pace.hurry = keeper->cancelled || is_short_of_room(keeper);
+    keeper->cancelled = false;
 }
 
 // Returns whether the checkpoint's view can stay open.
@@ -368,8 +370,8 @@ static bool check_growth(struct keeper *keeper)
         fatal_exit("the free space of the database could not be read", ERROR_IO);
     enum growth_advice advice = growth_look(&keeper->growth, &room);
     keeper->pace.hurry |= advice == GROWTH_HURRY;
-    keeper->given_up = advice == GROWTH_GIVE_UP;
-    return !keeper->given_up;
+    keeper->cancelled = advice == GROWTH_GIVE_UP;
+    return !keeper->cancelled;
 }
 
 // A checkpoint can take minutes while writes continue, so the space checks must continue too. A
@@ -394,7 +396,7 @@ static bool pace_look(void *context, uint64_t bytes)
     return pace_checkpoint(context, 0);
 }
 
-static void tell_newest(struct keeper *keeper)
+static void publish_newest(struct keeper *keeper)
 {
     atomic_store(&keeper->newest_slot, keeper->retention.newest.position.applied);
 }
@@ -410,7 +412,7 @@ static void take_installed(struct keeper *keeper)
     pthread_mutex_lock(&keeper->kept);
     retention_installed(&keeper->retention, &info);
     pthread_mutex_unlock(&keeper->kept);
-    tell_newest(keeper);
+    publish_newest(keeper);
     trim(keeper);
 }
 
@@ -419,7 +421,7 @@ static enum error copy_state(struct keeper *keeper, struct checkpoint_draft **dr
 {
     struct live_view live;
 
-    keeper->pace = (struct checkpoint_pace){.go_on = pace_checkpoint, .context = keeper};
+    keeper->pace = (struct checkpoint_pace){.keep_going = pace_checkpoint, .context = keeper};
     begin_growth(keeper);
     if (live_acquire(keeper->ports.live, &live) != ERROR_OK)
         fatal_exit("the database could not be read", ERROR_IO);
@@ -449,8 +451,8 @@ static bool write_checkpoint(struct keeper *keeper)
 
     if (error == ERROR_OK)
         error = checkpoint_finish(draft, &info);
-    if (keeper->given_up)
-        pause_checkpoints(keeper, GIVEN_UP_PAUSE_MS,
+    if (keeper->cancelled)
+        pause_checkpoints(keeper, CANCELLED_PAUSE_MS,
                           "a checkpoint was cancelled because writes need its space");
     if (error == ERROR_DISK_FULL)
         pause_checkpoints(keeper, NO_ROOM_PAUSE_MS,
@@ -463,7 +465,7 @@ static bool write_checkpoint(struct keeper *keeper)
         return true; // a received checkpoint was installed in the meantime
     if (info.position.applied > keeper_newest(keeper))
         retention_written(&keeper->retention, &info);
-    tell_newest(keeper);
+    publish_newest(keeper);
     uint64_t took_ns = clock_monotonic_ns() - started_ns;
     if (keeper->ports.checkpoint_us != NULL)
         summary_observe(keeper->ports.checkpoint_us, took_ns / 1000);
@@ -478,7 +480,7 @@ static bool write_checkpoint(struct keeper *keeper)
 
 // Verifies the newest checkpoint. A file can be damaged after it was written, and its receivers
 // cannot repair it.
-static enum error look_at_newest(struct keeper *keeper)
+static enum error verify_newest(struct keeper *keeper)
 {
     struct failure failure = {{0}};
     char quoted[LOG_QUOTED_MAX];
@@ -500,7 +502,7 @@ static void renew(struct keeper *keeper)
         return;
     paxos_slot slot = atomic_exchange(&keeper->renewed, 0);
     paxos_slot none = 0;
-    if ((slot > keeper_newest(keeper) || (slot > 0 && look_at_newest(keeper) == ERROR_CORRUPT)) &&
+    if ((slot > keeper_newest(keeper) || (slot > 0 && verify_newest(keeper) == ERROR_CORRUPT)) &&
         !write_checkpoint(keeper))
         atomic_compare_exchange_strong(&keeper->renewed, &none, slot); // retry later
 }
@@ -529,12 +531,12 @@ void keeper_renew(struct keeper *keeper, paxos_slot slot)
 
 // ---- Downloads ---------------------------------------------------------------------------------
 
-static void call_back(struct keeper *keeper)
+static void revoke_download(struct keeper *keeper)
 {
-    if (keeper->lent != NULL)
-        loan_recall(keeper->lent);
-    loan_unref(keeper->lent);
-    keeper->lent = NULL;
+    if (keeper->served != NULL)
+        loan_recall(keeper->served);
+    loan_unref(keeper->served);
+    keeper->served = NULL;
 }
 
 // Returns whether the download takes extra space. An open file keeps its space even if it is
@@ -544,12 +546,12 @@ static bool takes_room(struct keeper *keeper, const struct loan *loan)
     return loan_file(loan)->slot < keeper_newest(keeper);
 }
 
-static void look_after_loan(struct keeper *keeper)
+static void expire_download(struct keeper *keeper)
 {
-    if (keeper->lent != NULL &&
-        ((keeper->full && takes_room(keeper, keeper->lent)) || !loan_is_shared(keeper->lent) ||
-         clock_monotonic_ns() >= keeper->lent_until_ns))
-        call_back(keeper);
+    if (keeper->served != NULL &&
+        ((keeper->full && takes_room(keeper, keeper->served)) || !loan_is_shared(keeper->served) ||
+         clock_monotonic_ns() >= keeper->served_until_ns))
+        revoke_download(keeper);
 }
 
 static bool is_wanted(const struct loan_wait *wait, const struct loan *loan)
@@ -569,7 +571,7 @@ static enum error open_newest(struct keeper *keeper, const struct loan_wait *wai
         return ERROR_OK;
     enum error error = loan_new(keeper->ports.disk, &keeper->retention.newest, loan);
     if (error == ERROR_OK && is_wanted(wait, *loan))
-        error = look_at_newest(keeper);
+        error = verify_newest(keeper);
     else if (error == ERROR_OK)
         error = ERROR_CORRUPT;
     if (error != ERROR_OK) {
@@ -580,7 +582,7 @@ static enum error open_newest(struct keeper *keeper, const struct loan_wait *wai
 }
 
 // Opens the newest checkpoint for a download, writing a new one first if necessary.
-static enum error lend_newest(struct keeper *keeper, const struct loan_wait *wait)
+static enum error serve_newest(struct keeper *keeper, const struct loan_wait *wait)
 {
     struct loan *loan;
     enum error error = open_newest(keeper, wait, &loan);
@@ -594,52 +596,52 @@ static enum error lend_newest(struct keeper *keeper, const struct loan_wait *wai
     }
     if (error != ERROR_OK)
         return error;
-    keeper->lent = loan;
-    keeper->lent_until_ns = clock_monotonic_ns() + LOAN_MAX_S * 1000000000ull;
+    keeper->served = loan;
+    keeper->served_until_ns = clock_monotonic_ns() + LOAN_MAX_S * 1000000000ull;
     return ERROR_OK;
 }
 
-static enum error lend(struct keeper *keeper, const struct loan_wait *wait)
+static enum error serve_download(struct keeper *keeper, const struct loan_wait *wait)
 {
     if (atomic_load(&keeper->draining))
         return ERROR_DRAINING;
-    if (keeper->lent == NULL || !loan_is_shared(keeper->lent)) {
-        call_back(keeper);
-        return lend_newest(keeper, wait);
+    if (keeper->served == NULL || !loan_is_shared(keeper->served)) {
+        revoke_download(keeper);
+        return serve_newest(keeper, wait);
     }
-    return is_wanted(wait, keeper->lent) ? ERROR_OK : ERROR_OVERLOADED;
+    return is_wanted(wait, keeper->served) ? ERROR_OK : ERROR_OVERLOADED;
 }
 
-static struct loan_wait *next_borrower(struct keeper *keeper)
+static struct loan_wait *next_download_wait(struct keeper *keeper)
 {
     pthread_mutex_lock(&keeper->lock);
-    struct fifo_link *link = fifo_pop(&keeper->borrowers);
+    struct fifo_link *link = fifo_pop(&keeper->download_waits);
     pthread_mutex_unlock(&keeper->lock);
     return link != NULL ? CONTAINER_OF(link, struct loan_wait, link) : NULL;
 }
 
-static void serve_borrowers(struct keeper *keeper)
+static void serve_download_waits(struct keeper *keeper)
 {
     struct loan_wait *wait;
 
     pthread_mutex_lock(&keeper->lock);
-    fifo_append(&keeper->borrowers, &keeper->patient);
+    fifo_append(&keeper->download_waits, &keeper->deferred_waits);
     pthread_mutex_unlock(&keeper->lock);
-    while ((wait = next_borrower(keeper)) != NULL) {
-        enum error error = lend(keeper, wait);
+    while ((wait = next_download_wait(keeper)) != NULL) {
+        enum error error = serve_download(keeper, wait);
         if (error == ERROR_OVERLOADED && clock_monotonic_ns() < wait->deadline_ns) {
-            fifo_push(&keeper->patient, &wait->link);
+            fifo_push(&keeper->deferred_waits, &wait->link);
             continue;
         }
-        wait->complete(wait, error, error == ERROR_OK ? loan_ref(keeper->lent) : NULL);
+        wait->complete(wait, error, error == ERROR_OK ? loan_ref(keeper->served) : NULL);
     }
-    look_after_loan(keeper);
+    expire_download(keeper);
 }
 
-void keeper_lend(struct keeper *keeper, struct loan_wait *wait)
+void keeper_request_download(struct keeper *keeper, struct loan_wait *wait)
 {
     pthread_mutex_lock(&keeper->lock);
-    fifo_push(&keeper->borrowers, &wait->link);
+    fifo_push(&keeper->download_waits, &wait->link);
     pthread_cond_signal(&keeper->wake);
     pthread_mutex_unlock(&keeper->lock);
 }
@@ -656,7 +658,7 @@ static void wait_for_next_check(struct keeper *keeper)
     struct timespec until = condition_after(check_pause_ns(keeper));
 
     pthread_mutex_lock(&keeper->lock);
-    while (!atomic_load(&keeper->stopping) && fifo_empty(&keeper->borrowers)) {
+    while (!atomic_load(&keeper->stopping) && fifo_empty(&keeper->download_waits)) {
         if (pthread_cond_timedwait(&keeper->wake, &keeper->lock, &until) == ETIMEDOUT)
             break;
     }
@@ -676,8 +678,8 @@ static void *run(void *argument)
             write_checkpoint(keeper);
         renew(keeper);
         if (keeper->full || keeper->journal_full)
-            relieve(keeper);
-        serve_borrowers(keeper);
+            drop_older_checkpoint(keeper);
+        serve_download_waits(keeper);
         wait_for_next_check(keeper);
     }
     return NULL;
@@ -693,7 +695,7 @@ struct keeper *keeper_start(const struct keeper_settings *settings,
     keeper->ports = *ports;
     keeper->retention = (struct retention){.newest = *newest, .older = older};
     keeper->renewed = settings->unverified ? newest->position.applied + 1 : 0;
-    tell_newest(keeper);
+    publish_newest(keeper);
     pthread_mutex_init(&keeper->lock, NULL);
     pthread_mutex_init(&keeper->files, NULL);
     pthread_mutex_init(&keeper->kept, NULL);
@@ -715,7 +717,7 @@ void keeper_keep(struct keeper *keeper, paxos_slot slot)
     pthread_mutex_unlock(&keeper->files);
 }
 
-bool keeper_ask(struct keeper *keeper, paxos_slot slot)
+bool keeper_begin_install(struct keeper *keeper, paxos_slot slot)
 {
     pthread_mutex_lock(&keeper->kept);
     bool there = retention_ask(&keeper->retention, slot);
@@ -723,7 +725,7 @@ bool keeper_ask(struct keeper *keeper, paxos_slot slot)
     return there;
 }
 
-void keeper_answer(struct keeper *keeper, bool accepted)
+void keeper_end_install(struct keeper *keeper, bool accepted)
 {
     pthread_mutex_lock(&keeper->kept);
     retention_answer(&keeper->retention, accepted);
@@ -758,7 +760,7 @@ void keeper_stop(struct keeper *keeper)
     pthread_cond_signal(&keeper->wake);
     pthread_mutex_unlock(&keeper->lock);
     pthread_join(keeper->thread, NULL);
-    call_back(keeper);
+    revoke_download(keeper);
     pthread_cond_destroy(&keeper->wake);
     pthread_mutex_destroy(&keeper->lock);
     pthread_mutex_destroy(&keeper->files);

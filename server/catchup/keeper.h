@@ -46,12 +46,12 @@ struct keeper *keeper_start(const struct keeper_settings *settings,
 // or both of this node's own are later. Waits for any removal in progress. Thread: any except the
 // core loop.
 void keeper_keep(struct keeper *keeper, paxos_slot slot);
-// Call keeper_ask before asking the core to install a received checkpoint. It returns whether that
-// checkpoint is still the protected one; if so, keeper_answer must follow. A checkpoint that the
+// Call keeper_begin_install before asking the core to install a received checkpoint. It returns whether that
+// checkpoint is still the protected one; if so, keeper_end_install must follow. A checkpoint that the
 // core accepts is not removed before keeper_installed, even if others arrive. Neither function
 // waits for file I/O. Thread: any, the same for both.
-bool keeper_ask(struct keeper *keeper, paxos_slot slot);
-void keeper_answer(struct keeper *keeper, bool accepted);
+bool keeper_begin_install(struct keeper *keeper, paxos_slot slot);
+void keeper_end_install(struct keeper *keeper, bool accepted);
 // Reports that a received checkpoint has replaced the state, so older checkpoints and the journal
 // before it can be removed. Thread: any.
 void keeper_installed(struct keeper *keeper, const struct checkpoint_info *info);
@@ -71,7 +71,7 @@ bool keeper_has_room(const struct keeper *keeper, uint64_t bytes);
 // Opens a checkpoint for a download, and first writes one if none is as new as `wait` requires. At
 // most one file is open for downloads at a time. It is revoked after an hour, or when the disk is
 // full and a newer checkpoint exists. Owns `wait` until it is completed. Thread: any.
-void keeper_lend(struct keeper *keeper, struct loan_wait *wait);
+void keeper_request_download(struct keeper *keeper, struct loan_wait *wait);
 // Cancels a checkpoint in progress and starts no more downloads: waiting requests get DRAINING.
 // Thread: any.
 void keeper_drain(struct keeper *keeper);

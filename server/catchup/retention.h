@@ -20,7 +20,7 @@ struct retention {
 void retention_written(struct retention *retention, const struct checkpoint_info *info);
 // Records a completely received checkpoint. See keeper_keep.
 void retention_received(struct retention *retention, paxos_slot slot);
-// See keeper_ask and keeper_answer.
+// See keeper_begin_install and keeper_end_install.
 bool retention_ask(struct retention *retention, paxos_slot slot);
 void retention_answer(struct retention *retention, bool accepted);
 // Records that a received checkpoint has replaced the state.

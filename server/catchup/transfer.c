@@ -42,11 +42,11 @@ struct incoming {
     uint16_t from;
     struct checkpoint_file file;
     struct ballot ballot;
-    uint64_t offset;      // bytes received so far
-    uint64_t asked_ns;    // when the next range was last requested
-    uint64_t heard_ns;    // when the last range arrived
-    uint64_t patience_ns; // timeout of that request; longer on a slow link
-    unsigned repeats;     // retries of that request
+    uint64_t offset;     // bytes received so far
+    uint64_t asked_ns;   // when the next range was last requested
+    uint64_t heard_ns;   // when the last range arrived
+    uint64_t timeout_ns; // timeout of that request; longer on a slow link
+    unsigned repeats;    // retries of that request
 };
 
 struct transfer {
@@ -63,7 +63,7 @@ struct transfer {
     paxos_slot paused_slot;
     // The checkpoint whose last range was sent; 0: none. If a peer asks for it again, it could not
     // use the file.
-    paxos_slot given;
+    paxos_slot fully_sent;
     // The journal was unreadable at this slot. A peer that needs it or an earlier one gets a
     // checkpoint.
     paxos_slot damaged;
@@ -217,9 +217,9 @@ static void send_offer(struct transfer *transfer, struct outgoing *outgoing, pax
     enum error error = checkpoint_find(transfer->settings.disk, slot, &frame.file);
     if (error == ERROR_MISSING)
         return; // a newer one has just replaced it
-    if (error != ERROR_OK || transfer->given == slot)
+    if (error != ERROR_OK || transfer->fully_sent == slot)
         transfer->ports.renew(transfer->ports.context, slot);
-    transfer->given = 0;
+    transfer->fully_sent = 0;
     if (error != ERROR_OK)
         return;
     if (outgoing->offered != slot)
@@ -294,7 +294,7 @@ static void on_want(struct transfer *transfer, uint16_t from, const struct trans
     range.data = transfer->range;
     send_frame(transfer, from, &range);
     if (want->offset + length == file.bytes)
-        transfer->given = want->file.slot;
+        transfer->fully_sent = want->file.slot;
 }
 
 // ---- Receiving a checkpoint ---------------------------------------------------------------------
@@ -306,7 +306,7 @@ static uint32_t wanted_length(const struct incoming *incoming)
     return left < TRANSFER_RANGE_BYTES ? (uint32_t)left : TRANSFER_RANGE_BYTES;
 }
 
-static void ask(struct transfer *transfer)
+static void request_range(struct transfer *transfer)
 {
     struct incoming *incoming = &transfer->incoming;
 
@@ -357,7 +357,7 @@ static enum error has_room(const struct transfer *transfer, paxos_slot slot, uin
     return error;
 }
 
-static enum error give_back_room(struct transfer *transfer)
+static enum error abort_for_space(struct transfer *transfer)
 {
     struct incoming *incoming = &transfer->incoming;
 
@@ -437,17 +437,17 @@ static uint64_t larger(uint64_t a, uint64_t b)
 }
 
 // Requests the next range, or finishes the transfer if the file is complete.
-static enum error go_on(struct transfer *transfer, paxos_slot executed)
+static enum error keep_going(struct transfer *transfer, paxos_slot executed)
 {
     struct incoming *incoming = &transfer->incoming;
     uint64_t took_ns = incoming->heard_ns > 0 ? transfer->now_ns - incoming->heard_ns : 0;
 
     incoming->heard_ns = transfer->now_ns;
-    incoming->patience_ns = larger(transfer->settings.silence_ns, 2 * took_ns);
+    incoming->timeout_ns = larger(transfer->settings.silence_ns, 2 * took_ns);
     incoming->repeats = 0;
     if (incoming->offset == incoming->file.bytes)
         return finish(transfer, executed);
-    ask(transfer);
+    request_range(transfer);
     return ERROR_OK;
 }
 
@@ -464,7 +464,7 @@ static enum error start(struct transfer *transfer, uint16_t from,
         error = has_room(transfer, offer->file.slot, offer->file.bytes,
                          offer->file.bytes - incoming->offset, &enough);
     if (error == ERROR_DISK_FULL || (error == ERROR_OK && !enough))
-        return give_back_room(transfer);
+        return abort_for_space(transfer);
     if (error != ERROR_OK) {
         end_incoming(transfer);
         // The file was removed in the meantime. The next offer starts again.
@@ -473,7 +473,7 @@ static enum error start(struct transfer *transfer, uint16_t from,
     log_write(LOG_INFO, "receiving a checkpoint",
               "peer=%u slot=%" PRIu64 " bytes=%" PRIu64 " present_bytes=%" PRIu64, (unsigned)from,
               offer->file.slot, offer->file.bytes, incoming->offset);
-    return go_on(transfer, executed);
+    return keep_going(transfer, executed);
 }
 
 // During a transfer, another offer is accepted only if the current sender does not answer or
@@ -511,12 +511,12 @@ static enum error on_range(struct transfer *transfer, uint16_t from,
         return ERROR_OK;
     enum error error = checkpoint_part_write(incoming->part, range->data, range->length);
     if (error == ERROR_DISK_FULL)
-        return give_back_room(transfer);
+        return abort_for_space(transfer);
     if (error != ERROR_OK)
         return error;
     incoming->offset += range->length;
     ASSERT(incoming->offset <= incoming->file.bytes);
-    return go_on(transfer, executed);
+    return keep_going(transfer, executed);
 }
 
 enum error transfer_receive(struct transfer *transfer, uint16_t from, const void *data,
@@ -543,13 +543,13 @@ enum error transfer_receive(struct transfer *transfer, uint16_t from, const void
 // ---- Timeouts -----------------------------------------------------------------------------------
 
 // Repeats a range request that has timed out, or abandons the transfer after REPEATS_MAX retries.
-static void ask_again(struct transfer *transfer)
+static void retry_range(struct transfer *transfer)
 {
     struct incoming *incoming = &transfer->incoming;
 
     if (incoming->repeats++ < REPEATS_MAX) {
-        incoming->patience_ns *= 2;
-        ask(transfer);
+        incoming->timeout_ns *= 2;
+        request_range(transfer);
         return;
     }
     log_write(LOG_WARNING, "stopped receiving a checkpoint: the peer does not answer",
@@ -564,8 +564,8 @@ enum error transfer_tick(struct transfer *transfer, uint64_t now_ns)
     const struct incoming *incoming = &transfer->incoming;
 
     transfer->now_ns = now_ns;
-    if (incoming->part != NULL && now_ns - incoming->asked_ns >= incoming->patience_ns)
-        ask_again(transfer);
+    if (incoming->part != NULL && now_ns - incoming->asked_ns >= incoming->timeout_ns)
+        retry_range(transfer);
     for (size_t i = 0; i < PEERS_MAX; i++) {
         struct outgoing *outgoing = &transfer->outgoing[i];
         if (outgoing->node != 0 && now_ns - outgoing->used_ns >= IDLE_NS)

@@ -34,7 +34,7 @@ static bool read_offer(struct reader *reader, struct transfer_frame *frame)
            frame->ballot.round > 0 && frame->ballot.node > 0;
 }
 
-static bool read_place(struct reader *reader, struct transfer_frame *frame)
+static bool read_range(struct reader *reader, struct transfer_frame *frame)
 {
     frame->offset = reader_u64(reader);
     frame->length = reader_u32(reader);
@@ -48,9 +48,9 @@ static bool read_body(struct reader *reader, struct transfer_frame *frame)
     case FRAME_OFFER:
         return read_offer(reader, frame);
     case FRAME_WANT:
-        return read_place(reader, frame);
+        return read_range(reader, frame);
     case FRAME_RANGE:
-        if (!read_place(reader, frame))
+        if (!read_range(reader, frame))
             return false;
         frame->data = reader_bytes(reader, frame->length);
         return true;

@@ -14,10 +14,10 @@
 #include "storage/state/members.h"
 
 enum {
-    LOOK_MS = 250,
-    REPORT_LOOKS = 20,
-    QUIET_LOOKS = 5, // ticks in which an existing cluster reaches one of several nodes
-    ALONE_LOOKS = 8, // ticks in which it reaches a single node
+    TICK_MS = 250,
+    REPORT_TICKS = 20,
+    QUIET_TICKS = 5, // ticks in which an existing cluster reaches one of several nodes
+    ALONE_TICKS = 8, // ticks in which it reaches a single node
     LINGER_MS = 500,
 };
 
@@ -33,14 +33,14 @@ struct founding {
     struct failure *failure;
     enum error error;
     uv_loop_t uv;
-    uv_timer_t look;
-    unsigned looks;
+    uv_timer_t timer;
+    unsigned ticks;
     struct peers *peers;
     struct hello hello;                      // of this node
-    bool belated;                            // a member of an existing cluster has dialed this node
+    bool cluster_exists;                     // a member of an existing cluster has dialed this node
     bool known;                              // that cluster has admitted this node
-    bool astray;                             // none of those members has an address in the list
-    struct hello seeker;                     // the latest hello from one of those members
+    bool cluster_unlisted;                   // none of those members has an address in the list
+    struct hello existing_member;            // the latest hello from one of those members
     struct host_port heard[PAXOS_NODES_MAX]; // addresses of those members
     size_t heard_count;
     struct other others[PAXOS_VOTERS_MAX];
@@ -61,7 +61,7 @@ static bool joins(const struct founding *founding)
 {
     const struct peer_list *list = founding->settings->network.list;
 
-    return founding->belated ||
+    return founding->cluster_exists ||
            (list->count > 0 && peer_list_find(list, founding->identity->node) == NULL);
 }
 
@@ -70,7 +70,7 @@ static void finish(struct founding *founding, enum error error)
     founding->error = error;
     peers_flush(founding->peers);
     peers_close(founding->peers, LINGER_MS);
-    uv_close((uv_handle_t *)&founding->look, NULL);
+    uv_close((uv_handle_t *)&founding->timer, NULL);
 }
 
 static enum error store(struct founding *founding, const struct genesis *genesis)
@@ -92,7 +92,7 @@ static enum error store(struct founding *founding, const struct genesis *genesis
 
 // ---- Creating the cluster, on the node with the lowest id ---------------------------------------
 
-static bool is_here(const struct founding *founding, const struct other *other)
+static bool is_connected(const struct founding *founding, const struct other *other)
 {
     struct peer_state state;
 
@@ -100,11 +100,12 @@ static bool is_here(const struct founding *founding, const struct other *other)
     return state.connected;
 }
 
-static bool all_are_here_and_blank(const struct founding *founding)
+static bool all_are_connected_and_new(const struct founding *founding)
 {
     for (size_t i = 0; i < founding->other_count; i++) {
         const struct other *other = &founding->others[i];
-        if (!is_here(founding, other) || other->hello.node == 0 || !hello_is_blank(&other->hello))
+        if (!is_connected(founding, other) || other->hello.node == 0 ||
+            !hello_has_no_cluster(&other->hello))
             return false;
     }
     return true;
@@ -115,11 +116,11 @@ static bool all_are_here_and_blank(const struct founding *founding)
 // member is that it dials its voters.
 static bool is_quiet(const struct founding *founding)
 {
-    return !founding->belated &&
-           founding->looks >= (founding->other_count > 0 ? QUIET_LOOKS : ALONE_LOOKS);
+    return !founding->cluster_exists &&
+           founding->ticks >= (founding->other_count > 0 ? QUIET_TICKS : ALONE_TICKS);
 }
 
-static void give_to_all(struct founding *founding, const struct genesis *genesis)
+static void send_to_all(struct founding *founding, const struct genesis *genesis)
 {
     struct buffer frame = {0};
 
@@ -137,28 +138,29 @@ static bool is_first(const struct founding *founding)
     return list->count == 0 || list->entries[0].node == founding->identity->node;
 }
 
-static void found_if_complete(struct founding *founding)
+static void create_if_complete(struct founding *founding)
 {
     struct hello hellos[PAXOS_VOTERS_MAX];
     struct genesis genesis;
 
     if (!is_first(founding) || founding->identity->member_count > 0 || !is_quiet(founding) ||
-        !all_are_here_and_blank(founding))
+        !all_are_connected_and_new(founding))
         return;
     for (size_t i = 0; i < founding->other_count; i++)
         hellos[i] = founding->others[i].hello;
     genesis_make(&founding->hello, hellos, founding->other_count, &genesis);
     enum error error = store(founding, &genesis);
     if (error == ERROR_OK)
-        give_to_all(founding, &genesis);
+        send_to_all(founding, &genesis);
     finish(founding, error);
 }
 
 // ---- An existing cluster that dials this node ---------------------------------------------------
 
-static bool is_of_seeker(const struct founding *founding, const uint8_t *cluster)
+static bool is_existing_cluster(const struct founding *founding, const uint8_t *cluster)
 {
-    return memcmp(cluster, founding->seeker.cluster, sizeof founding->seeker.cluster) == 0;
+    return memcmp(cluster, founding->existing_member.cluster,
+                  sizeof founding->existing_member.cluster) == 0;
 }
 
 // Returns the index of `address` in `heard`, or heard_count if it is not there.
@@ -172,11 +174,11 @@ static size_t find_heard(const struct founding *founding, const struct host_port
     return at;
 }
 
-static void note_seeker(struct founding *founding, const struct hello *hello)
+static void note_existing_member(struct founding *founding, const struct hello *hello)
 {
-    if (!is_of_seeker(founding, hello->cluster))
+    if (!is_existing_cluster(founding, hello->cluster))
         founding->heard_count = 0;
-    founding->seeker = *hello;
+    founding->existing_member = *hello;
     if (find_heard(founding, &hello->address) == founding->heard_count &&
         founding->heard_count < PAXOS_NODES_MAX)
         founding->heard[founding->heard_count++] = hello->address;
@@ -187,12 +189,13 @@ static void note_seeker(struct founding *founding, const struct hello *hello)
 static void note_cluster(struct founding *founding, const struct hello *hello)
 {
     bool listed = joining_is_listed(founding->settings->network.list, hello);
-    bool was_to_found = !joins(founding);
+    bool was_creating = !joins(founding);
 
-    founding->astray = !listed && (founding->astray || !founding->belated);
-    founding->belated = true;
-    note_seeker(founding, hello);
-    if (was_to_found) // accepted peers may be about to create a cluster with this node
+    founding->cluster_unlisted =
+        !listed && (founding->cluster_unlisted || !founding->cluster_exists);
+    founding->cluster_exists = true;
+    note_existing_member(founding, hello);
+    if (was_creating) // accepted peers may be about to create a cluster with this node
         peers_introduce(founding->peers, &founding->hello);
 }
 
@@ -204,7 +207,7 @@ static void note_successor(struct founding *founding, const struct hello *hello)
     size_t at = find_heard(founding, &hello->address);
 
     if (at == founding->heard_count || hello->address.port == 0 ||
-        is_of_seeker(founding, hello->cluster))
+        is_existing_cluster(founding, hello->cluster))
         return;
     founding->heard[at] = founding->heard[--founding->heard_count];
     if (founding->heard_count == 0)
@@ -224,7 +227,7 @@ static void on_hello(void *context, uint64_t token, const struct hello *hello)
         peers_refuse(founding->peers, token, why.text);
         return;
     }
-    if (founding->belated && hello_is_blank(hello))
+    if (founding->cluster_exists && hello_has_no_cluster(hello))
         return; // a cluster exists, so do not help new nodes to create another
     note_successor(founding, hello);
     other->hello = *hello;
@@ -259,7 +262,7 @@ static void take_number(struct founding *founding, const struct hello *hello)
 // Handles a hello from an unknown peer. A member of a cluster is looking for this data directory,
 // or for the one that was here before. A new node with the same list that is not in it waits for
 // the cluster, and gets no reply until one exists.
-static void on_stranger(void *context, uint64_t token, const struct hello *hello)
+static void on_unknown_peer(void *context, uint64_t token, const struct hello *hello)
 {
     struct founding *founding = context;
     const struct peer_list *list = founding->settings->network.list;
@@ -269,7 +272,7 @@ static void on_stranger(void *context, uint64_t token, const struct hello *hello
         peers_refuse(founding->peers, token, why.text);
         return;
     }
-    if (hello_is_blank(hello))
+    if (hello_has_no_cluster(hello))
         return;
     note_cluster(founding, hello);
     if (hello->to != 0 && hello->node != hello->to &&
@@ -283,7 +286,7 @@ static void on_up(void *context, uint16_t node, enum peer_channel channel)
 
     (void)node;
     if (channel == PEER_CONTROL)
-        found_if_complete(founding);
+        create_if_complete(founding);
 }
 
 static void on_down(void *context, uint16_t node)
@@ -295,9 +298,9 @@ static void on_down(void *context, uint16_t node)
         *other = (struct other){.node = node};
 }
 
-static bool is_sought_by_others(const struct founding *founding, const struct genesis *genesis)
+static bool is_of_other_cluster(const struct founding *founding, const struct genesis *genesis)
 {
-    return founding->belated && !is_of_seeker(founding, genesis->cluster);
+    return founding->cluster_exists && !is_existing_cluster(founding, genesis->cluster);
 }
 
 static void on_receive(void *context, uint16_t from, enum peer_channel channel, const void *data,
@@ -312,7 +315,7 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
         return;
     enum error error = genesis_decode(data, length, founding->identity,
                                       founding->settings->network.list, &genesis, &why);
-    if (error == ERROR_OK && !is_sought_by_others(founding, &genesis)) {
+    if (error == ERROR_OK && !is_of_other_cluster(founding, &genesis)) {
         finish(founding, store(founding, &genesis));
     } else if (error == ERROR_FOREIGN) {
         char quoted[LOG_QUOTED_MAX];
@@ -325,7 +328,7 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
 
 // Sets the startup status to a peer's refusal, if there is one, because that says more than a list
 // of missing nodes.
-static bool tell_refusal(const struct founding *founding)
+static bool show_refusal(const struct founding *founding)
 {
     struct peer_state state;
 
@@ -333,7 +336,7 @@ static bool tell_refusal(const struct founding *founding)
         peers_state(founding->peers, founding->others[i].node, &state);
         if (state.refused[0] == '\0')
             continue;
-        start_status_say(founding->settings->start, "%s", state.refused);
+        start_status_set(founding->settings->start, "%s", state.refused);
         return true;
     }
     return false;
@@ -348,7 +351,7 @@ static void list_missing(const struct founding *founding, struct buffer *into)
         const struct other *other = &founding->others[i];
         const struct peer_entry *entry =
             peer_list_find(founding->settings->network.list, other->node);
-        if (entry == NULL || is_here(founding, other))
+        if (entry == NULL || is_connected(founding, other))
             continue;
         peer_entry_text(entry, place);
         buffer_printf(into, "%snode %u (%s)", into->length > 0 ? ", " : "", (unsigned)other->node,
@@ -359,39 +362,39 @@ static void list_missing(const struct founding *founding, struct buffer *into)
 
 // Returns whether none of the nodes that this node dials can admit it. If so, writes the reason to
 // `into`.
-static bool is_astray(const struct founding *founding, struct buffer *into)
+static bool explain_unlisted_cluster(const struct founding *founding, struct buffer *into)
 {
-    const struct hello *seeker = &founding->seeker;
+    const struct hello *existing_member = &founding->existing_member;
     char place[HOST_PORT_MAX];
 
-    if (!founding->astray || founding->known)
+    if (!founding->cluster_unlisted || founding->known)
         return false;
-    bool told = joining_address(seeker, place);
+    bool has_address = joining_address(existing_member, place);
     buffer_printf(
         into,
         "node %u, at %s, expects the data directory that was here, but no node in --peers "
         "answers for its cluster: see \"A data directory is lost\" in "
         "docs/troubleshooting.md",
-        (unsigned)seeker->node, told ? place : "an invalid address");
+        (unsigned)existing_member->node, has_address ? place : "an invalid address");
     return true;
 }
 
-static void tell(const struct founding *founding)
+static void update_start_status(const struct founding *founding)
 {
     struct buffer missing = {0};
     char place[HOST_PORT_MAX];
 
-    if (tell_refusal(founding))
+    if (show_refusal(founding))
         return;
-    if (is_astray(founding, &missing)) {
+    if (explain_unlisted_cluster(founding, &missing)) {
         buffer_u8(&missing, 0);
-        start_status_say(founding->settings->start, "this node has an empty data directory: %s",
+        start_status_set(founding->settings->start, "this node has an empty data directory: %s",
                          (const char *)missing.data);
         buffer_deinit(&missing);
         return;
     }
-    if (!joins(founding) && is_first(founding) && all_are_here_and_blank(founding)) {
-        start_status_say(
+    if (!joins(founding) && is_first(founding) && all_are_connected_and_new(founding)) {
+        start_status_set(
             founding->settings->start,
             "this node will create a cluster shortly, unless an existing cluster contacts it");
         return;
@@ -400,7 +403,7 @@ static void tell(const struct founding *founding)
     if (joins(founding)) {
         const struct host_port *self = &founding->settings->network.self;
         host_port_text(self->host, self->port, place);
-        start_status_say(founding->settings->start,
+        start_status_set(founding->settings->start,
                          founding->identity->node == 0
                              ? "this node, %s, is not in --peers (if it is, set its number with "
                                "--id): waiting to be admitted to the cluster by %s"
@@ -410,7 +413,7 @@ static void tell(const struct founding *founding)
         buffer_deinit(&missing);
         return;
     }
-    start_status_say(founding->settings->start, "waiting for %s to create the cluster",
+    start_status_set(founding->settings->start, "waiting for %s to create the cluster",
                      missing.length > 1 ? (const char *)missing.data
                                         : "the node with the lowest number");
     buffer_deinit(&missing);
@@ -421,7 +424,7 @@ static void report(struct founding *founding)
     struct buffer missing = {0};
     char quoted[LOG_QUOTED_MAX];
 
-    is_astray(founding, &missing);
+    explain_unlisted_cluster(founding, &missing);
     for (size_t i = 0; i < founding->other_count; i++) {
         struct peer_state state;
         peers_state(founding->peers, founding->others[i].node, &state);
@@ -439,19 +442,19 @@ static void report(struct founding *founding)
     buffer_deinit(&missing);
 }
 
-static void on_look(uv_timer_t *look)
+static void on_tick(uv_timer_t *timer)
 {
-    struct founding *founding = look->data;
+    struct founding *founding = timer->data;
 
-    tell(founding);
-    if (++founding->looks % REPORT_LOOKS == 0) {
+    update_start_status(founding);
+    if (++founding->ticks % REPORT_TICKS == 0) {
         report(founding);
         if (joins(founding)) // either side may have lost the request to join
             peers_introduce(founding->peers, &founding->hello);
         else
             peers_ask_again(founding->peers);
     }
-    found_if_complete(founding);
+    create_if_complete(founding);
 }
 
 static void note_others(struct founding *founding)
@@ -470,7 +473,7 @@ enum error founding_run(const struct founding_settings *settings, struct identit
     struct founding founding = {.settings = settings, .identity = identity, .failure = failure};
     const struct peers_ports ports = {.context = &founding,
                                       .hello = on_hello,
-                                      .stranger = on_stranger,
+                                      .stranger = on_unknown_peer,
                                       .receive = on_receive,
                                       .up = on_up,
                                       .down = on_down};
@@ -483,9 +486,9 @@ enum error founding_run(const struct founding_settings *settings, struct identit
     founding.hello = peers_settings.hello;
     enum error error = peers_open(&founding.uv, &peers_settings, &ports, &founding.peers, failure);
     if (error == ERROR_OK) {
-        uv_timer_init(&founding.uv, &founding.look);
-        founding.look.data = &founding;
-        uv_timer_start(&founding.look, on_look, 0, LOOK_MS);
+        uv_timer_init(&founding.uv, &founding.timer);
+        founding.timer.data = &founding;
+        uv_timer_start(&founding.timer, on_tick, 0, TICK_MS);
     }
     uv_run(&founding.uv, UV_RUN_DEFAULT);
     peers_free(founding.peers);

@@ -60,8 +60,8 @@ static bool awaits_genesis(const struct identity *identity, const struct hello *
 }
 
 // Judges a new node's hello on a node that has a cluster.
-static enum genesis_verdict judge_blank(const struct identity *identity, const struct hello *hello,
-                                        struct failure *failure)
+static enum genesis_verdict judge_new_node(const struct identity *identity,
+                                           const struct hello *hello, struct failure *failure)
 {
     if (awaits_genesis(identity, hello))
         return GENESIS_GIVE;
@@ -95,8 +95,8 @@ enum genesis_verdict genesis_judge(const struct identity *identity, const struct
                     (unsigned)identity->node, (unsigned)hello->node);
         return GENESIS_REFUSE;
     }
-    if (founded && hello_is_blank(hello))
-        return judge_blank(identity, hello, failure);
+    if (founded && hello_has_no_cluster(hello))
+        return judge_new_node(identity, hello, failure);
     if (!founded || memcmp(hello->cluster, identity->cluster, sizeof hello->cluster) == 0)
         return GENESIS_ACCEPT;
     failure_set(failure, ERROR_FOREIGN,
@@ -131,7 +131,7 @@ void genesis_make(const struct hello *own, const struct hello *others, size_t co
     random_bytes(genesis->cluster, sizeof genesis->cluster);
     add_founder(genesis, own);
     for (size_t i = 0; i < count; i++) {
-        ASSERT(hello_is_blank(&others[i]) && others[i].node > own->node);
+        ASSERT(hello_has_no_cluster(&others[i]) && others[i].node > own->node);
         add_founder(genesis, &others[i]);
     }
     for (size_t i = 0; i < genesis->count; i++)
@@ -150,8 +150,8 @@ void genesis_of(const struct identity *identity, struct genesis *genesis)
     }
 }
 
-bool genesis_date(struct genesis *genesis, const struct identity *identity,
-                  const struct members *rows, uint16_t receiver)
+bool genesis_set_departures(struct genesis *genesis, const struct identity *identity,
+                            const struct members *rows, uint16_t receiver)
 {
     const struct cluster_member *member = identity_member(identity, receiver);
     const struct member *row = member != NULL ? members_of(rows, member->incarnation) : NULL;

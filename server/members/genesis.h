@@ -49,8 +49,8 @@ void genesis_make(const struct hello *own, const struct hello *others, size_t co
 void genesis_of(const struct identity *identity, struct genesis *genesis);
 // Sets `departures` for `receiver`. Returns false if the member rows are too old or too new to
 // contain that node.
-bool genesis_date(struct genesis *genesis, const struct identity *identity,
-                  const struct members *rows, uint16_t receiver);
+bool genesis_set_departures(struct genesis *genesis, const struct identity *identity,
+                            const struct members *rows, uint16_t receiver);
 void genesis_encode(const struct genesis *genesis, struct buffer *into);
 // Decodes and checks a bootstrap record from another node. Errors: CORRUPT if it is malformed.
 // FOREIGN, with a message, if it lacks this node's incarnation, or if this node is an initial

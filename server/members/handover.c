@@ -2,16 +2,16 @@
 // A request counts only in the ballot in which it was reported.
 #include "server/members/handover.h"
 
-enum { HEARD_NS = 1000000000 }; // a peer that is silent for longer is ignored
+enum { PEER_SILENCE_NS = 1000000000 }; // a peer that is silent for longer is ignored
 
 static bool was_heard(const struct core_loop_peer *peer, uint64_t now_ns)
 {
-    return peer->heard_ns != 0 && now_ns <= peer->heard_ns + HEARD_NS;
+    return peer->heard_ns != 0 && now_ns <= peer->heard_ns + PEER_SILENCE_NS;
 }
 
 // A request from another ballot has been fulfilled or abandoned.
-static uint16_t find_wish(const struct report *own, const struct core_loop_peer *peers,
-                          size_t count, uint64_t now_ns)
+static uint16_t find_request(const struct report *own, const struct core_loop_peer *peers,
+                             size_t count, uint64_t now_ns)
 {
     uint16_t heir = own->heir;
 
@@ -26,7 +26,7 @@ static uint16_t find_wish(const struct report *own, const struct core_loop_peer 
 uint16_t handover_find(const struct report *own, const struct core_loop_peer *peers, size_t count,
                        uint64_t now_ns)
 {
-    uint16_t heir = own->role == PAXOS_LEADER ? find_wish(own, peers, count, now_ns) : 0;
+    uint16_t heir = own->role == PAXOS_LEADER ? find_request(own, peers, count, now_ns) : 0;
 
     for (size_t i = 0; i < count && heir != 0; i++) {
         if (peers[i].node == heir)

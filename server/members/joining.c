@@ -140,8 +140,8 @@ static enum error require_number(const struct joining_view *view, const char *ad
     return ERROR_OK;
 }
 
-static enum error judge_blank(const struct joining_view *view, const struct hello *hello,
-                              struct failure *failure)
+static enum error judge_new_node(const struct joining_view *view, const struct hello *hello,
+                                 struct failure *failure)
 {
     char address[HOST_PORT_MAX];
 
@@ -170,7 +170,7 @@ static enum error judge_blank(const struct joining_view *view, const struct hell
 enum error joining_judge(const struct joining_view *view, const struct hello *hello,
                          struct failure *failure)
 {
-    if (hello_is_blank(hello))
-        return judge_blank(view, hello, failure);
+    if (hello_has_no_cluster(hello))
+        return judge_new_node(view, hello, failure);
     return judge_member(view->identity, view->members, hello, failure);
 }

@@ -49,7 +49,7 @@ static uint64_t lag_slots(const struct core_loop_status *loop, uint16_t leader)
 // Returns whether `node` votes in this node's current epoch.
 static bool votes(const struct core_loop_status *loop, uint16_t node)
 {
-    return paxos_members_name(&loop->paxos.members, node);
+    return paxos_members_contain(&loop->paxos.members, node);
 }
 
 struct quorum {
@@ -58,8 +58,8 @@ struct quorum {
     size_t needed;
 };
 
-static struct quorum look_for_quorum(const struct node_facts *facts,
-                                     const struct core_loop_status *loop)
+static struct quorum count_quorum(const struct node_facts *facts,
+                                  const struct core_loop_status *loop)
 {
     const struct paxos_members *voters = &loop->paxos.members;
     struct quorum quorum = {.voters = voters->count, .needed = voters->count / 2 + 1u};
@@ -97,7 +97,7 @@ static const char *find_refusal(const struct core_loop_status *loop)
 static void explain_no_leader(const struct node_facts *facts, const struct core_loop_status *loop,
                               char *reason)
 {
-    struct quorum quorum = look_for_quorum(facts, loop);
+    struct quorum quorum = count_quorum(facts, loop);
     const struct core_loop_peer *leader = other_leader(facts, loop);
     const char *refusal = find_refusal(loop);
 
@@ -118,9 +118,10 @@ static void explain_no_leader(const struct node_facts *facts, const struct core_
 
 // Returns whether this node leads without reaching a quorum. It also steps down, but only after
 // about eight heartbeats.
-static bool leads_too_few(const struct node_facts *facts, const struct core_loop_status *loop)
+static bool leads_without_quorum(const struct node_facts *facts,
+                                 const struct core_loop_status *loop)
 {
-    struct quorum quorum = look_for_quorum(facts, loop);
+    struct quorum quorum = count_quorum(facts, loop);
 
     return loop->paxos.role == PAXOS_LEADER && quorum.reachable < quorum.needed;
 }
@@ -196,7 +197,7 @@ void node_status_reason(const struct node_facts *facts, const struct core_loop_s
                  (unsigned)facts->identity->node);
     else if (explain_hang(facts, loop, reason))
         return;
-    else if (loop->paxos.leader == 0 || leads_too_few(facts, loop))
+    else if (loop->paxos.leader == 0 || leads_without_quorum(facts, loop))
         explain_no_leader(facts, loop, reason);
     else if (loop->paxos.role == PAXOS_LEADER && !loop->paxos.serving)
         snprintf(reason, NODE_REASON_MAX, "the node has not become leader yet");
@@ -366,8 +367,8 @@ static void fill_members(const struct node_facts *facts, const struct core_loop_
 // A node that replaces a lost voter works normally, but reports that it is not ready until it
 // votes. A rolling restart must wait for it, because until then one more failure could lose the
 // quorum.
-static void explain_place(const struct node_facts *facts, const struct core_loop_status *loop,
-                          char *reason)
+static void explain_replacement(const struct node_facts *facts, const struct core_loop_status *loop,
+                                char *reason)
 {
     const struct member *self = members_find(&facts->members, facts->identity->node);
     const struct member *before = self != NULL ? members_replaced(&facts->members, self) : NULL;
@@ -389,7 +390,7 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
                                    .zxid = facts->zxid,
                                    .decided = loop->paxos.decided,
                                    .applied = loop->paxos.applied,
-                                   .lacks_quorum = leads_too_few(facts, loop),
+                                   .lacks_quorum = leads_without_quorum(facts, loop),
                                    .draining = facts->draining,
                                    .alone = facts->alone,
                                    .disk_full = facts->disk_full,
@@ -397,7 +398,7 @@ void node_status_fill(const struct node_facts *facts, const struct core_loop_sta
     memcpy(status->cluster, facts->identity->cluster, sizeof status->cluster);
     node_status_reason(facts, loop, status->reason);
     if (status->reason[0] == '\0')
-        explain_place(facts, loop, status->reason);
+        explain_replacement(facts, loop, status->reason);
     status->serving = status->reason[0] == '\0';
     fill_members(facts, loop, status);
 }

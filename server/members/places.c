@@ -55,7 +55,7 @@ static bool is_same(const struct host_port *a, const struct host_port *b)
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
-bool places_settle(struct identity *identity, uint16_t node, const struct host_port *address)
+bool places_assign(struct identity *identity, uint16_t node, const struct host_port *address)
 {
     bool news = false;
 
@@ -113,7 +113,7 @@ void places_follow(struct identity *identity, const struct members *before,
             const struct member *row = &rows->row[i];
             const struct host_port place = read_place(row);
             if ((members_replaced(rows, row) != NULL) == successors && has_moved(before, row))
-                places_settle(identity, row->node, &place);
+                places_assign(identity, row->node, &place);
         }
     }
 }
@@ -139,7 +139,7 @@ static bool is_free(const struct identity *identity, const struct host_port *pla
 
 static bool settle_if_free(struct identity *identity, uint16_t node, const struct host_port *place)
 {
-    return is_free(identity, place) && places_settle(identity, node, place);
+    return is_free(identity, place) && places_assign(identity, node, place);
 }
 
 void places_take_list(struct identity *identity, const struct peer_list *list)
@@ -151,7 +151,7 @@ void places_take_list(struct identity *identity, const struct peer_list *list)
     }
 }
 
-struct host_port places_said(const struct places_known *known, uint16_t node)
+struct host_port places_announced(const struct places_known *known, uint16_t node)
 {
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
         if (known->said[i].node == node)
@@ -164,10 +164,10 @@ struct host_port places_said(const struct places_known *known, uint16_t node)
 static void note_said(struct places_known *known, const struct identity *identity, uint16_t node,
                       const struct host_port *address)
 {
-    struct places_said *place = NULL;
+    struct places_announced *place = NULL;
 
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
-        struct places_said *said = &known->said[i];
+        struct places_announced *said = &known->said[i];
         if (said->node == node) {
             place = said;
             break;
@@ -176,19 +176,19 @@ static void note_said(struct places_known *known, const struct identity *identit
             place = said;
     }
     if (place != NULL)
-        *place = (struct places_said){.node = node, .address = *address};
+        *place = (struct places_announced){.node = node, .address = *address};
 }
 
-bool places_hear(struct places_known *known, struct identity *identity, uint16_t node,
-                 const struct host_port *address)
+bool places_note_announced(struct places_known *known, struct identity *identity, uint16_t node,
+                           const struct host_port *address)
 {
     const struct cluster_member *member = identity_member(identity, node);
 
     note_said(known, identity, node, address);
-    return member != NULL && member->address.port == 0 && places_settle(identity, node, address);
+    return member != NULL && member->address.port == 0 && places_assign(identity, node, address);
 }
 
-bool places_seek(const struct places_known *known, struct identity *identity, uint16_t node)
+bool places_try_next(const struct places_known *known, struct identity *identity, uint16_t node)
 {
     const struct cluster_member *member = identity_member(identity, node);
     const struct member *row = members_find(known->rows, node);
@@ -196,7 +196,7 @@ bool places_seek(const struct places_known *known, struct identity *identity, ui
     struct host_port places[PLACES] = {{{0}, 0}};
     size_t now = 0;
 
-    places[0] = places_said(known, node);
+    places[0] = places_announced(known, node);
     if (row != NULL)
         places[1] = read_place(row);
     places[2] = listed_place(identity, known->list, node);

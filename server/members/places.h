@@ -24,7 +24,7 @@ struct host_port places_own(const struct own_place *own, const char **source);
 
 // Gives `address` to the member `node`, and takes it from any other member. Returns whether
 // anything changed. Port 0 is ignored.
-bool places_settle(struct identity *identity, uint16_t node, const struct host_port *address);
+bool places_assign(struct identity *identity, uint16_t node, const struct host_port *address);
 // Sets the identity's members from `rows`. A member whose row has the same address as in `before`
 // keeps its current address, which it may have announced since.
 void places_follow(struct identity *identity, const struct members *before,
@@ -36,17 +36,17 @@ void places_take_list(struct identity *identity, const struct peer_list *list);
 struct places_known {
     const struct members *rows;
     const struct peer_list *list;
-    struct places_said {
+    struct places_announced {
         uint16_t node;
         struct host_port address;
     } said[PAXOS_NODES_MAX]; // announced by the members since this node started
 };
 // Records the address that a member announces. If the member has no address in the identity, it
 // gets this one. Returns whether it did.
-bool places_hear(struct places_known *known, struct identity *identity, uint16_t node,
-                 const struct host_port *address);
+bool places_note_announced(struct places_known *known, struct identity *identity, uint16_t node,
+                           const struct host_port *address);
 // Returns the address that the member announced, with port 0 if there is none.
-struct host_port places_said(const struct places_known *known, uint16_t node);
+struct host_port places_announced(const struct places_known *known, uint16_t node);
 // Selects the next address to try for an unreachable member, rotating through the announced one,
 // its row's and the list's. Returns whether the address changed.
-bool places_seek(const struct places_known *known, struct identity *identity, uint16_t node);
+bool places_try_next(const struct places_known *known, struct identity *identity, uint16_t node);

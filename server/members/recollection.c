@@ -12,14 +12,15 @@ static bool is_same_directory(const struct node_met *met, uint16_t node,
     return met->node == node && memcmp(met->incarnation, incarnation, sizeof met->incarnation) == 0;
 }
 
-void recollection_let_in(struct recollection *recollection, const struct node_met *met)
+void recollection_note_accepted(struct recollection *recollection, const struct node_met *met)
 {
     if (!is_same_directory(&recollection->met, met->node, met->incarnation))
         recollection->executed = 0;
     recollection->met = *met;
 }
 
-void recollection_hear(struct recollection *recollection, uint16_t node, paxos_slot executed)
+void recollection_note_executed(struct recollection *recollection, uint16_t node,
+                                paxos_slot executed)
 {
     if (recollection->met.node == node && executed > recollection->executed)
         recollection->executed = executed;

@@ -12,8 +12,9 @@ struct recollection {
     paxos_slot executed; // as the peer reported; decided, and durable there
 };
 
-void recollection_let_in(struct recollection *recollection, const struct node_met *met);
-void recollection_hear(struct recollection *recollection, uint16_t node, paxos_slot executed);
+void recollection_note_accepted(struct recollection *recollection, const struct node_met *met);
+void recollection_note_executed(struct recollection *recollection, uint16_t node,
+                                paxos_slot executed);
 // Returns whether a later run of the node started with a log that ends before what an earlier run
 // had executed. If so, sets `why` to a message for the operator.
 bool recollection_refuses(const struct recollection *recollection, const struct hello *hello,

@@ -13,7 +13,7 @@
 #include "storage/durable/identity.h"
 #include "storage/state/live.h"
 
-enum { ENTER_WITHIN_NS = 1000000000 };
+enum { COMMAND_TIMEOUT_NS = 1000000000 };
 
 struct registrar {
     struct registrar_ports ports;
@@ -23,10 +23,10 @@ struct registrar {
     char address[MEMBER_ADDRESS_MAX];  // empty: other nodes cannot reach it
     pthread_mutex_t lock;              // protects `members`
     struct members members;
-    atomic_size_t under_way;
+    atomic_size_t in_flight;
 };
 
-struct entering {
+struct member_command {
     struct registrar *registrar;
     struct submission submission;
 };
@@ -70,7 +70,7 @@ void registrar_free(struct registrar *registrar)
 {
     if (registrar == NULL)
         return;
-    ASSERT(atomic_load(&registrar->under_way) == 0);
+    ASSERT(atomic_load(&registrar->in_flight) == 0);
     pthread_mutex_destroy(&registrar->lock);
     free(registrar);
 }
@@ -113,25 +113,26 @@ static bool is_founded(struct registrar *registrar)
 
 static void answered(struct submission *submission, enum error error, struct blob *result)
 {
-    struct entering *entering = CONTAINER_OF(submission, struct entering, submission);
+    struct member_command *member_command =
+        CONTAINER_OF(submission, struct member_command, submission);
 
     (void)error;
     blob_unref(result);
     blob_unref(submission->command);
-    atomic_fetch_sub(&entering->registrar->under_way, 1);
-    free(entering);
+    atomic_fetch_sub(&member_command->registrar->in_flight, 1);
+    free(member_command);
 }
 
 static void submit(struct registrar *registrar, struct blob *command)
 {
-    struct entering *entering = memory_zalloc(sizeof *entering);
+    struct member_command *member_command = memory_zalloc(sizeof *member_command);
 
-    entering->registrar = registrar;
-    entering->submission.command = command;
-    entering->submission.deadline_ns = clock_monotonic_ns() + ENTER_WITHIN_NS;
-    entering->submission.complete = answered;
-    atomic_fetch_add(&registrar->under_way, 1);
-    registrar->ports.submit(registrar->ports.context, &entering->submission);
+    member_command->registrar = registrar;
+    member_command->submission.command = command;
+    member_command->submission.deadline_ns = clock_monotonic_ns() + COMMAND_TIMEOUT_NS;
+    member_command->submission.complete = answered;
+    atomic_fetch_add(&registrar->in_flight, 1);
+    registrar->ports.submit(registrar->ports.context, &member_command->submission);
 }
 
 // Registers all initial members in one command, so that a joining node never sees only some of
@@ -205,7 +206,7 @@ void registrar_tick(struct registrar *registrar, const struct joiner *moved)
 {
     const struct joiner self = {.wish = registrar->node, .address = registrar->address};
 
-    if (atomic_load(&registrar->under_way) != 0 ||
+    if (atomic_load(&registrar->in_flight) != 0 ||
         !registrar->ports.leads(registrar->ports.context))
         return;
     if (!is_founded(registrar))

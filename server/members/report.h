@@ -39,7 +39,7 @@ struct report {
     // The tail, which 0.2.0 neither sends nor reads.
     struct release release;
     struct slot_digest state;
-    struct format_wish wish;
+    struct format_request wish;
     struct tls_expiry expiries[CERTIFICATE_USES];
     struct cluster_name name;
     bool has_name; // set by report_decode: the report includes `name`, which may be empty

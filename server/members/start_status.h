@@ -18,7 +18,7 @@ struct start_status {
 // `list` must outlive `start`.
 void start_status_init(struct start_status *start, uint16_t node, const struct peer_list *list);
 // Sets the sentence that says what startup is doing. Thread: any.
-void start_status_say(struct start_status *start, const char *format, ...)
+void start_status_set(struct start_status *start, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 // Fills in `status`. Thread: any.
 void start_status_fill(struct start_status *start, struct node_status *status);

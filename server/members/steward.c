@@ -7,8 +7,9 @@
 
 #include "base/assert.h"
 
-static const uint64_t LEVEL_NS = 5000000000;
-static const uint64_t LOOK_MAX_NS = 1000000000; // after a longer gap, observation starts again
+static const uint64_t CAUGHT_UP_NS = 5000000000;
+static const uint64_t OBSERVATION_GAP_MAX_NS =
+    1000000000; // after a longer gap, observation starts again
 static const uint64_t NS_PER_S = 1000000000;
 
 // ---- Observing the members ----------------------------------------------------------------------
@@ -22,29 +23,29 @@ const struct steward_seen *steward_seen(const struct steward_watch *watch, uint1
     return NULL;
 }
 
-bool steward_is_level(const struct steward_seen *seen)
+bool steward_is_caught_up(const struct steward_seen *seen)
 {
-    return seen != NULL && seen->level_ns >= LEVEL_NS;
+    return seen != NULL && seen->caught_up_ns >= CAUGHT_UP_NS;
 }
 
-void steward_see(struct steward_watch *watch, const struct steward_sight *sights, size_t count,
-                 uint64_t now_ns)
+void steward_observe(struct steward_watch *watch, const struct steward_observation *observations,
+                     size_t count, uint64_t now_ns)
 {
     struct steward_watch before = *watch;
     uint64_t passed_ns = now_ns - before.seen_ns;
 
     ASSERT(count <= PAXOS_NODES_MAX);
-    if (before.seen_ns == 0 || passed_ns > LOOK_MAX_NS)
+    if (before.seen_ns == 0 || passed_ns > OBSERVATION_GAP_MAX_NS)
         before.count = 0;
     *watch = (struct steward_watch){.seen_ns = now_ns, .count = count};
     for (size_t i = 0; i < count; i++) {
-        const struct steward_seen *known = steward_seen(&before, sights[i].node);
+        const struct steward_seen *known = steward_seen(&before, observations[i].node);
         struct steward_seen *seen = &watch->seen[i];
-        seen->node = sights[i].node;
+        seen->node = observations[i].node;
         if (known == NULL)
             continue;
-        seen->level_ns = sights[i].level ? known->level_ns + passed_ns : 0;
-        seen->lost_ns = steward_is_level(seen) ? 0 : known->lost_ns + passed_ns;
+        seen->caught_up_ns = observations[i].caught_up ? known->caught_up_ns + passed_ns : 0;
+        seen->lost_ns = steward_is_caught_up(seen) ? 0 : known->lost_ns + passed_ns;
     }
 }
 
@@ -59,8 +60,8 @@ void steward_compare(const struct steward_watch *watch, const struct members *me
             .node = row->node,
             .wish = row->wish,
             .votes = row->role == MEMBER_VOTER,
-            .level = steward_is_level(seen),
-            .coming = !steward_is_level(seen) && seen != NULL && seen->level_ns > 0,
+            .caught_up = steward_is_caught_up(seen),
+            .coming = !steward_is_caught_up(seen) && seen != NULL && seen->caught_up_ns > 0,
             .replaces = before != NULL ? before->node : 0,
             .lost_ns = seen != NULL ? seen->lost_ns : 0};
     }
@@ -92,12 +93,12 @@ static uint32_t voters(const struct steward_view *view)
     return set;
 }
 
-static uint32_t level(const struct steward_view *view)
+static uint32_t caught_up(const struct steward_view *view)
 {
     uint32_t set = 0;
 
     for (size_t i = 0; i < view->count; i++)
-        set |= view->member[i].level ? bit(i) : 0;
+        set |= view->member[i].caught_up ? bit(i) : 0;
     return set;
 }
 
@@ -110,7 +111,7 @@ static uint32_t coming(const struct steward_view *view)
     return set;
 }
 
-static uint32_t wished(const struct steward_view *view, enum member_wish wish)
+static uint32_t with_preferred_role(const struct steward_view *view, enum member_wish wish)
 {
     uint32_t set = 0;
 
@@ -123,7 +124,7 @@ static uint32_t wished(const struct steward_view *view, enum member_wish wish)
 // MEMBER_ALWAYS_VOTES.
 static uint32_t pick(const struct steward_view *view, uint32_t set, size_t count)
 {
-    uint32_t preferred = set & wished(view, MEMBER_ALWAYS_VOTES);
+    uint32_t preferred = set & with_preferred_role(view, MEMBER_ALWAYS_VOTES);
     uint32_t picked = 0;
 
     if (size_of(set) < count)
@@ -137,7 +138,9 @@ static uint32_t pick(const struct steward_view *view, uint32_t set, size_t count
 
 static uint32_t willing_spares(const struct steward_view *view)
 {
-    return (wished(view, MEMBER_AS_NEEDED) | wished(view, MEMBER_ALWAYS_VOTES)) & ~voters(view);
+    return (with_preferred_role(view, MEMBER_AS_NEEDED) |
+            with_preferred_role(view, MEMBER_ALWAYS_VOTES)) &
+           ~voters(view);
 }
 
 // ---- Steps --------------------------------------------------------------------------------------
@@ -146,7 +149,7 @@ static uint32_t willing_spares(const struct steward_view *view)
 // reported.
 static bool must_wait(struct steward_step *step)
 {
-    bool first = step->verdict == STEWARD_RESTS;
+    bool first = step->verdict == STEWARD_IDLE;
 
     step->verdict = STEWARD_WAITS;
     return first;
@@ -156,11 +159,11 @@ static void explain_risk(const struct steward_view *view, uint32_t next, struct 
 {
     if (!must_wait(step))
         return;
-    step->node = first_of(view, next & ~level(view))->node;
+    step->node = first_of(view, next & ~caught_up(view))->node;
     snprintf(step->reason, sizeof step->reason,
              "node %u is not caught up: of the %zu voters after the change only %zu would be "
              "caught up, and %zu are needed",
-             (unsigned)step->node, size_of(next), size_of(next & level(view)),
+             (unsigned)step->node, size_of(next), size_of(next & caught_up(view)),
              size_of(next) / 2 + 1);
 }
 
@@ -168,7 +171,7 @@ static void explain_risk(const struct steward_view *view, uint32_t next, struct 
 static bool change_to(const struct steward_view *view, uint32_t next, struct steward_step *step)
 {
     ASSERT(next != 0 && size_of(next) <= PAXOS_VOTERS_MAX);
-    if (2 * size_of(next & level(view)) <= size_of(next)) {
+    if (2 * size_of(next & caught_up(view)) <= size_of(next)) {
         explain_risk(view, next, step);
         return false;
     }
@@ -188,17 +191,17 @@ static bool dismiss_one(const struct steward_member *member, struct steward_step
 
 static bool dismiss(const struct steward_view *view, struct steward_step *step)
 {
-    uint32_t gone = wished(view, MEMBER_LEAVES) & ~voters(view);
+    uint32_t gone = with_preferred_role(view, MEMBER_LEAVES) & ~voters(view);
 
     return gone != 0 && dismiss_one(first_of(view, gone), step);
 }
 
 // Removes one of `leaving` from the voters. With an even number of voters no spare replaces it,
 // because one fewer is just as good.
-static bool let_one_go(const struct steward_view *view, uint32_t leaving, struct steward_step *step)
+static bool demote_one(const struct steward_view *view, uint32_t leaving, struct steward_step *step)
 {
     uint32_t present = voters(view);
-    uint32_t spare = pick(view, willing_spares(view) & level(view), 1);
+    uint32_t spare = pick(view, willing_spares(view) & caught_up(view), 1);
 
     for (; leaving != 0; leaving &= leaving - 1) {
         uint32_t next = present & ~(leaving & -leaving);
@@ -214,8 +217,8 @@ static bool let_one_go(const struct steward_view *view, uint32_t leaving, struct
     return false;
 }
 
-static void explain_place(const struct steward_member *member, const struct steward_member *before,
-                          struct steward_step *step)
+static void explain_replacement(const struct steward_member *member,
+                                const struct steward_member *before, struct steward_step *step)
 {
     step->node = member->node;
     snprintf(step->reason, sizeof step->reason,
@@ -224,20 +227,21 @@ static void explain_place(const struct steward_member *member, const struct stew
 }
 
 // Removes voters that are not caught up first, because the quorum needs the others.
-static bool let_go(const struct steward_view *view, struct steward_step *step)
+static bool demote_leaving(const struct steward_view *view, struct steward_step *step)
 {
     uint32_t spares = willing_spares(view);
     uint32_t leaving =
-        (wished(view, MEMBER_NEVER_VOTES) | wished(view, MEMBER_LEAVES)) & voters(view);
+        (with_preferred_role(view, MEMBER_NEVER_VOTES) | with_preferred_role(view, MEMBER_LEAVES)) &
+        voters(view);
 
-    if (leaving != 0 && size_of(voters(view)) % 2 == 1 && (spares & level(view)) == 0 &&
+    if (leaving != 0 && size_of(voters(view)) % 2 == 1 && (spares & caught_up(view)) == 0 &&
         (spares & coming(view)) != 0) {
         must_wait(step);
-        explain_place(first_of(view, spares & coming(view)), first_of(view, leaving), step);
+        explain_replacement(first_of(view, spares & coming(view)), first_of(view, leaving), step);
         return false;
     }
-    return let_one_go(view, leaving & ~level(view), step) ||
-           let_one_go(view, leaving & level(view), step);
+    return demote_one(view, leaving & ~caught_up(view), step) ||
+           demote_one(view, leaving & caught_up(view), step);
 }
 
 static const struct steward_member *find(const struct steward_view *view, uint16_t node)
@@ -251,32 +255,33 @@ static const struct steward_member *find(const struct steward_view *view, uint16
 
 // Returns whether the lost member is back at its address, which means that its replacement is not
 // there.
-static bool came_in_vain(const struct steward_member *member, const struct steward_member *before)
+static bool is_unneeded_replacement(const struct steward_member *member,
+                                    const struct steward_member *before)
 {
-    return before->level && !member->votes && !member->level && !member->coming &&
-           member->lost_ns >= LEVEL_NS;
+    return before->caught_up && !member->votes && !member->caught_up && !member->coming &&
+           member->lost_ns >= CAUGHT_UP_NS;
 }
 
 // Rule 5. A replacement that is caught up was reached at the address, so the old member is not
 // there.
-static bool succeed(const struct steward_view *view, struct steward_step *step)
+static bool replace_at_same_address(const struct steward_view *view, struct steward_step *step)
 {
     for (size_t i = 0; i < view->count; i++) {
         const struct steward_member *member = &view->member[i];
         const struct steward_member *before = find(view, member->replaces);
-        if (before != NULL && came_in_vain(member, before))
+        if (before != NULL && is_unneeded_replacement(member, before))
             return dismiss_one(member, step);
-        if (before == NULL || before->level || before->coming)
+        if (before == NULL || before->caught_up || before->coming)
             continue;
-        if (!before->votes && member->level)
+        if (!before->votes && member->caught_up)
             return dismiss_one(before, step);
         if (!before->votes || (willing_spares(view) & bit(i)) == 0)
             continue;
         uint32_t others = voters(view) & ~bit((size_t)(before - view->member));
-        if (member->level && change_to(view, others | bit(i), step))
+        if (member->caught_up && change_to(view, others | bit(i), step))
             return true;
-        if (!member->level && must_wait(step))
-            explain_place(member, before, step);
+        if (!member->caught_up && must_wait(step))
+            explain_replacement(member, before, step);
     }
     return false;
 }
@@ -284,12 +289,12 @@ static bool succeed(const struct steward_view *view, struct steward_step *step)
 // Rule 4.
 static bool replace(const struct steward_view *view, struct steward_step *step)
 {
-    uint32_t spare = pick(view, willing_spares(view) & level(view), 1);
+    uint32_t spare = pick(view, willing_spares(view) & caught_up(view), 1);
     uint32_t present = voters(view);
 
     for (size_t i = 0; i < view->count && view->replace_after_ns != 0; i++) {
         const struct steward_member *member = &view->member[i];
-        if (!member->votes || member->level || member->lost_ns < view->replace_after_ns)
+        if (!member->votes || member->caught_up || member->lost_ns < view->replace_after_ns)
             continue;
         if (spare != 0 && change_to(view, (present & ~bit(i)) | spare, step))
             return true;
@@ -309,7 +314,7 @@ static uint32_t addition(const struct steward_view *view, uint32_t spares)
     uint32_t added = pick(view, spares, present % 2 == 1 ? 2 : 1);
 
     if (added == 0)
-        added = pick(view, spares & wished(view, MEMBER_ALWAYS_VOTES), 1);
+        added = pick(view, spares & with_preferred_role(view, MEMBER_ALWAYS_VOTES), 1);
     return present + size_of(added) <= PAXOS_VOTERS_MAX ? added : 0;
 }
 
@@ -318,9 +323,10 @@ static uint32_t addition(const struct steward_view *view, uint32_t spares)
 static bool prefer(const struct steward_view *view, struct steward_step *step)
 {
     uint32_t present = voters(view);
-    uint32_t preferred =
-        pick(view, willing_spares(view) & level(view) & wished(view, MEMBER_ALWAYS_VOTES), 1);
-    uint32_t yielding = pick(view, present & wished(view, MEMBER_AS_NEEDED), 1);
+    uint32_t preferred = pick(
+        view,
+        willing_spares(view) & caught_up(view) & with_preferred_role(view, MEMBER_ALWAYS_VOTES), 1);
+    uint32_t yielding = pick(view, present & with_preferred_role(view, MEMBER_AS_NEEDED), 1);
 
     return size_of(present) == PAXOS_VOTERS_MAX && preferred != 0 && yielding != 0 &&
            change_to(view, (present & ~yielding) | preferred, step);
@@ -329,11 +335,11 @@ static bool prefer(const struct steward_view *view, struct steward_step *step)
 static bool grow(const struct steward_view *view, struct steward_step *step)
 {
     uint32_t spares = willing_spares(view);
-    uint32_t added = addition(view, spares & level(view));
+    uint32_t added = addition(view, spares & caught_up(view));
 
     if (added != 0)
         return change_to(view, voters(view) | added, step);
-    added = addition(view, spares) & ~level(view);
+    added = addition(view, spares) & ~caught_up(view);
     if (added != 0 && must_wait(step))
         snprintf(step->reason, sizeof step->reason, "node %u will vote as soon as it is caught up",
                  (unsigned)(step->node = first_of(view, added)->node));
@@ -342,10 +348,10 @@ static bool grow(const struct steward_view *view, struct steward_step *step)
 
 void steward_decide(const struct steward_view *view, struct steward_step *step)
 {
-    *step = (struct steward_step){.verdict = STEWARD_RESTS};
+    *step = (struct steward_step){.verdict = STEWARD_IDLE};
     if (voters(view) == 0) // the initial members are not registered yet
         return;
-    if (!dismiss(view, step) && !succeed(view, step) && !let_go(view, step) &&
-        !replace(view, step) && !prefer(view, step))
+    if (!dismiss(view, step) && !replace_at_same_address(view, step) &&
+        !demote_leaving(view, step) && !replace(view, step) && !prefer(view, step))
         grow(view, step);
 }

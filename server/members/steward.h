@@ -3,7 +3,7 @@
 // functions.
 //
 // 1. A member starts to vote only when it is caught up: reachable, with little lag and able to
-//    work, continuously for LEVEL_NS.
+//    work, continuously for CAUGHT_UP_NS.
 // 2. Spares are added automatically only so that the number of voters is odd. An even number would
 //    add risk and no safety.
 // 3. A voter leaves and its replacement starts to vote in one step. Three voters never become two
@@ -22,9 +22,9 @@ enum { STEWARD_REASON_MAX = 200 };
 
 // ---- Observing the members ----------------------------------------------------------------------
 
-struct steward_sight {
+struct steward_observation {
     uint16_t node;
-    bool level; // caught up at this moment
+    bool caught_up; // caught up at this moment
 };
 
 // The observations so far. A long gap between observations is not counted for any member, because
@@ -34,18 +34,18 @@ struct steward_watch {
     size_t count;
     struct steward_seen {
         uint16_t node;
-        uint64_t level_ns; // how long it has been continuously fit to vote
-        uint64_t lost_ns;  // how long it has not been caught up; reset once it is
+        uint64_t caught_up_ns; // how long it has been continuously fit to vote
+        uint64_t lost_ns;      // how long it has not been caught up; reset once it is
     } seen[PAXOS_NODES_MAX];
 };
 
 // Records one observation of all members, including this node. Call it a few times a second. A
 // zeroed `watch` starts afresh.
-void steward_see(struct steward_watch *watch, const struct steward_sight *sights, size_t count,
-                 uint64_t now_ns);
+void steward_observe(struct steward_watch *watch, const struct steward_observation *sights,
+                     size_t count, uint64_t now_ns);
 // Returns the observations of `node`, or NULL if there are none.
 const struct steward_seen *steward_seen(const struct steward_watch *watch, uint16_t node);
-bool steward_is_level(const struct steward_seen *seen);
+bool steward_is_caught_up(const struct steward_seen *seen);
 
 // ---- Choosing the next step ---------------------------------------------------------------------
 
@@ -53,7 +53,7 @@ struct steward_member {
     uint16_t node;
     uint8_t wish; // its preferred role: enum member_wish
     bool votes;
-    bool level;        // caught up, by steward_is_level
+    bool caught_up;    // caught up, by steward_is_caught_up
     bool coming;       // will be caught up soon, unless it fails
     uint16_t replaces; // rule 5: the member that it replaces; 0: none
     uint64_t lost_ns;
@@ -70,7 +70,7 @@ void steward_compare(const struct steward_watch *watch, const struct members *me
                      struct steward_view *view);
 
 enum steward_verdict {
-    STEWARD_RESTS,     // the voters are as wanted
+    STEWARD_IDLE,      // the voters are as wanted
     STEWARD_WAITS,     // a wanted change is not possible yet; see `reason`
     STEWARD_CHANGES,   // `next` becomes the set of voters
     STEWARD_DISMISSES, // `node` no longer votes and must be removed

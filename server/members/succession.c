@@ -20,12 +20,12 @@
 
 enum {
     PAUSE_MS = 200,
-    RETRY_MS = 1,           // time for entries in flight to be executed
-    PATIENCE_MIN_MS = 50,   // longest delay of writes; doubled after each failed attempt
-    PATIENCE_MAX_MS = 6400, // two flushes of a very slow disk
-    REST_TIMES = 20,        // after a failed attempt, writes run for this many times the delay
-    LAG_SLOTS = 1000,       // a member that lags more is not caught up
-    TELL_MS = 10000,        // longer than it takes to see which members are caught up
+    RETRY_MS = 1,          // time for entries in flight to be executed
+    TIMEOUT_MIN_MS = 50,   // longest delay of writes; doubled after each failed attempt
+    TIMEOUT_MAX_MS = 6400, // two flushes of a very slow disk
+    REST_TIMES = 20,       // after a failed attempt, writes run for this many times the delay
+    LAG_SLOTS = 1000,      // a member that lags more is not caught up
+    LOG_DELAY_MS = 10000,  // longer than it takes to see which members are caught up
 };
 
 static const uint64_t NS_PER_MS = 1000000;
@@ -38,8 +38,8 @@ struct succession {
     struct paxos_members wanted; // the voters that the last tick wanted; empty: no change
     uint64_t wanted_ns;          // when they were first wanted
     uint16_t waits_for;          // the node that the last tick waited for; 0: none
-    uint64_t tell_ns;            // when to log that wait; UINT64_MAX: already logged
-    uint64_t patience_ms;
+    uint64_t log_at_ns;          // when to log that wait; UINT64_MAX: already logged
+    uint64_t timeout_ms;
     uint64_t rest_until_ns;
     pthread_t thread;
     bool started;
@@ -68,17 +68,18 @@ static bool is_fit(const struct member_status *member)
     return member->reason[0] == '\0' && !member->disk_full && member->lag_slots < LAG_SLOTS;
 }
 
-static void see(struct succession *succession, const struct node_status *status, uint64_t now_ns)
+static void observe(struct succession *succession, const struct node_status *status,
+                    uint64_t now_ns)
 {
-    struct steward_sight sights[PAXOS_NODES_MAX];
+    struct steward_observation observations[PAXOS_NODES_MAX];
 
     if (ballot_compare(status->ballot, succession->ballot) != 0)
         succession->watch = (struct steward_watch){0};
     succession->ballot = status->ballot;
     for (size_t i = 0; i < status->member_count; i++)
-        sights[i] = (struct steward_sight){.node = status->members[i].id,
-                                           .level = is_fit(&status->members[i])};
-    steward_see(&succession->watch, sights, status->member_count, now_ns);
+        observations[i] = (struct steward_observation){.node = status->members[i].id,
+                                                       .caught_up = is_fit(&status->members[i])};
+    steward_observe(&succession->watch, observations, status->member_count, now_ns);
 }
 
 static void read_state(struct succession *succession, struct members *members,
@@ -137,7 +138,7 @@ static bool try_change(struct succession *succession, const struct steward_step 
         return false;
     log_change(&position->members, &step->next);
     succession->watch = (struct steward_watch){0};
-    succession->patience_ms = PATIENCE_MIN_MS;
+    succession->timeout_ms = TIMEOUT_MIN_MS;
     return true;
 }
 
@@ -156,7 +157,7 @@ static bool is_confirmed(struct succession *succession, const struct steward_ste
         succession->wanted_ns = now_ns;
     }
     for (size_t i = 0; i < status->member_count; i++)
-        heard += paxos_members_name(next, status->members[i].id) &&
+        heard += paxos_members_contain(next, status->members[i].id) &&
                  status->members[i].heard_ns > succession->wanted_ns;
     return 2 * heard > next->count;
 }
@@ -164,26 +165,26 @@ static bool is_confirmed(struct succession *succession, const struct steward_ste
 // Retries the change until it is accepted or times out. Each refused attempt holds back writes
 // briefly. If the timeout is too short for the entries in flight, writes run for a long time before
 // the next attempt, which has twice the timeout.
-static void bring_about(struct succession *succession, struct steward_step *step,
-                        struct state_position *position, uint64_t now_ns)
+static void apply_change(struct succession *succession, struct steward_step *step,
+                         struct state_position *position, uint64_t now_ns)
 {
-    uint64_t patience_ns = succession->patience_ms * NS_PER_MS;
-    uint64_t until_ns = clock_monotonic_ns() + patience_ns;
+    uint64_t timeout_ns = succession->timeout_ms * NS_PER_MS;
+    uint64_t until_ns = clock_monotonic_ns() + timeout_ns;
 
     while (step->verdict == STEWARD_CHANGES && !try_change(succession, step, position)) {
         if (pause_or_stop(succession, RETRY_MS))
             return;
         if (clock_monotonic_ns() >= until_ns) {
-            succession->rest_until_ns = now_ns + REST_TIMES * patience_ns;
-            if (succession->patience_ms < PATIENCE_MAX_MS)
-                succession->patience_ms *= 2;
+            succession->rest_until_ns = now_ns + REST_TIMES * timeout_ns;
+            if (succession->timeout_ms < TIMEOUT_MAX_MS)
+                succession->timeout_ms *= 2;
             return;
         }
         decide(succession, step, position);
     }
 }
 
-// Logs once for each node that a change of voters waits for, and only after TELL_MS: a new leader
+// Logs once for each node that a change of voters waits for, and only after LOG_DELAY_MS: a new leader
 // needs a few seconds to see which nodes are caught up. There is no test, because only the log
 // shows it.
 static void note_waiting(struct succession *succession, const struct steward_step *step,
@@ -192,15 +193,15 @@ static void note_waiting(struct succession *succession, const struct steward_ste
     uint16_t node = step->verdict == STEWARD_WAITS ? step->node : 0;
 
     if (node != succession->waits_for)
-        succession->tell_ns = now_ns + TELL_MS * NS_PER_MS;
+        succession->log_at_ns = now_ns + LOG_DELAY_MS * NS_PER_MS;
     succession->waits_for = node;
-    if (node == 0 || now_ns < succession->tell_ns)
+    if (node == 0 || now_ns < succession->log_at_ns)
         return;
     log_write(LOG_INFO, "voters cannot change yet", "reason=%s", step->reason);
-    succession->tell_ns = UINT64_MAX;
+    succession->log_at_ns = UINT64_MAX;
 }
 
-void succession_look(struct succession *succession, uint64_t now_ns)
+void succession_tick(struct succession *succession, uint64_t now_ns)
 {
     struct state_position position;
     struct node_status status;
@@ -212,7 +213,7 @@ void succession_look(struct succession *succession, uint64_t now_ns)
         return;
     }
     succession->ports.status(succession->ports.context, &status);
-    see(succession, &status, now_ns);
+    observe(succession, &status, now_ns);
     if (now_ns < succession->rest_until_ns)
         return;
     decide(succession, &step, &position);
@@ -220,7 +221,7 @@ void succession_look(struct succession *succession, uint64_t now_ns)
     if (step.verdict == STEWARD_DISMISSES)
         succession->ports.dismiss(succession->ports.context, step.node);
     if (is_confirmed(succession, &step, &status, now_ns))
-        bring_about(succession, &step, &position, now_ns);
+        apply_change(succession, &step, &position, now_ns);
 }
 
 // ---- Start and stop -----------------------------------------------------------------------------
@@ -231,7 +232,7 @@ struct succession *succession_new(const struct succession_ports *ports, uint64_t
 
     succession->ports = *ports;
     succession->replace_after_ns = replace_after_ms * NS_PER_MS;
-    succession->patience_ms = PATIENCE_MIN_MS;
+    succession->timeout_ms = TIMEOUT_MIN_MS;
     pthread_mutex_init(&succession->lock, NULL);
     condition_init(&succession->wake);
     return succession;
@@ -243,7 +244,7 @@ static void *run(void *argument)
 
     pthread_setname_np(pthread_self(), "steward");
     while (!pause_or_stop(succession, PAUSE_MS))
-        succession_look(succession, clock_monotonic_ns());
+        succession_tick(succession, clock_monotonic_ns());
     return NULL;
 }
 

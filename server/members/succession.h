@@ -29,7 +29,7 @@ struct succession *succession_new(const struct succession_ports *ports, uint64_t
 void succession_free(struct succession *succession);
 // Observes the members once and takes the resulting step. The thread calls this five times a
 // second.
-void succession_look(struct succession *succession, uint64_t now_ns);
+void succession_tick(struct succession *succession, uint64_t now_ns);
 void succession_start(struct succession *succession);
 // Stops the thread, after which no voters change. Accepts NULL, and an instance without a thread.
 void succession_stop(struct succession *succession);

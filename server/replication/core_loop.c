@@ -22,8 +22,8 @@ struct core_loop {
     int wake_fd;
     atomic_bool serving;
     atomic_uint_fast64_t fresh_us;
-    pthread_mutex_t lock; // protects all that follows
-    pthread_cond_t news;  // signals that the node serves, or that a voter change was answered
+    pthread_mutex_t lock;   // protects all that follows
+    pthread_cond_t changed; // signals that the node serves, or that a voter change was answered
     struct inbox inbox;
     struct core_loop_status status;
     bool signalled; // the thread that set this writes to wake_fd; taking the inbox clears it
@@ -59,7 +59,7 @@ struct core_loop *core_loop_new(const struct replica *replica)
     struct core_loop *loop = memory_zalloc(sizeof *loop);
 
     pthread_mutex_init(&loop->lock, NULL);
-    pthread_cond_init(&loop->news, NULL);
+    pthread_cond_init(&loop->changed, NULL);
     loop->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(loop->wake_fd >= 0);
     core_loop_publish(loop, replica, 0);
@@ -70,11 +70,11 @@ void core_loop_free(struct core_loop *loop)
 {
     struct fifo_link *link;
 
-    while ((link = fifo_pop(&loop->inbox.parcels)) != NULL)
-        free(CONTAINER_OF(link, struct parcel, link));
+    while ((link = fifo_pop(&loop->inbox.bulk_frames)) != NULL)
+        free(CONTAINER_OF(link, struct bulk_frame, link));
     read_waits_complete(&loop->inbox.reads, ERROR_DRAINING);
     close(loop->wake_fd);
-    pthread_cond_destroy(&loop->news);
+    pthread_cond_destroy(&loop->changed);
     pthread_mutex_destroy(&loop->lock);
     free(loop);
 }
@@ -153,7 +153,7 @@ bool core_loop_change_members(struct core_loop *loop, const struct paxos_change 
     if (claim_wake(loop))
         eventfd_write(loop->wake_fd, 1);
     while (loop->changing)
-        pthread_cond_wait(&loop->news, &loop->lock);
+        pthread_cond_wait(&loop->changed, &loop->lock);
     bool taken = loop->change_taken;
     pthread_mutex_unlock(&loop->lock);
     return taken;
@@ -161,13 +161,13 @@ bool core_loop_change_members(struct core_loop *loop, const struct paxos_change 
 
 void core_loop_send_bulk(struct core_loop *loop, uint16_t to, const void *data, size_t length)
 {
-    struct parcel *parcel = memory_alloc(sizeof *parcel + length);
+    struct bulk_frame *bulk_frame = memory_alloc(sizeof *bulk_frame + length);
 
-    parcel->to = to;
-    parcel->length = length;
-    memcpy(parcel->data, data, length);
+    bulk_frame->to = to;
+    bulk_frame->length = length;
+    memcpy(bulk_frame->data, data, length);
     pthread_mutex_lock(&loop->lock);
-    fifo_push(&loop->inbox.parcels, &parcel->link);
+    fifo_push(&loop->inbox.bulk_frames, &bulk_frame->link);
     unlock_and_wake(loop, true);
 }
 
@@ -210,7 +210,7 @@ void core_loop_wait_serving(struct core_loop *loop)
 {
     pthread_mutex_lock(&loop->lock);
     while (!loop->status.paxos.serving)
-        pthread_cond_wait(&loop->news, &loop->lock);
+        pthread_cond_wait(&loop->changed, &loop->lock);
     pthread_mutex_unlock(&loop->lock);
 }
 
@@ -239,14 +239,14 @@ void core_loop_answer_change(struct core_loop *loop, bool taken)
     pthread_mutex_lock(&loop->lock);
     loop->change_taken = taken;
     loop->changing = false;
-    pthread_cond_broadcast(&loop->news);
+    pthread_cond_broadcast(&loop->changed);
     pthread_mutex_unlock(&loop->lock);
 }
 
 // Three kinds of events do not always wake the loop: executed slots, submissions and reads. Those
 // that arrived during this iteration were judged by the state after the previous one. Returns
 // whether any of them is urgent by the new state.
-static bool missed_something(const struct core_loop *loop)
+static bool has_urgent_events(const struct core_loop *loop)
 {
     return (loop->waits_for_applied && loop->inbox.applied != 0) ||
            (loop->submitted > 0 && loop->submitted >= loop->awaited) ||
@@ -260,7 +260,7 @@ void core_loop_publish(struct core_loop *loop, const struct replica *replica, ui
     atomic_store_explicit(&loop->fresh_us, fresh_us, memory_order_relaxed);
     pthread_mutex_lock(&loop->lock);
     if (status->serving && !loop->status.paxos.serving)
-        pthread_cond_broadcast(&loop->news);
+        pthread_cond_broadcast(&loop->changed);
     loop->status.paxos = *status;
     loop->status.fitness = *replica_fitness(replica);
     loop->waits_for_applied =
@@ -268,7 +268,7 @@ void core_loop_publish(struct core_loop *loop, const struct replica *replica, ui
     loop->awaited = replica_awaited(replica);
     loop->asking = replica_is_asking(replica);
     atomic_store_explicit(&loop->serving, status->serving, memory_order_release);
-    unlock_and_wake(loop, missed_something(loop));
+    unlock_and_wake(loop, has_urgent_events(loop));
 }
 
 void core_loop_publish_peers(struct core_loop *loop, const struct core_loop_peer *peers,

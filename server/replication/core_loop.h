@@ -71,7 +71,7 @@ void core_loop_wait_serving(struct core_loop *loop);
 // ---- For the loop's own thread ------------------------------------------------------------------
 
 // A frame for the bulk channel.
-struct parcel {
+struct bulk_frame {
     struct fifo_link link;
     uint16_t to;
     size_t length;
@@ -82,9 +82,9 @@ struct parcel {
 struct inbox {
     struct fifo submissions;
     struct fifo reads;
-    struct fifo parcels; // the caller of core_loop_take frees them
-    uint64_t persisted;  // highest sequence; 0: nothing new
-    paxos_slot applied;  // highest slot; 0: nothing new
+    struct fifo bulk_frames; // the caller of core_loop_take frees them
+    uint64_t persisted;      // highest sequence; 0: nothing new
+    paxos_slot applied;      // highest slot; 0: nothing new
     struct paxos_install install;
     bool has_install;
     bool members_changed;

@@ -31,10 +31,10 @@ void fitness_done(struct fitness_part *part, uint64_t number, uint64_t now_ns)
     part->since_ns = now_ns;
 }
 
-void fitness_look(struct fitness *fitness, uint64_t now_ns)
+void fitness_tick(struct fitness *fitness, uint64_t now_ns)
 {
-    fitness->gap_ns = fitness->looked_ns != 0 ? now_ns - fitness->looked_ns : 0;
-    fitness->looked_ns = now_ns;
+    fitness->gap_ns = fitness->ticked_ns != 0 ? now_ns - fitness->ticked_ns : 0;
+    fitness->ticked_ns = now_ns;
 }
 
 static struct paxos_delay delay_of(const struct fitness *fitness, const struct fitness_part *part,

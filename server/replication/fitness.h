@@ -21,7 +21,7 @@ struct fitness_part {
 struct fitness {
     struct fitness_part flush;   // by persist sequence
     struct fitness_part execute; // by slot
-    uint64_t looked_ns;          // time of the last fitness_look
+    uint64_t ticked_ns;          // time of the last fitness_tick
     uint64_t gap_ns;             // time between the last two calls of it
 };
 
@@ -32,6 +32,6 @@ void fitness_expect(struct fitness_part *part, uint64_t duration_ns);
 void fitness_done(struct fitness_part *part, uint64_t number, uint64_t now_ns);
 
 // Records a tick of the loop. Call it a few times a second.
-void fitness_look(struct fitness *fitness, uint64_t now_ns);
+void fitness_tick(struct fitness *fitness, uint64_t now_ns);
 // Returns the delays of flushing and executing. A stalled loop counts towards both.
 struct paxos_health fitness_health(const struct fitness *fitness, uint64_t now_ns);

@@ -5,9 +5,9 @@
 #include "base/assert.h"
 
 enum {
-    BYTES_MAX = 4 << 20,   // the leader has room for this much from each node
-    SILENT_HEARTBEATS = 5, // the timeout while the log does not advance
-    LOG_MOVES = 10,        // factor on the timeout while the log advances without our batches
+    BYTES_MAX = 4 << 20,       // the leader has room for this much from each node
+    SILENT_HEARTBEATS = 5,     // the timeout while the log does not advance
+    LOG_ADVANCING_FACTOR = 10, // factor on the timeout while the log advances without our batches
     REPEATS_COUNTED = 5,
 };
 
@@ -27,7 +27,7 @@ void flying_add(struct flying *flying, uint64_t end, size_t bytes, uint64_t now_
     flying->bytes += bytes;
 }
 
-void flying_look(struct flying *flying, uint64_t oldest, paxos_slot decided, uint64_t now_ns)
+void flying_update(struct flying *flying, uint64_t oldest, paxos_slot decided, uint64_t now_ns)
 {
     if (decided != flying->decided)
         flying->decided_ns = now_ns;
@@ -43,13 +43,13 @@ void flying_look(struct flying *flying, uint64_t oldest, paxos_slot decided, uin
 
 bool flying_is_lost(const struct flying *flying, uint64_t heartbeat_ns, uint64_t now_ns)
 {
-    uint64_t patience_ns =
+    uint64_t timeout_ns =
         (SILENT_HEARTBEATS * heartbeat_ns + flying->bytes / PAXOS_BYTES_PER_US * 1000)
         << flying->repeats;
 
-    return flying->count > 0 && now_ns - flying->ours_ns > patience_ns &&
-           (now_ns - flying->decided_ns > patience_ns ||
-            now_ns - flying->ours_ns > LOG_MOVES * patience_ns);
+    return flying->count > 0 && now_ns - flying->ours_ns > timeout_ns &&
+           (now_ns - flying->decided_ns > timeout_ns ||
+            now_ns - flying->ours_ns > LOG_ADVANCING_FACTOR * timeout_ns);
 }
 
 void flying_repeat(struct flying *flying)

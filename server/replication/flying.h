@@ -22,7 +22,7 @@ struct flying {
     } batches[FLYING_MAX]; // oldest first
     size_t first, count;
     size_t bytes;
-    paxos_slot decided;  // as of the last flying_look
+    paxos_slot decided;  // as of the last flying_update
     uint64_t decided_ns; // when `decided` last changed, or the wait began
     uint64_t ours_ns;    // when one of our batches was last executed, or the wait began
     unsigned repeats;    // resends since one of our batches was last executed
@@ -35,7 +35,7 @@ bool flying_has_room(const struct flying *flying);
 void flying_add(struct flying *flying, uint64_t end, size_t bytes, uint64_t now_ns);
 // Records progress: this node's sequences below `oldest` are executed, and the log is decided up to
 // `decided`.
-void flying_look(struct flying *flying, uint64_t oldest, paxos_slot decided, uint64_t now_ns);
+void flying_update(struct flying *flying, uint64_t oldest, paxos_slot decided, uint64_t now_ns);
 // Returns whether the batches in flight are probably lost. `heartbeat_ns` is the heartbeat
 // interval.
 bool flying_is_lost(const struct flying *flying, uint64_t heartbeat_ns, uint64_t now_ns);

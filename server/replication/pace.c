@@ -21,12 +21,12 @@ enum {
 };
 
 // The backlog up to which a member counts as caught up, and the smaller one at which a limit ends.
-#define LEVEL_BYTES  (2 * (uint64_t)PAXOS_WINDOW_BYTES_MAX)
-#define SMALL_BYTES  ((uint64_t)PAXOS_WINDOW_BYTES_MAX / 2)
-#define NS_PER_MS    UINT64_C(1000000)
+#define CAUGHT_UP_BYTES (2 * (uint64_t)PAXOS_WINDOW_BYTES_MAX)
+#define SMALL_BYTES     ((uint64_t)PAXOS_WINDOW_BYTES_MAX / 2)
+#define NS_PER_MS       UINT64_C(1000000)
 // A limit is also at least a quarter of the rate that any link is assumed to carry, because clients
 // that were idle may start to write.
-#define LEAST_PER_MS ((uint64_t)PAXOS_BYTES_PER_US * 1000 / 4)
+#define LEAST_PER_MS    ((uint64_t)PAXOS_BYTES_PER_US * 1000 / 4)
 
 static uint64_t larger(uint64_t a, uint64_t b)
 {
@@ -35,8 +35,8 @@ static uint64_t larger(uint64_t a, uint64_t b)
 
 static bool is_behind(const struct pace *pace, const struct pace_sample *sample, uint64_t now_ns)
 {
-    return sample->owed > (pace->bytes_per_ms != 0 ? SMALL_BYTES : LEVEL_BYTES) &&
-           pace->waiting * WAITING_SHARE >= pace->looks && now_ns >= pace->paused_until_ns;
+    return sample->owed > (pace->bytes_per_ms != 0 ? SMALL_BYTES : CAUGHT_UP_BYTES) &&
+           pace->waiting * WAITING_SHARE >= pace->samples && now_ns >= pace->paused_until_ns;
 }
 
 // Estimates the write rate from the bytes sent to the other members, since each gets every write.
@@ -74,7 +74,7 @@ static void decide(struct pace *pace, const struct pace_sample *sample, uint64_t
 {
     uint64_t passed_ms = (now_ns - pace->began_ns) / NS_PER_MS;
     uint64_t given_per_ms = (sample->given - pace->given) / passed_ms;
-    bool far = sample->owed > LEVEL_BYTES;
+    bool far = sample->owed > CAUGHT_UP_BYTES;
 
     if (!is_behind(pace, sample, now_ns)) {
         pace->bytes_per_ms = 0;
@@ -92,7 +92,7 @@ static void decide(struct pace *pace, const struct pace_sample *sample, uint64_t
     pace->bytes_per_ms = larger(share, least);
 }
 
-void pace_see(struct pace_sample *sample, const struct pace_link *link)
+void pace_add_link(struct pace_sample *sample, const struct pace_link *link)
 {
     uint64_t given = link->handed > link->queued ? link->handed - link->queued : 0;
 
@@ -106,12 +106,12 @@ void pace_see(struct pace_sample *sample, const struct pace_link *link)
     sample->waiting = link->queued > 0;
 }
 
-void pace_look(struct pace *pace, const struct pace_sample *sample, uint64_t now_ns)
+void pace_update(struct pace *pace, const struct pace_sample *sample, uint64_t now_ns)
 {
     bool same = sample->node == pace->node && sample->members == pace->members &&
                 sample->given >= pace->given && sample->carried >= pace->carried;
 
-    pace->looks++;
+    pace->samples++;
     pace->waiting += sample->waiting;
     if (same && now_ns < pace->began_ns + WINDOW_MS * NS_PER_MS)
         return;
@@ -124,5 +124,5 @@ void pace_look(struct pace *pace, const struct pace_sample *sample, uint64_t now
     pace->members = sample->members;
     pace->carried = sample->carried;
     pace->given = sample->given;
-    pace->looks = pace->waiting = 0;
+    pace->samples = pace->waiting = 0;
 }

@@ -20,7 +20,7 @@ struct pace {
     uint16_t node;
     unsigned members;
     uint64_t carried, given;
-    unsigned looks, waiting;
+    unsigned samples, waiting;
     // The current limit: its start, the member's total at that time, and the rates before it.
     uint64_t limited_ns, limited_given;
     uint64_t free_written_per_ms, free_given_per_ms;
@@ -32,7 +32,7 @@ struct pace_sample {
     unsigned members; // members that were heard from recently
     uint64_t carried; // total bytes sent to all of them
     uint16_t node;    // the one furthest behind; 0: none lacks anything
-    uint64_t owed;    // bytes that it lacks, or UINT64_MAX: see paxos_owed_bytes
+    uint64_t owed;    // bytes that it lacks, or UINT64_MAX: see paxos_unacknowledged_bytes
     uint64_t given;   // total bytes sent to it
     bool waiting;     // more bytes for it are queued
 };
@@ -40,12 +40,12 @@ struct pace_sample {
 // The connections to another member that carry values.
 struct pace_link {
     uint16_t node;
-    uint64_t owed;   // from paxos_owed_bytes
+    uint64_t owed;   // from paxos_unacknowledged_bytes
     uint64_t handed; // total bytes handed to the connections
     uint64_t queued; // of these, the bytes not sent yet
 };
 
 // Adds a member to the sample, which keeps the one that is furthest behind. Call it for each member
 // that was heard from recently.
-void pace_see(struct pace_sample *sample, const struct pace_link *link);
-void pace_look(struct pace *pace, const struct pace_sample *sample, uint64_t now_ns);
+void pace_add_link(struct pace_sample *sample, const struct pace_link *link);
+void pace_update(struct pace *pace, const struct pace_sample *sample, uint64_t now_ns);

@@ -14,7 +14,7 @@ void read_queue_add(struct read_queue *queue, struct read_wait *read)
     fifo_push(&queue->fresh, &read->link);
 }
 
-bool read_queue_wants(const struct read_queue *queue)
+bool read_queue_needs_request(const struct read_queue *queue)
 {
     return queue->number == 0 && !(fifo_empty(&queue->fresh) && fifo_empty(&queue->asked));
 }

@@ -20,7 +20,7 @@ struct read_queue {
 
 void read_queue_add(struct read_queue *queue, struct read_wait *read);
 // Returns whether the leader should be asked: reads need an answer, and none is awaited.
-bool read_queue_wants(const struct read_queue *queue);
+bool read_queue_needs_request(const struct read_queue *queue);
 // Records that request `number` covers all waiting reads; 0: there was no leader to ask.
 void read_queue_asked(struct read_queue *queue, uint64_t number, uint64_t now_ns);
 // Processes the answers to reads in the core's output.

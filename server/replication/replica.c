@@ -339,7 +339,7 @@ void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t n
 
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node)
 {
-    return paxos_owed_bytes(replica->paxos, node);
+    return paxos_unacknowledged_bytes(replica->paxos, node);
 }
 
 static bool keeps_pace(const struct replica *replica, uint64_t now_ns)
@@ -428,7 +428,7 @@ static void rewind_if_needed(struct replica *replica, struct replica_time now)
 
     if (replica->sent < oldest)
         replica->sent = oldest;
-    flying_look(&replica->flying, oldest, status->decided, now.monotonic_ns);
+    flying_update(&replica->flying, oldest, status->decided, now.monotonic_ns);
     if (other) {
         replica->sent_ballot = status->ballot;
         replica->flying = (struct flying){0};
@@ -445,7 +445,7 @@ static void ask_reads(struct replica *replica, struct replica_time now)
 {
     struct paxos_input input = {.type = PAXOS_READ};
 
-    if (!read_queue_wants(&replica->reads))
+    if (!read_queue_needs_request(&replica->reads))
         return;
     feed(replica, &input, now);
     read_queue_asked(&replica->reads, replica->output.read, now.monotonic_ns);
@@ -650,7 +650,7 @@ void replica_read(struct replica *replica, struct read_wait *read)
 }
 
 // Fails the waiting submissions whose deadline has passed, and those that a full disk rules out.
-static void sift_waiting(struct replica *replica, uint64_t now_ns)
+static void fail_hopeless_waiting(struct replica *replica, uint64_t now_ns)
 {
     size_t count = replica->waiting_count;
 
@@ -672,7 +672,7 @@ void replica_set_disk_full(struct replica *replica, bool full)
 
     replica->disk_full = full;
     if (risen)
-        sift_waiting(replica, 0);
+        fail_hopeless_waiting(replica, 0);
 }
 
 // Answers the pending submissions (those with a sequence) whose deadline has passed.
@@ -706,7 +706,7 @@ static void tick_core(struct replica *replica, struct replica_time now)
     struct paxos_input health = {.type = PAXOS_HEALTH};
     struct paxos_input tick = {.type = PAXOS_TICK};
 
-    fitness_look(&replica->fitness, now.monotonic_ns);
+    fitness_tick(&replica->fitness, now.monotonic_ns);
     health.health = fitness_health(&replica->fitness, now.monotonic_ns);
     step(replica, &health, now);
     step(replica, &tick, now);
@@ -721,7 +721,7 @@ void replica_tick(struct replica *replica, struct replica_time now)
     if (replica->reads.number != 0 &&
         now.monotonic_ns - replica->reads.asked_ns > READ_HEARTBEATS * replica->heartbeat_ns)
         read_queue_ask_again(&replica->reads);
-    sift_waiting(replica, late_ns);
+    fail_hopeless_waiting(replica, late_ns);
     answer_expired(replica, late_ns, retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN);
     read_queue_expire(&replica->reads, late_ns);
     if (replica->drain_ns != 0 && now.monotonic_ns >= replica->drain_ns)

@@ -106,7 +106,7 @@ uint64_t replica_deadline_ns(const struct replica *replica);
 // Limits proposals to `bytes_per_ms`, apart from a short burst; 0: no limit. Submissions wait
 // longer as a result.
 void replica_set_pace(struct replica *replica, uint64_t bytes_per_ms, uint64_t now_ns);
-// See paxos_owed_bytes.
+// See paxos_unacknowledged_bytes.
 uint64_t replica_owed_bytes(const struct replica *replica, uint16_t node);
 // While `full` is set, only submissions with `shrinks` are accepted. All others, even those already
 // waiting, get DISK_FULL.

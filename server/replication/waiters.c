@@ -68,7 +68,7 @@ void waiters_advance(struct waiters *waiters, uint64_t zxid)
     read_waits_complete(&done, ERROR_OK);
 }
 
-void waiters_look(struct waiters *waiters, uint16_t leader, uint32_t format, uint64_t now_ns)
+void waiters_check(struct waiters *waiters, uint16_t leader, uint32_t format, uint64_t now_ns)
 {
     struct fifo late = {0};
     struct fifo_link *link;

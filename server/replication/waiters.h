@@ -15,8 +15,8 @@ struct waiters {
 };
 
 struct wishes {
-    uint16_t heir;             // requested leader; 0: none
-    struct format_wish format; // its format is 0 if no client wants a switch
+    uint16_t heir;                // requested leader; 0: none
+    struct format_request format; // its format is 0 if no client wants a switch
 };
 
 void waiters_init(struct waiters *waiters);
@@ -28,6 +28,6 @@ void waiters_add(struct waiters *waiters, struct read_wait *wait);
 void waiters_advance(struct waiters *waiters, uint64_t zxid);
 // Completes the waits for this leader (0: none) or this active format with OK, and those past their
 // deadline with BEHIND.
-void waiters_look(struct waiters *waiters, uint16_t leader, uint32_t format, uint64_t now_ns);
+void waiters_check(struct waiters *waiters, uint16_t leader, uint32_t format, uint64_t now_ns);
 // Returns the oldest request of each kind.
 struct wishes waiters_wishes(struct waiters *waiters);

@@ -134,7 +134,8 @@ static void take_answered(struct departures *departures, struct fifo *all, uint6
 
 // Queues the departure for proposal. But first its grace period is extended by the time during
 // which nodes were too busy to notice the client's return.
-static void look_at(struct departures *departures, struct departure *departure, uint64_t passed_ns)
+static void check_departure(struct departures *departures, struct departure *departure,
+                            uint64_t passed_ns)
 {
     uint64_t end_ns =
         departure->grace_end_ns + heard_time_spared_since(departures->heard, departure->heard);
@@ -163,7 +164,7 @@ static void take_in(struct departures *departures, uint64_t passed_ns)
         deadlines_add(&departures->later, &departure->deadline);
     while ((first = deadlines_first(&departures->later)) != NULL && first->at_ns <= passed_ns) {
         deadlines_remove(&departures->later, first);
-        look_at(departures, CONTAINER_OF(first, struct departure, deadline), passed_ns);
+        check_departure(departures, CONTAINER_OF(first, struct departure, deadline), passed_ns);
     }
 }
 

@@ -40,5 +40,5 @@ void departures_add(struct departures *departures, uint64_t session,
 // Stops all further proposals. Thread: any.
 void departures_drain(struct departures *departures);
 // Proposes the ends that are due. Call it after `wake`, and a few times a second. Thread: that of
-// heard_time_look.
+// heard_time_advance.
 void departures_turn(struct departures *departures, uint64_t now_ns);

@@ -26,7 +26,7 @@ static void note_turn(struct heard_time *time, uint64_t turn_ns)
         time->turns[HEARD_LONG_TURNS - 1].spared_ns = turn.spared_ns;
 }
 
-void heard_time_look(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns)
+void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns)
 {
     uint64_t since_ns = time->looked_ns != 0 ? now_ns - time->looked_ns : 0;
     uint64_t step_ns = since_ns < SESSION_STEP_NS ? since_ns : SESSION_STEP_NS;
@@ -59,19 +59,19 @@ uint64_t heard_time_spared_since(const struct heard_time *time, uint64_t heard)
     return all_ns < HEARD_TURNS * longest_ns ? all_ns : HEARD_TURNS * longest_ns;
 }
 
-bool busy_word_say(struct busy_word *word, uint64_t now_ns, uint64_t turn_ns)
+bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t turn_ns)
 {
-    bool ended = word->since_ns != 0 && now_ns - turn_ns > word->since_ns;
+    bool ended = flag->since_ns != 0 && now_ns - turn_ns > flag->since_ns;
 
     if (!heard_time_is_busy(turn_ns) || ended)
-        word->since_ns = 0;
-    else if (word->since_ns == 0)
-        word->since_ns = now_ns;
-    return word->since_ns != 0;
+        flag->since_ns = 0;
+    else if (flag->since_ns == 0)
+        flag->since_ns = now_ns;
+    return flag->since_ns != 0;
 }
 
 // The flag is seen one step late, and the clear report between two runs takes another step.
-uint64_t busy_word_turn_ns(uint64_t yes_ns)
+uint64_t busy_flag_turn_ns(uint64_t yes_ns)
 {
     return 2 * (yes_ns + SESSION_STEP_NS);
 }

@@ -3,7 +3,7 @@
 // grace period of a closed stream. A client that sends in time must lose nothing because a node was
 // busy.
 //
-// - The core loop may be late. So each heard_time_look counts for at most one step
+// - The core loop may be late. So each heard_time_advance counts for at most one step
 //   (SESSION_STEP_NS).
 // - A thread that reads from clients (edge/turns.h), on any node, can be busy with one iteration
 //   for longer than a step. Its clients' requests then stay unread. That time is *spared*: it does
@@ -16,7 +16,7 @@
 // leaves some requests for later iterations, so the limit is twice that: 16 times the longest
 // iteration since the client was last heard from. All other time counts as the client's own
 // silence. Other nodes report only whether they are busy, so up to four times as much is spared for
-// their iterations (busy_word_turn_ns).
+// their iterations (busy_flag_turn_ns).
 //
 // An iteration of a minute or more is not spared: that thread hangs, and the locks of dead clients
 // must still be freed.
@@ -40,7 +40,7 @@ struct long_turn {
 
 // Zero it before use.
 struct heard_time {
-    uint64_t looked_ns;             // clock_monotonic_ns of the last heard_time_look
+    uint64_t looked_ns;             // clock_monotonic_ns of the last heard_time_advance
     atomic_uint_fast64_t passed_ns; // total time that has passed
     atomic_uint_fast64_t spared_ns; // the part of it during which a thread was busy
     size_t turn_count;
@@ -52,21 +52,21 @@ struct heard_time {
 bool heard_time_is_busy(uint64_t turn_ns);
 // Advances the time. Call it a few times a second. `turn_ns` is how long the longest busy iteration
 // on any node has lasted so far, or 0 if no thread is busy. Thread: always the same one.
-void heard_time_look(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns);
+void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns);
 // Return the nanoseconds that have passed so far, and how many of them were spared. Thread: any.
 uint64_t heard_time_passed_ns(const struct heard_time *time);
 uint64_t heard_time_spared_ns(const struct heard_time *time);
 // Returns how much time does not count against a client. `heard` is the value of
-// heard_time_spared_ns when the client was last heard from. Thread: that of heard_time_look.
+// heard_time_spared_ns when the client was last heard from. Thread: that of heard_time_advance.
 uint64_t heard_time_spared_since(const struct heard_time *time, uint64_t heard);
 
 // The busy flag that a node reports to the others a few times a second. The node clears it for one
 // report when all iterations have ended that were running when it was set. So an iteration spans at
 // most two runs of "busy" reports, which gives the other nodes a bound on its length.
-struct busy_word {
+struct busy_flag {
     uint64_t since_ns; // when the flag was set; 0: it is clear
 };
 // Updates the flag and returns it. `turn_ns` is how long the longest current iteration has lasted.
-bool busy_word_say(struct busy_word *word, uint64_t now_ns, uint64_t turn_ns);
+bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t turn_ns);
 // Returns the longest possible iteration on a node that has reported "busy" for `yes_ns`.
-uint64_t busy_word_turn_ns(uint64_t yes_ns);
+uint64_t busy_flag_turn_ns(uint64_t yes_ns);

@@ -119,7 +119,7 @@ static uint64_t log_time_now_us(struct reaper *reaper, const struct view *view)
     return log_time_us + (now_ns - reaper->seen_ns) / 1000;
 }
 
-static void look(struct reaper *reaper)
+static void find_work(struct reaper *reaper)
 {
     struct live_view view;
 
@@ -177,7 +177,7 @@ static void *run(void *argument)
         atomic_store(&reaper->many, false);
         if (!core_loop_serving(reaper->loop))
             continue;
-        look(reaper);
+        find_work(reaper);
         propose(reaper);
     }
     return NULL;

@@ -138,7 +138,7 @@ static uint64_t end_step(const struct session_clock *clock, const struct timed_s
     return session->due + (spared_ns + SESSION_STEP_NS - 1) / SESSION_STEP_NS;
 }
 
-static void place(struct session_clock *clock, struct timed_session *session, uint64_t step)
+static void put_in_bucket(struct session_clock *clock, struct timed_session *session, uint64_t step)
 {
     ASSERT(step > clock->step); // otherwise the session would live a whole revolution longer
     push(&clock->buckets[step % BUCKETS], &session->ring);
@@ -167,7 +167,7 @@ void session_clock_set(struct session_clock *clock, const struct session_info *i
     session->steps = (timeout_ns + SESSION_STEP_NS - 1) / SESSION_STEP_NS;
     give_time(clock, session);
     if (fresh)
-        place(clock, session, session->due);
+        put_in_bucket(clock, session, session->due);
     pthread_mutex_unlock(&clock->lock);
 }
 
@@ -229,12 +229,12 @@ static void give_full_time(const struct session_clock *clock, struct timed_sessi
 //
 // If the clock has never run, all sessions with the same timeout are in one bucket. A new leader
 // then needs several steps to check them.
-static void look_at_bucket(struct session_clock *clock, session_expired expired, void *context)
+static void check_bucket(struct session_clock *clock, session_expired expired, void *context)
 {
     struct ring *passed = &clock->passed;
 
     move_all(&clock->buckets[clock->step % BUCKETS], passed);
-    for (int i = 0; i < SESSIONS_LOOKED_AT && passed->next != passed; i++) {
+    for (int i = 0; i < SESSIONS_CHECKED_PER_STEP && passed->next != passed; i++) {
         struct timed_session *session = first_of(passed);
         take_out(session);
         give_full_time(clock, session);
@@ -244,7 +244,7 @@ static void look_at_bucket(struct session_clock *clock, session_expired expired,
             end = session->due;
             expired(context, session->id, session->generation);
         }
-        place(clock, session, end);
+        put_in_bucket(clock, session, end);
     }
 }
 
@@ -256,7 +256,7 @@ void session_clock_advance(struct session_clock *clock, uint64_t elapsed_ns,
     if (clock->part_ns >= SESSION_STEP_NS) {
         clock->part_ns -= SESSION_STEP_NS;
         clock->step++;
-        look_at_bucket(clock, expired, context);
+        check_bucket(clock, expired, context);
     }
     pthread_mutex_unlock(&clock->lock);
 }

@@ -17,7 +17,7 @@ struct session_clock;
 
 enum {
     SESSION_STEP_NS = 50000000,
-    SESSIONS_LOOKED_AT = 20000, // most sessions checked per step; any others expire later
+    SESSIONS_CHECKED_PER_STEP = 20000, // most sessions checked per step; any others expire later
 };
 
 // `heard` supplies the time that does not count against clients. It is borrowed.
@@ -39,7 +39,7 @@ bool session_clock_proves(struct session_clock *clock, uint64_t id, const uint8_
 void session_clock_restart(struct session_clock *clock);
 // session_clock_advance calls `expired` for each session whose time has run out, and again after
 // another timeout if the session still exists. The callback must not use the clock. Thread: that of
-// heard_time_look.
+// heard_time_advance.
 typedef void (*session_expired)(void *context, uint64_t id, uint64_t generation);
 void session_clock_advance(struct session_clock *clock, uint64_t elapsed_ns,
                            session_expired expired, void *context);

@@ -216,7 +216,7 @@ static void begin_barriers(struct session_keeper *keeper, struct fifo *noted)
 // Records a touch on the leader. Returns false if this leader is ending the session, because that
 // outcome must be known first. An ending from an earlier ballot does not matter: its outcome is
 // known after this ballot's first entry, and so after every barrier.
-static bool take_note(struct session_keeper *keeper, uint64_t id)
+static bool record_touch(struct session_keeper *keeper, uint64_t id)
 {
     const struct ending *ending = map_get(&keeper->endings, id);
 
@@ -234,7 +234,7 @@ static void renew_here(struct session_keeper *keeper, struct ballot ballot)
     while ((link = fifo_pop(&all)) != NULL) {
         struct renewal *renewal = CONTAINER_OF(link, struct renewal, link);
         renewal->ballot = ballot;
-        if (take_note(keeper, renewal->wait->renew))
+        if (record_touch(keeper, renewal->wait->renew))
             begin_barrier(keeper, renewal);
         else
             fifo_push(&keeper->renewals.fresh, &renewal->link);
@@ -358,7 +358,7 @@ static void propose_endings(struct session_keeper *keeper, struct ballot ballot,
     }
 }
 
-static void silent(void *context, uint64_t id, uint64_t generation)
+static void on_session_expired(void *context, uint64_t id, uint64_t generation)
 {
     struct session_keeper *keeper = context;
 
@@ -487,7 +487,7 @@ void session_keeper_advance(struct session_keeper *keeper, uint64_t passed_ns, u
     keeper->passed_ns = passed_ns;
     if (!atomic_load(&keeper->leading) || atomic_load(&keeper->draining))
         return;
-    session_clock_advance(keeper->clock, elapsed_ns, silent, keeper);
+    session_clock_advance(keeper->clock, elapsed_ns, on_session_expired, keeper);
     propose_endings(keeper, keeper->ballot, now_ns);
 }
 
@@ -501,7 +501,7 @@ static void take_touches(struct session_keeper *keeper, uint16_t from, struct to
     if (!atomic_load(&keeper->leading))
         return;
     for (uint32_t i = 0; i < frame->count; i++) {
-        if (take_note(keeper, ids[i]))
+        if (record_touch(keeper, ids[i]))
             ids[noted++] = ids[i];
     }
     if (frame->number == 0 || noted == 0 || ballot_compare(frame->ballot, keeper->ballot) != 0)

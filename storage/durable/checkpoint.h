@@ -26,10 +26,10 @@ struct checkpoint_pace {
     // Called with the size of the file so far, after each chunk and each flushed piece. If it
     // returns false, the temporary file is removed and the write fails with ERROR_DRAINING. May be
     // NULL.
-    bool (*go_on)(void *context, uint64_t bytes);
+    bool (*keep_going)(void *context, uint64_t bytes);
     void *context;
     // If true, checkpoint_draft does not wait for the device. The view is then open for a shorter
-    // time, but the file stays in the page cache until checkpoint_finish. `go_on` may set it.
+    // time, but the file stays in the page cache until checkpoint_finish. `keep_going` may set it.
     bool hurry;
 };
 
@@ -46,7 +46,7 @@ enum error checkpoint_draft(struct disk *disk, const struct identity *identity, 
 enum error checkpoint_finish(struct checkpoint_draft *draft, struct checkpoint_info *info);
 // Calls checkpoint_draft and checkpoint_finish.
 enum error checkpoint_write(struct disk *disk, const struct identity *identity, struct view *view,
-                            bool (*go_on)(void *context, uint64_t bytes), void *context,
+                            bool (*keep_going)(void *context, uint64_t bytes), void *context,
                             struct checkpoint_info *info);
 // Verifies every checksum in the checkpoint of `slot`, and loads it into the state. If the state is
 // already at the checkpoint's position, only the header is read. Errors: MISSING, CORRUPT, FOREIGN
@@ -54,7 +54,7 @@ enum error checkpoint_write(struct disk *disk, const struct identity *identity, 
 enum error checkpoint_load(struct disk *disk, const struct identity *identity, paxos_slot slot,
                            struct state *state, struct checkpoint_info *info,
                            struct failure *failure);
-// Verifies a checkpoint without loading it. `pace` works like `go_on` in struct checkpoint_pace;
+// Verifies a checkpoint without loading it. `pace` works like `keep_going` in struct checkpoint_pace;
 // NULL is allowed.
 enum error checkpoint_verify(struct disk *disk, const struct identity *identity, paxos_slot slot,
                              bool (*pace)(void *context, uint64_t bytes), void *context,

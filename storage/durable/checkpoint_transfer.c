@@ -84,7 +84,7 @@ enum error checkpoint_read(struct disk *disk, paxos_slot slot, uint64_t offset, 
 
 // ---- The receiver ------------------------------------------------------------------------------
 
-static enum error open_left(struct checkpoint_part *part, struct disk *disk, uint64_t bytes)
+static enum error open_or_resume(struct checkpoint_part *part, struct disk *disk, uint64_t bytes)
 {
     enum error error = disk->operations->open(disk, part->name, DISK_WRITE, &part->file);
 
@@ -116,7 +116,7 @@ enum error checkpoint_part_open(struct disk *disk, const struct checkpoint_file 
         error =
             checkpoint_remove_parts(disk, opened->name + sizeof CHECKPOINT_DIRECTORY, UINT64_MAX);
     if (error == ERROR_OK)
-        error = open_left(opened, disk, file->bytes);
+        error = open_or_resume(opened, disk, file->bytes);
     if (error != ERROR_OK) {
         checkpoint_part_close(opened);
         return error;
@@ -159,8 +159,8 @@ enum error checkpoint_part_write(struct checkpoint_part *part, const void *data,
     return operations->sync(part->file);
 }
 
-static enum error take_for_checkpoint(struct checkpoint_part *part, struct disk *disk,
-                                      struct failure *failure)
+static enum error rename_to_checkpoint(struct checkpoint_part *part, struct disk *disk,
+                                       struct failure *failure)
 {
     char name[CHECKPOINT_NAME_MAX];
 
@@ -186,7 +186,7 @@ enum error checkpoint_part_finish(struct checkpoint_part *part, const struct ide
     else
         failure_set(failure, error, "%s: cannot sync it to disk", part->name);
     if (error == ERROR_OK)
-        error = take_for_checkpoint(part, disk, failure);
+        error = rename_to_checkpoint(part, disk, failure);
     else if (error == ERROR_CORRUPT || error == ERROR_FOREIGN)
         disk->operations->remove(disk, part->name);
     checkpoint_part_close(part);

@@ -22,12 +22,12 @@ struct checkpoint_draft {
 uint64_t checkpoint_chunk_checksum(uint64_t number, uint32_t rows, const void *payload,
                                    size_t length)
 {
-    uint8_t place[20];
+    uint8_t seed_bytes[20];
 
-    bytes_put_u64(place, number);
-    bytes_put_u32(place + 8, rows);
-    bytes_put_u64(place + 12, length);
-    return hash64(payload, length, hash64(place, sizeof place, 0));
+    bytes_put_u64(seed_bytes, number);
+    bytes_put_u32(seed_bytes + 8, rows);
+    bytes_put_u64(seed_bytes + 12, length);
+    return hash64(payload, length, hash64(seed_bytes, sizeof seed_bytes, 0));
 }
 
 void checkpoint_sum_add(struct checkpoint_sum *sum, uint64_t checksum)
@@ -40,9 +40,10 @@ void checkpoint_sum_add(struct checkpoint_sum *sum, uint64_t checksum)
     sum->digest = hash128(bytes, sizeof bytes, 0);
 }
 
-static bool goes_on(const struct checkpoint_draft *draft)
+static bool should_continue(const struct checkpoint_draft *draft)
 {
-    return draft->pace->go_on == NULL || draft->pace->go_on(draft->pace->context, draft->offset);
+    return draft->pace->keep_going == NULL ||
+           draft->pace->keep_going(draft->pace->context, draft->offset);
 }
 
 static enum error append(struct checkpoint_draft *draft, const struct buffer *bytes)
@@ -108,7 +109,7 @@ static enum error end_chunk(struct checkpoint_draft *draft)
     if (error == ERROR_OK && !draft->pace->hurry &&
         draft->offset - draft->written_out >= DISK_BULK_BYTES)
         error = write_out(draft, draft->offset);
-    return error == ERROR_OK && !goes_on(draft) ? ERROR_DRAINING : error;
+    return error == ERROR_OK && !should_continue(draft) ? ERROR_DRAINING : error;
 }
 
 static enum error add_row(void *context, uint8_t table, const void *key, size_t key_length,
@@ -204,7 +205,7 @@ static enum error flush(struct checkpoint_draft *draft)
 
     while (error == ERROR_OK && draft->offset - draft->written_out > DISK_BULK_BYTES) {
         error = write_out(draft, draft->written_out + DISK_BULK_BYTES);
-        if (error == ERROR_OK && !goes_on(draft))
+        if (error == ERROR_OK && !should_continue(draft))
             error = ERROR_DRAINING;
     }
     return error == ERROR_OK ? draft->disk->operations->sync(draft->file) : error;
@@ -231,10 +232,10 @@ enum error checkpoint_finish(struct checkpoint_draft *draft, struct checkpoint_i
 }
 
 enum error checkpoint_write(struct disk *disk, const struct identity *identity, struct view *view,
-                            bool (*go_on)(void *context, uint64_t bytes), void *context,
+                            bool (*keep_going)(void *context, uint64_t bytes), void *context,
                             struct checkpoint_info *info)
 {
-    struct checkpoint_pace pace = {.go_on = go_on, .context = context};
+    struct checkpoint_pace pace = {.keep_going = keep_going, .context = context};
     struct checkpoint_draft *draft;
     enum error error = checkpoint_draft(disk, identity, view, &pace, &draft);
 

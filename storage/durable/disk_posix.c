@@ -431,7 +431,7 @@ static bool is_ours(const char *name)
 
 // Returns whether an otherwise empty directory may hold this name: it belongs to the file system,
 // or was left by a start that ended early.
-static bool is_trace(const char *name)
+static bool is_ignorable(const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0 ||
            strcmp(name, "lock") == 0 || strcmp(name, "live") == 0;
@@ -449,7 +449,7 @@ static enum error refuse_other_files(const char *directory, struct failure *fail
         return refuse_access(directory, "the data directory", failure);
     while ((entry = readdir(stream)) != NULL) {
         ours |= is_ours(entry->d_name);
-        if (!is_trace(entry->d_name))
+        if (!is_ignorable(entry->d_name))
             snprintf(other, sizeof other, "%s", entry->d_name);
     }
     closedir(stream);

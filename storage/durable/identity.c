@@ -61,10 +61,10 @@ struct copy {
     struct identity identity;
 };
 
-static void member_encode(uint8_t *block, size_t place, const struct cluster_member *member)
+static void member_encode(uint8_t *block, size_t member_index, const struct cluster_member *member)
 {
-    uint8_t *at = block + MEMBERS_AT + place * MEMBER_BYTES;
-    uint8_t *address = block + ADDRESSES_AT + place * ADDRESS_BYTES;
+    uint8_t *at = block + MEMBERS_AT + member_index * MEMBER_BYTES;
+    uint8_t *address = block + ADDRESSES_AT + member_index * ADDRESS_BYTES;
 
     bytes_put_u16(at, member->node);
     memcpy(at + MEMBER_INCARNATION_AT, member->incarnation, sizeof member->incarnation);
@@ -75,10 +75,10 @@ static void member_encode(uint8_t *block, size_t place, const struct cluster_mem
            strnlen(member->address.host, HOST_MAX - 1));
 }
 
-static void member_decode(const uint8_t *block, size_t place, struct cluster_member *member)
+static void member_decode(const uint8_t *block, size_t member_index, struct cluster_member *member)
 {
-    const uint8_t *at = block + MEMBERS_AT + place * MEMBER_BYTES;
-    const uint8_t *address = block + ADDRESSES_AT + place * ADDRESS_BYTES;
+    const uint8_t *at = block + MEMBERS_AT + member_index * MEMBER_BYTES;
+    const uint8_t *address = block + ADDRESSES_AT + member_index * ADDRESS_BYTES;
 
     member->node = bytes_get_u16(at);
     memcpy(member->incarnation, at + MEMBER_INCARNATION_AT, sizeof member->incarnation);
@@ -154,7 +154,7 @@ static enum error holds_files(struct disk *disk, const char *directory, bool *an
 
 // Called when the identity file is missing, which is valid only if there is no journal or
 // checkpoint.
-static enum error require_blank(struct disk *disk, struct failure *failure)
+static enum error require_empty(struct disk *disk, struct failure *failure)
 {
     bool any = false;
     enum error error = holds_files(disk, "journal", &any);
@@ -181,7 +181,7 @@ enum error identity_require_none(struct disk *disk, struct failure *failure)
                            "the data directory belongs to a node already (it holds the file "
                            "\"identity\"); use an empty directory");
     }
-    return require_blank(disk, failure);
+    return require_empty(disk, failure);
 }
 
 enum error identity_format(struct disk *disk, uint16_t node, struct identity *identity,
@@ -271,7 +271,7 @@ static enum error choose_copy(const struct copy copies[COPIES], const struct cop
 }
 
 // Returns whether the second file equals the first, apart from the copy at `written_at`.
-static bool follows(struct disk_file *second, const uint8_t *blocks, uint64_t written_at)
+static bool matches_other_copy(struct disk_file *second, const uint8_t *blocks, uint64_t written_at)
 {
     const struct disk_operations *operations = second->disk->operations;
     uint64_t other_at = COPY_BYTES - written_at;
@@ -297,7 +297,7 @@ static enum error write_second(struct disk_file *file, uint64_t written_at)
         return error;
     if (operations->open(file->disk, second_name, DISK_WRITE, &second) != ERROR_OK)
         return disk_replace(file->disk, "", second_name, blocks, sizeof blocks);
-    bool in_place = follows(second, blocks, written_at);
+    bool in_place = matches_other_copy(second, blocks, written_at);
     if (in_place)
         error = operations->write(second, written_at, blocks + written_at, COPY_BYTES);
     if (in_place && error == ERROR_OK)
@@ -365,7 +365,7 @@ static enum error open_missing(struct disk *disk, enum error error, struct failu
     if (error != ERROR_MISSING)
         return failure_set(failure, error, "cannot open the file \"identity\": %s",
                            error_entry(error)->title);
-    error = require_blank(disk, failure);
+    error = require_empty(disk, failure);
     if (error != ERROR_OK)
         return error;
     return failure_set(failure, ERROR_MISSING, "the data directory is empty");
@@ -414,7 +414,7 @@ static bool restore(struct disk *disk)
 }
 
 // If `error` means that the first file is missing or damaged, restores it. Returns whether it did.
-static bool is_restored(struct disk *disk, enum error error)
+static bool try_restore(struct disk *disk, enum error error)
 {
     if ((error != ERROR_MISSING && error != ERROR_CORRUPT) || !restore(disk))
         return false;
@@ -428,7 +428,7 @@ enum error identity_boot(struct disk *disk, uint16_t node, struct identity *iden
 {
     enum error error = boot(disk, node, identity, failure);
 
-    return is_restored(disk, error) ? boot(disk, node, identity, failure) : error;
+    return try_restore(disk, error) ? boot(disk, node, identity, failure) : error;
 }
 
 static enum error write_times(struct disk *disk, const struct identity *identity, unsigned times,
@@ -459,7 +459,7 @@ static enum error update(struct disk *disk, const struct identity *identity, uns
 {
     enum error error = write_times(disk, identity, times, failure);
 
-    return is_restored(disk, error) ? write_times(disk, identity, times, failure) : error;
+    return try_restore(disk, error) ? write_times(disk, identity, times, failure) : error;
 }
 
 enum error identity_note_journal(struct disk *disk, struct identity *identity,

@@ -112,7 +112,7 @@ static enum error header_check_form(const uint8_t *block, const char *name, stru
     return ERROR_OK;
 }
 
-bool journal_header_is_hit(const uint8_t block[JOURNAL_HEADER_BYTES])
+bool journal_header_is_damaged(const uint8_t block[JOURNAL_HEADER_BYTES])
 {
     static const uint8_t zeros[JOURNAL_HEADER_BYTES];
 
@@ -219,7 +219,7 @@ bool journal_group_is_whole(const uint8_t *sectors, uint64_t bytes, struct journ
 
 // Converts a payload offset to an offset in the sectors. *room receives the payload bytes from
 // there to the end of the sector.
-static size_t payload_place(uint64_t offset, size_t *room)
+static size_t payload_position(uint64_t offset, size_t *room)
 {
     uint64_t within = offset % JOURNAL_PAYLOAD_BYTES;
 
@@ -234,7 +234,7 @@ void journal_payload_put(uint8_t *sectors, uint64_t offset, const void *data, si
     size_t room;
 
     while (length > 0) {
-        uint8_t *to = sectors + payload_place(offset, &room);
+        uint8_t *to = sectors + payload_position(offset, &room);
         size_t part = length < room ? length : room;
         memcpy(to, from, part);
         from += part;
@@ -249,7 +249,7 @@ void journal_payload_get(const uint8_t *sectors, uint64_t offset, void *into, si
     size_t room;
 
     while (length > 0) {
-        const uint8_t *from = sectors + payload_place(offset, &room);
+        const uint8_t *from = sectors + payload_position(offset, &room);
         size_t part = length < room ? length : room;
         memcpy(to, from, part);
         to += part;

@@ -115,7 +115,7 @@ enum error journal_header_check(const uint8_t block[JOURNAL_HEADER_BYTES],
 
 // Returns whether the header has a wrong magic or checksum, but is not all zeros. Zeros are
 // excluded because a completely zeroed file would pass for one without groups.
-bool journal_header_is_hit(const uint8_t block[JOURNAL_HEADER_BYTES]);
+bool journal_header_is_damaged(const uint8_t block[JOURNAL_HEADER_BYTES]);
 
 // Copies cluster, node and incarnation from the header. Errors: as for journal_header_check.
 enum error journal_header_owner(const uint8_t block[JOURNAL_HEADER_BYTES],

@@ -65,16 +65,16 @@ static void drop_from(struct journal_reader *reader, size_t count)
 // Called after a record other than APPEND. Drops the buffered entries that it truncated, or all of
 // them if it installed a checkpoint. This is why entries are buffered until they are decided:
 // otherwise a peer could learn a value that no quorum has.
-static void follow_cut(struct journal_reader *reader, bool anew)
+static void follow_cut(struct journal_reader *reader, bool installed)
 {
     paxos_slot last = reader->rules.scalars.last;
 
-    if (anew || last < reader->next)
+    if (installed || last < reader->next)
         drop_from(reader, 0);
     else if (last - reader->next + 1 < reader->count)
         drop_from(reader, (size_t)(last - reader->next + 1));
-    if (anew || last < reader->unseen)
-        reader->unseen = anew ? 0 : last;
+    if (installed || last < reader->unseen)
+        reader->unseen = installed ? 0 : last;
 }
 
 static const char *take_record(struct journal_reader *reader, const uint8_t *sectors,
@@ -230,7 +230,7 @@ static enum error open_segment(struct journal_reader *reader)
 }
 
 // Reads one group, or moves to the next segment. Sets *ended if all durable groups have been read.
-static enum error read_on(struct journal_reader *reader, bool *ended)
+static enum error read_next(struct journal_reader *reader, bool *ended)
 {
     enum error error = ERROR_OK;
     uint64_t end;
@@ -314,7 +314,7 @@ enum error journal_reader_next(struct journal_reader *reader, paxos_slot execute
     ASSERT(capacity > 0);
     *count = count_ready(reader, executed, capacity, bytes_max, &full);
     while (!full && !ended && error == ERROR_OK) {
-        error = read_on(reader, &ended);
+        error = read_next(reader, &ended);
         if (ended && reader->final < executed)
             reader->final = executed;
         *count = count_ready(reader, executed, capacity, bytes_max, &full);

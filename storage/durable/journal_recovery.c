@@ -102,7 +102,7 @@ static enum error check_header(const struct recovery *recovery, uint64_t size)
 
     if (error != ERROR_CORRUPT || recovery->index > recovery->used_count)
         return error;
-    if (size == journal->segment_bytes && journal_header_is_hit(recovery->bytes)) {
+    if (size == journal->segment_bytes && journal_header_is_damaged(recovery->bytes)) {
         log_write(LOG_WARNING, "the header of a journal file is damaged; continuing without it",
                   "file=%s", recovery->name);
         return ERROR_OK;
@@ -279,8 +279,8 @@ static enum error replay_group(struct recovery *recovery, uint64_t at, uint64_t 
 
 // Returns NULL if the sector can belong to the next group, which begins at `base`. Otherwise
 // returns the reason why not.
-static const char *complain_about_group(const struct recovery *recovery, uint64_t base,
-                                        const struct journal_sector *sector)
+static const char *check_group_sector(const struct recovery *recovery, uint64_t base,
+                                      const struct journal_sector *sector)
 {
     uint64_t bytes = (uint64_t)sector->sectors * JOURNAL_SECTOR;
 
@@ -312,7 +312,7 @@ static enum error replay_groups(struct recovery *recovery, uint64_t *at)
             recovery->next_flush = first.flush;
         if (first.flush != recovery->next_flush)
             break;
-        const char *complaint = complain_about_group(recovery, *at, &first);
+        const char *complaint = check_group_sector(recovery, *at, &first);
         if (complaint != NULL)
             return group_failure(recovery, *at, complaint);
         error = replay_group(recovery, *at, first.sectors);
@@ -343,7 +343,7 @@ static enum error bad_sector(struct recovery *recovery, uint64_t base, uint64_t 
             continue;
         if (sector.flush != recovery->next_flush ||
             at - base != (uint64_t)sector.index * JOURNAL_SECTOR ||
-            complain_about_group(recovery, base, &sector) != NULL ||
+            check_group_sector(recovery, base, &sector) != NULL ||
             bad - base >= (uint64_t)sector.sectors * JOURNAL_SECTOR)
             break;
         struct journal_extent extent = {
@@ -378,7 +378,7 @@ static enum error check_torn_sector(struct recovery *recovery, uint64_t base, ui
     if (at - base != (uint64_t)sector->index * JOURNAL_SECTOR || sector->index >= sector->sectors)
         complaint = "it is at the wrong offset";
     else
-        complaint = complain_about_group(recovery, base, sector);
+        complaint = check_group_sector(recovery, base, sector);
     uint64_t bytes = (uint64_t)sector->sectors * JOURNAL_SECTOR;
     if (complaint == NULL && recovery->torn &&
         (bytes != recovery->torn_bytes || sector->boot_count != recovery->boot_count))
@@ -492,7 +492,7 @@ static bool is_covered(struct recovery *recovery, uint64_t at, const struct jour
     return covered;
 }
 
-static void begin_anew(struct recovery *recovery, uint64_t at, uint64_t flush)
+static void resume_after_damage(struct recovery *recovery, uint64_t at, uint64_t flush)
 {
     struct journal *journal = recovery->journal;
     char quoted[LOG_QUOTED_MAX];
@@ -523,7 +523,7 @@ static enum error find_whole(struct recovery *recovery, uint64_t *at)
     if (*at == JOURNAL_HEADER_BYTES && recovery->started && first.flush == recovery->next_flush)
         recovery->lost = false; // the damage was after the previous segment's last group
     else if (first.flush >= recovery->next_flush && is_covered(recovery, *at, &first))
-        begin_anew(recovery, *at, first.flush);
+        resume_after_damage(recovery, *at, first.flush);
     else
         return ERROR_CORRUPT;
     return ERROR_OK;

@@ -21,7 +21,7 @@ static bool administers(const struct principal *asker)
     return !asker->dependent && principal_level(asker, "/", 1, NULL) == LEVEL_ADMIN;
 }
 
-static bool is_himself(const struct step *step)
+static bool is_own_user(const struct step *step)
 {
     const struct principal *asker = step->stamp->asker;
     const struct access_op *access = &step->op->access;
@@ -56,7 +56,7 @@ static void note_change(const struct step *step)
 
 // ---- Tokens ------------------------------------------------------------------------------------
 
-static void answer(const struct step *step, const struct user *user, const struct token *token)
+static void set_result(const struct step *step, const struct user *user, const struct token *token)
 {
     step->result->flags |= RESULT_HAS_ACCESS;
     step->result->access = (struct access_result){.user = user->id, .mzxid = user->mzxid};
@@ -102,7 +102,8 @@ static struct token token_of(const struct step *step, const struct user *user)
 
 // Limits the grants and the lifetime of a new token to those of the requester's token. `merged`
 // provides the memory for the resulting grants.
-static enum error depend(const struct step *step, struct token *token, struct buffer *merged)
+static enum error make_dependent(const struct step *step, struct token *token,
+                                 struct buffer *merged)
 {
     const struct who *who = &step->stamp->asker->who;
     struct token maker = {0};
@@ -139,7 +140,7 @@ static enum error add_token(const struct step *step, struct user *user, const st
     if (error != ERROR_OK)
         return error;
     user->token_count++;
-    answer(step, user, token);
+    set_result(step, user, token);
     note_change(step);
     return user_write(step->transaction, user);
 }
@@ -148,14 +149,14 @@ static enum error make_token(const struct step *step)
 {
     const struct access_op *access = &step->op->access;
     const struct principal *asker = step->stamp->asker;
-    bool by_himself = !administers(asker), exists;
+    bool self_service = !administers(asker), exists;
     struct token token, existing;
     struct buffer merged = {0};
     struct user user;
 
-    if (by_himself && (asker->dependent || !is_himself(step)))
+    if (self_service && (asker->dependent || !is_own_user(step)))
         return principal_refusal(asker);
-    if (by_himself && access->ttl_ms == 0)
+    if (self_service && access->ttl_ms == 0)
         return ERROR_BAD_ARGUMENTS;
     enum error error = find_user(step, &user);
     if (error != ERROR_OK)
@@ -165,14 +166,14 @@ static enum error make_token(const struct step *step)
     error = check_text(step, &user, &existing, &exists);
     if (error == ERROR_OK && exists) {
         step->result->flags |= RESULT_NO_EFFECT;
-        answer(step, &user, &existing);
+        set_result(step, &user, &existing);
         return ERROR_OK;
     }
     token = token_of(step, &user);
     token.narrowed = access->narrowed;
     token.grants = (struct grants){access->grants, access->grants_length};
-    if (error == ERROR_OK && by_himself)
-        error = depend(step, &token, &merged);
+    if (error == ERROR_OK && self_service)
+        error = make_dependent(step, &token, &merged);
     if (error == ERROR_OK)
         error = add_token(step, &user, &token);
     buffer_deinit(&merged);
@@ -212,7 +213,7 @@ static enum error drop_token(const struct step *step, const struct token *token)
     if (error != ERROR_OK || user.token_count < removed)
         return error == ERROR_NOT_FOUND || error == ERROR_OK ? ERROR_CORRUPT : error;
     user.token_count -= removed;
-    answer(step, &user, NULL);
+    set_result(step, &user, NULL);
     note_change(step);
     return user_write(step->transaction, &user);
 }
@@ -226,7 +227,7 @@ static enum error check_own(const struct step *step, uint64_t maker)
     uint64_t id = step->op->access.token;
     struct token used = {0};
 
-    if (!is_himself(step))
+    if (!is_own_user(step))
         return principal_refusal(asker);
     if (who->token == 0 || who->token == id || who->token == maker)
         return ERROR_OK;
@@ -242,7 +243,7 @@ static enum error delete_token(const struct step *step)
     struct token token = {0};
     struct user user;
 
-    if (!administers(asker) && !is_himself(step))
+    if (!administers(asker) && !is_own_user(step))
         return principal_refusal(asker);
     enum error error = find_user(step, &user);
     if (error == ERROR_OK)
@@ -283,7 +284,7 @@ static enum error check_subject(const struct step *step, uint64_t id)
 }
 
 // If the user's subject changes, removes the dependent tokens created with the old certificate.
-static enum error leave_subject(const struct step *step, struct user *user)
+static enum error drop_certificate_tokens(const struct step *step, struct user *user)
 {
     uint32_t removed = 0;
     struct user before;
@@ -348,9 +349,9 @@ static enum error put_user(const struct step *step)
         error = ERROR_CREDENTIAL_TAKEN; // it could be deleted with its maker
     if (error != ERROR_OK)
         return error;
-    answer(step, &user, exists ? &existing : NULL);
+    set_result(step, &user, exists ? &existing : NULL);
     if (!created)
-        error = leave_subject(step, &user);
+        error = drop_certificate_tokens(step, &user);
     if (error == ERROR_OK)
         error = user_write(step->transaction, &user);
     if (created) {

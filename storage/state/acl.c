@@ -341,7 +341,7 @@ bool acl_read_words(const char *text, size_t length, struct acl_words *words)
 
 // ---- Evaluating a list -------------------------------------------------------------------------
 
-static bool is_from(const struct who *who, const struct acl_entry *entry)
+static bool address_matches(const struct who *who, const struct acl_entry *entry)
 {
     struct network network;
 
@@ -366,7 +366,7 @@ static bool has_digest(const struct principal *principal, const struct acl_entry
     return false;
 }
 
-static bool is_meant(const struct principal *principal, const struct acl_entry *entry)
+static bool entry_matches(const struct principal *principal, const struct acl_entry *entry)
 {
     const struct buffer *subject = &principal->subject;
 
@@ -374,7 +374,7 @@ static bool is_meant(const struct principal *principal, const struct acl_entry *
     case SCHEME_WORLD:
         return true;
     case SCHEME_IP:
-        return is_from(&principal->who, entry);
+        return address_matches(&principal->who, entry);
     case SCHEME_DIGEST:
         return has_digest(principal, entry);
     case SCHEME_SASL:
@@ -393,7 +393,7 @@ uint32_t acl_given(struct acl acl, const struct principal *principal)
     struct acl_entry entry;
 
     while (acl_next(&acl, &entry)) {
-        if ((entry.permissions & ~given) != 0 && is_meant(principal, &entry))
+        if ((entry.permissions & ~given) != 0 && entry_matches(principal, &entry))
             given |= entry.permissions & PERMISSIONS_ALL;
     }
     return given;

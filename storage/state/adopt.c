@@ -146,7 +146,7 @@ static enum error add_child(struct adoption *adoption, const char *path, size_t 
 
     if (parent->node.kind == ZNODE_EPHEMERAL)
         return ERROR_NO_CHILDREN_FOR_EPHEMERALS;
-    enum error error = tree_place(adoption->tree, parent, path, length, spot);
+    enum error error = tree_assign_key(adoption->tree, parent, path, length, spot);
     spot->node = (struct node){.id = adoption->tree->position->next_id++,
                                .acl = ACL_ALL,
                                .kind = fields->kind,

@@ -123,8 +123,8 @@ static enum error is_needed(struct transaction *writer, struct bytes encoded, bo
     return error == ERROR_LOCK_LOST ? ERROR_OK : error;
 }
 
-static enum error put_off(struct state *state, uint64_t deadline_us, const uint8_t *hash,
-                          struct bytes value, uint64_t later_us)
+static enum error postpone(struct state *state, uint64_t deadline_us, const uint8_t *hash,
+                           struct bytes value, uint64_t later_us)
 {
     uint8_t key[DUE_KEY_BYTES];
     struct buffer *row = &state->row;
@@ -163,7 +163,7 @@ static enum error retire(struct state *state, uint64_t deadline_us, const uint8_
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_CORRUPT : error;
     *dropped = !needed;
-    return needed ? put_off(state, deadline_us, hash, value, now_us + place_kept_us)
+    return needed ? postpone(state, deadline_us, hash, value, now_us + place_kept_us)
                   : drop(state, deadline_us, hash);
 }
 

@@ -15,7 +15,7 @@ enum { DIGITS = 10, MARK_MAX = 16 };
 #define SLOT_MARK   "slots-"
 #define MEMBER_MARK "member-"
 
-static const uint64_t behind_all = 9999999999; // the highest ten-digit number
+static const uint64_t after_all = 9999999999; // the highest ten-digit number
 
 // ---- Names -------------------------------------------------------------------------------------
 
@@ -222,19 +222,19 @@ enum error line_look(struct transaction *transaction, uint64_t line, const struc
 enum error line_next_number(struct transaction *transaction, uint64_t line, uint64_t *number)
 {
     enum { LAST_NAMES = 64 }; // per mark; a name that a client chose may have no number
-    const struct place_name last = {.sort = PLACE_WRITER, .number = behind_all};
+    const struct place_name last = {.sort = PLACE_WRITER, .number = after_all};
     struct place_ahead highest;
 
     enum error error = line_look(transaction, line, &last, LAST_NAMES, &highest);
     if (error == ERROR_OK)
-        error = look_back(transaction, line, SLOT_MARK, behind_all, LAST_NAMES, &highest);
+        error = look_back(transaction, line, SLOT_MARK, after_all, LAST_NAMES, &highest);
     if (error == ERROR_OK)
-        error = look_back(transaction, line, MEMBER_MARK, behind_all, LAST_NAMES, &highest);
+        error = look_back(transaction, line, MEMBER_MARK, after_all, LAST_NAMES, &highest);
     if (error != ERROR_OK)
         return error;
     bool follows = highest.count > 0 && highest.number >= PLACE_NUMBER_MAX;
     *number = follows ? highest.number + 1 : PLACE_NUMBER_MAX;
-    return *number < behind_all ? ERROR_OK : ERROR_TOO_MANY_NODES;
+    return *number < after_all ? ERROR_OK : ERROR_TOO_MANY_NODES;
 }
 
 enum error line_pass_marked(struct transaction *transaction, uint64_t line, const char *name,
@@ -255,7 +255,7 @@ enum error line_pass_marked(struct transaction *transaction, uint64_t line, cons
         seen += 1 + name_stems(child.length);
         if (read_foreign(child.name, child.length, &other) && other.number >= *number)
             *number = other.number + 1;
-        if (seen > PLACE_FOREIGN_MAX || *number >= behind_all)
+        if (seen > PLACE_FOREIGN_MAX || *number >= after_all)
             return ERROR_TOO_MANY_NODES;
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
@@ -291,7 +291,7 @@ static enum error same_slots(struct transaction *transaction, uint64_t line, uin
 enum error line_admit(struct transaction *transaction, uint64_t line,
                       const struct place_name *place)
 {
-    const struct place_name last = {.sort = PLACE_WRITER, .number = behind_all};
+    const struct place_name last = {.sort = PLACE_WRITER, .number = after_all};
     struct place_ahead others;
 
     if (place->sort == PLACE_MEMBER)

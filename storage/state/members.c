@@ -157,7 +157,7 @@ static enum error read_members(struct transaction *transaction,
     members->format = position->format;
     for (size_t i = 0; i < members->count; i++) {
         struct member *member = &members->row[i];
-        member->role = paxos_members_name(voters, member->node) ? MEMBER_VOTER : MEMBER_SPARE;
+        member->role = paxos_members_contain(voters, member->node) ? MEMBER_VOTER : MEMBER_SPARE;
     }
     return error;
 }
@@ -373,7 +373,8 @@ static enum error found(struct transaction *transaction, struct members *members
 
 // Removes a member, and its row in TABLE_ORIGIN, because no more of its commands will run. A spare
 // that leaves in the epoch in which it joined has never voted, so its number is freed.
-static enum error dismiss(struct tree *tree, struct members *members, const struct member *member)
+static enum error remove_member(struct tree *tree, struct members *members,
+                                const struct member *member)
 {
     struct transaction *transaction = tree->transaction;
     uint8_t bytes[MEMBER_KEY_BYTES], freed[FREED_KEY_BYTES], number[sizeof member->node];
@@ -459,7 +460,7 @@ static enum error enter(struct tree *tree, struct members *members, const struct
         member.wish = predecessor->wish == MEMBER_LEAVES ? MEMBER_AS_NEEDED : predecessor->wish;
     }
     if (outdated != NULL)
-        error = dismiss(tree, members, outdated);
+        error = remove_member(tree, members, outdated);
     if (error == ERROR_OK && member.node == members->freed)
         error = reuse(tree->transaction, members);
     else if (members->last == MEMBER_NUMBER_MAX)
@@ -499,7 +500,7 @@ static enum error join(struct tree *tree, struct members *members, const struct 
     if (moves)
         return move(tree->transaction, known, address);
     if (known != NULL)
-        error = dismiss(tree, members, known);
+        error = remove_member(tree, members, known);
     if (error == ERROR_OK)
         error = forget_invitation(tree->transaction, address);
     return error == ERROR_OK ? enter(tree, members, op, address) : error;
@@ -518,11 +519,11 @@ static enum error leave(struct tree *tree, struct members *members, uint16_t nod
         return ERROR_NO_MEMBER;
     if (member->role == MEMBER_VOTER)
         return is_last_voter(members, member) ? ERROR_LAST_VOTER : ERROR_QUORUM_AT_RISK;
-    return dismiss(tree, members, member);
+    return remove_member(tree, members, member);
 }
 
 // Whether another member is allowed to vote if this one stops.
-static bool has_heirs(const struct members *members, const struct member *member)
+static bool has_other_candidate(const struct members *members, const struct member *member)
 {
     for (size_t i = 0; i < members->count; i++) {
         if (&members->row[i] != member && members->row[i].wish < MEMBER_NEVER_VOTES)
@@ -531,15 +532,15 @@ static bool has_heirs(const struct members *members, const struct member *member
     return false;
 }
 
-static enum error note_wish(struct transaction *transaction, const struct members *members,
-                            const struct member_op *op)
+static enum error set_preferred_role(struct transaction *transaction, const struct members *members,
+                                     const struct member_op *op)
 {
     const struct member *member = members_find(members, op->node);
 
     if (member == NULL)
         return ERROR_NO_MEMBER;
     if (op->wish >= MEMBER_NEVER_VOTES &&
-        (is_last_voter(members, member) || !has_heirs(members, member)))
+        (is_last_voter(members, member) || !has_other_candidate(members, member)))
         return ERROR_LAST_VOTER;
     struct member next = *member;
     next.wish = op->wish;
@@ -605,7 +606,7 @@ enum error member_execute(struct tree *tree, const struct op *op, const struct s
     case OP_MEMBER_GONE:
         return leave(tree, &members, op->member.node);
     case OP_MEMBER_WISH:
-        return note_wish(transaction, &members, &op->member);
+        return set_preferred_role(transaction, &members, &op->member);
     default:
         return invite(transaction, &members, address, stamp->time_ms);
     }

@@ -251,7 +251,7 @@ static enum error pass_highest(struct step *step, const struct spot *parent)
 // Clients may have created the next names by hand, so move the parent's counter to a free number.
 // After 64 taken names the step doubles, and a binary search then finds a free number that follows
 // a taken one. This bounds the work, however many names are taken.
-static enum error pass_taken(struct step *step, struct spot *parent)
+static enum error skip_taken(struct step *step, struct spot *parent)
 {
     enum { SINGLE_STEPS = 64 };
     int64_t below = parent->node.creates, number = below, width = 1;
@@ -330,7 +330,7 @@ static enum error create(struct step *step)
         return ERROR_NO_AUTH;
     error = reached > 0 ? may(step, &parent.node, reached, PERMISSION_CREATE) : ERROR_OK;
     if (error == ERROR_OK && (op->flags & OP_SEQUENTIAL) != 0 && !missing)
-        error = pass_taken(step, &parent);
+        error = skip_taken(step, &parent);
     else if (error == ERROR_OK)
         error = make_final_path(step, 0);
     if (error == ERROR_OK)
@@ -471,7 +471,7 @@ static enum error put(struct step *step)
 // ---- Delete and check --------------------------------------------------------------------------
 
 // Finds the znode and its parent, and runs the checks that DELETE and DELETE_TREE share.
-static enum error find_doomed(struct step *step, struct spot *parent, struct spot *spot)
+static enum error find_for_delete(struct step *step, struct spot *parent, struct spot *spot)
 {
     struct transaction *transaction = step->tree->transaction;
     const struct op *op = step->op;
@@ -513,7 +513,7 @@ static enum error delete_node(struct step *step)
 {
     struct spot parent, spot;
 
-    enum error error = find_doomed(step, &parent, &spot);
+    enum error error = find_for_delete(step, &parent, &spot);
     if (error != ERROR_OK)
         return error;
     if (spot.node.num_children > 0)
@@ -677,7 +677,7 @@ static enum error delete_tree(struct step *step)
     uint64_t limit = step->op->limit, work = 0;
     struct spot parent, spot;
 
-    enum error error = find_doomed(step, &parent, &spot);
+    enum error error = find_for_delete(step, &parent, &spot);
     if (error == ERROR_OK && (step->op->flags & OP_PARTIAL) == 0)
         error = count_work(step, &spot.node, limit, &work);
     if (error != ERROR_OK)

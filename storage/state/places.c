@@ -169,7 +169,7 @@ static enum error choose_name(struct entrance *entrance)
 }
 
 // For an existing queue: chooses the name, checks that the entry may join, and applies `at_once`.
-static enum error join_line(struct entrance *entrance)
+static enum error check_existing_queue(struct entrance *entrance)
 {
     struct transaction *transaction = entrance->tree->transaction;
     const struct place_name *place = &entrance->place;
@@ -276,7 +276,7 @@ enum error place_enter(struct tree *tree, const struct op *op, const struct stam
         entrance.name_length = place_name_write(entrance.name, &entrance.place);
         error = principal_permits_path(stamp->asker, op->path, entrance.reached, op->path_length);
     } else {
-        error = join_line(&entrance);
+        error = check_existing_queue(&entrance);
     }
     if (error == ERROR_OK)
         error = open_place_session(&entrance);

@@ -106,10 +106,10 @@ enum level principal_lowest(const struct principal *principal, const char *path,
 
 enum error principal_refusal(const struct principal *principal)
 {
-    bool nobody = principal->who.kind == WHO_NODE || principal->who.kind == WHO_GUEST ||
-                  strcmp(principal->name, USER_ANONYMOUS) == 0;
+    bool anonymous = principal->who.kind == WHO_NODE || principal->who.kind == WHO_GUEST ||
+                     strcmp(principal->name, USER_ANONYMOUS) == 0;
 
-    return nobody ? ERROR_UNAUTHENTICATED : ERROR_NO_AUTH;
+    return anonymous ? ERROR_UNAUTHENTICATED : ERROR_NO_AUTH;
 }
 
 enum error principal_permits(const struct principal *principal, const struct op *op)

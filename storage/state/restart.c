@@ -101,7 +101,7 @@ static void note_rows(struct state *state)
     state->position.data_bytes = state->writer.bytes;
 }
 
-static enum error begin_anew(struct state *state, uint64_t *sessions)
+static enum error reset_for_new_cluster(struct state *state, uint64_t *sessions)
 {
     struct state_position *position = &state->position;
     enum error error = end_sessions(state, sessions);
@@ -142,7 +142,7 @@ enum error state_restart(struct state *state, uint64_t zxid, const struct paxos_
         return error;
     state->position.zxid = zxid;
     state->position.members = *members;
-    error = begin_anew(state, sessions);
+    error = reset_for_new_cluster(state, sessions);
     if (error == ERROR_OK)
         return state_commit(state);
     state_abort(state);

@@ -2,11 +2,11 @@
 // Parses and adds the values of counters.
 #include "storage/state/sum.h"
 
-enum { DIGITS_MAX = 16 }; // as in SUM_MOST; this many digits cannot overflow
+enum { DIGITS_MAX = 16 }; // as in SUM_MAX; this many digits cannot overflow
 
 static bool is_within(int64_t number)
 {
-    return number >= -SUM_MOST && number <= SUM_MOST;
+    return number >= -SUM_MAX && number <= SUM_MAX;
 }
 
 bool sum_parse(const void *text, size_t length, int64_t *number)

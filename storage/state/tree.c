@@ -436,14 +436,14 @@ static enum error note(struct tree *tree, enum change_kind kind, const char *pat
 
 // Restarts the time to live, in log time. It runs from the last change of the data, or for a
 // container from the deletion of its last child.
-static void begin_life(struct node *node, const struct stamp *stamp)
+static void restart_ttl(struct node *node, const struct stamp *stamp)
 {
     if (has_ttl(node->kind))
         node->due_us = stamp->log_time_us + node->ttl_ms * 1000;
 }
 
-enum error tree_place(struct tree *tree, const struct spot *parent, const char *path, size_t length,
-                      struct spot *child)
+enum error tree_assign_key(struct tree *tree, const struct spot *parent, const char *path,
+                           size_t length, struct spot *child)
 {
     const char *name = (const char *)memrchr(path, '/', length) + 1;
     size_t name_length = length - (size_t)(name - path);
@@ -458,7 +458,7 @@ enum error tree_place(struct tree *tree, const struct spot *parent, const char *
 enum error tree_insert(struct tree *tree, struct spot *parent, const char *path, size_t length,
                        const struct content *content, const struct stamp *stamp, struct spot *child)
 {
-    enum error error = tree_place(tree, parent, path, length, child);
+    enum error error = tree_assign_key(tree, parent, path, length, child);
 
     if (error != ERROR_OK)
         return error;
@@ -475,7 +475,7 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
         .creates = content->creates,
         .flags = content->place ? NODE_PLACE : 0,
     };
-    begin_life(&child->node, stamp);
+    restart_ttl(&child->node, stamp);
     error = quota_note(tree, path, length, 1, (int64_t)content->length);
     if (error == ERROR_OK)
         error = acl_hold(tree, content->acl, &child->node.acl);
@@ -544,7 +544,7 @@ enum error tree_set(struct tree *tree, struct spot *spot, const char *path, size
     if (spot->node.creates < content->creates)
         spot->node.creates = content->creates;
     if (spot->node.kind == ZNODE_TTL)
-        begin_life(&spot->node, stamp);
+        restart_ttl(&spot->node, stamp);
     error = tree_put_content(tree, spot, content);
     if (error == ERROR_OK)
         error = due_add(tree->transaction, &spot->node, path, length);
@@ -597,7 +597,7 @@ enum error tree_remove(struct tree *tree, struct spot *parent, const struct spot
     if (error != ERROR_OK)
         return error;
     if (parent->node.kind == ZNODE_CONTAINER)
-        begin_life(&parent->node, stamp);
+        restart_ttl(&parent->node, stamp);
     error = due_add(tree->transaction, &parent->node, path, path_parent_length(path, length));
     return error != ERROR_OK ? error : tree_put_fields(tree, parent);
 }

@@ -154,9 +154,9 @@ enum error tree_data(struct transaction *transaction, const struct spot *spot,
                      struct buffer *scratch, const uint8_t **data);
 
 // The next three change only the znode's own rows, not the history, the quotas or the parent.
-// tree_place assigns a new child its key.
-enum error tree_place(struct tree *tree, const struct spot *parent, const char *path, size_t length,
-                      struct spot *child);
+// tree_assign_key assigns a new child its key.
+enum error tree_assign_key(struct tree *tree, const struct spot *parent, const char *path,
+                           size_t length, struct spot *child);
 // Writes the znode with new content. tree_settle removes its old blob.
 enum error tree_put_content(struct tree *tree, struct spot *spot, const struct content *content);
 // Writes the znode's fields and keeps its data.

@@ -125,7 +125,7 @@ const struct state_position *view_position(const struct view *view)
 
 // ---- Access lists -------------------------------------------------------------------------------
 
-static const struct principal stranger;
+static const struct principal unauthenticated;
 static const struct principal node_itself = {.who.kind = WHO_ROOT};
 
 void view_read_for(struct view *view, const struct principal *reader)
@@ -141,7 +141,7 @@ void view_read_all(struct view *view)
 bool view_permits(const struct view *view, struct acl acl, const char *path, size_t length,
                   uint32_t permissions)
 {
-    return acl_permits(acl, view->reader != NULL ? view->reader : &stranger, path, length,
+    return acl_permits(acl, view->reader != NULL ? view->reader : &unauthenticated, path, length,
                        permissions);
 }
 

@@ -118,10 +118,10 @@ static void joined(void *context, struct zk_client *client)
     harness->joined = true;
 }
 
-static void fire(void *context, struct zk_watcher *watcher, const struct zk_news *news)
+static void fire(void *context, struct zk_watcher *watcher, const struct zk_notification *news)
 {
     (void)context;
-    zk_client_tell(CONTAINER_OF(watcher, struct zk_client, watcher), news);
+    zk_client_notify(CONTAINER_OF(watcher, struct zk_client, watcher), news);
 }
 
 static bool follow(void *context, const struct change *change)
@@ -143,18 +143,18 @@ static void advance(struct harness *harness)
     view_close(view);
 }
 
-static void go_on(struct harness *harness)
+static void keep_going(struct harness *harness)
 {
     struct live *live = atomic_load(&harness->service.live);
     enum zk_progress progress;
     struct live_view view;
 
-    if (harness->client.phase == ZK_LOST || harness->client.phase == ZK_PARTS)
+    if (harness->client.phase == ZK_LOST || harness->client.phase == ZK_CLOSING)
         return;
     do {
         turn_begin(&harness->turn);
         progress = zk_conversation_run(&harness->client, NULL);
-        if (progress == ZK_LOOKS) {
+        if (progress == ZK_NEEDS_VIEW) {
             ASSERT(live_acquire(live, &view) == ERROR_OK);
             progress = zk_conversation_run(&harness->client, view.view);
             if (!zk_long_read_keep(&harness->long_read, &view))
@@ -370,7 +370,7 @@ static void greet(struct harness *harness)
     uint8_t hello[49] = {[3] = 45, [31] = 16};
 
     say(harness, hello, sizeof hello);
-    go_on(harness);
+    keep_going(harness);
     happen(harness, EXECUTED);
     take_replies(harness);
     ASSERT(harness->joined);
@@ -385,7 +385,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > 0 && *data++ != 0)
         greet(&harness);
     while (data < end_of_data && harness.client.phase != ZK_LOST &&
-           harness.client.phase != ZK_PARTS) {
+           harness.client.phase != ZK_CLOSING) {
         size_t length = *data++, left = (size_t)(end_of_data - data);
         if (length >= SAYS_MAX) {
             happen(&harness, (length - SAYS_MAX) % HAPPENINGS);
@@ -394,7 +394,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             say(&harness, data, length);
             data += length;
         }
-        go_on(&harness);
+        keep_going(&harness);
         take_replies(&harness);
     }
     end(&harness);

@@ -181,18 +181,18 @@ static void ask(struct asker *asker, const char *authorization, const char *expe
     struct problem problem = {0};
     enum error error;
 
-    if (asker_is(asker, &stage.entry, authorization))
+    if (asker_matches(asker, &stage.entry, authorization))
         error = asker_renew(asker, &stage.entry, stage.view, &problem);
     else
         error = asker_find(asker, &stage.entry, authorization, &guest, stage.view, &problem);
     if (expected == NULL) {
         ASSERT(error == ERROR_UNAUTHENTICATED && problem.detail[0] != '\0');
-        ASSERT(!asker_is(asker, &stage.entry, authorization));
+        ASSERT(!asker_matches(asker, &stage.entry, authorization));
         return;
     }
     ASSERT(error == ERROR_OK && asker->found && !asker->stranger && asker->silent == silent);
     ASSERT(strcmp(asker->principal.name, expected) == 0);
-    ASSERT(asker_is(asker, &stage.entry, authorization));
+    ASSERT(asker_matches(asker, &stage.entry, authorization));
 }
 
 static void ask_with(struct asker *asker, const char *scheme, const char *text,

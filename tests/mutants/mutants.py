@@ -95,7 +95,7 @@ MUTANTS = [
      'retired ? ERROR_NO_LEADER : ERROR_OUTCOME_UNKNOWN', 'ERROR_NO_LEADER'),
     ('nothing_is_sent_again', 'server/replication/replica.c', S, 'replica->sent = oldest;\n}', None),
     ('journal_without_a_flush', 'storage/durable/journal.c', E, 'operations->sync(journal->file)', 'ERROR_OK'),
-    ('always_accepts_the_leader', 'paxos/election.c', S, 'count_unhappy_leadership(paxos);\n    if',
+    ('always_accepts_the_leader', 'paxos/election.c', S, 'count_unhealthy_rounds(paxos);\n    if',
      None),
     ('fresh_as_of_before_it_led', 'paxos/election.c', E, 'newest->decided < paxos->leadership.start_slot', 'false'),
     ('nothing_is_retransmitted', 'paxos/replication.c', E,
@@ -149,11 +149,11 @@ MUTANTS = [
     ('only_a_leader_sends_missing_entries', 'paxos/epochs.c', E, 'message->decided < paxos->decided',
      'message->decided < paxos->decided && paxos->role == PAXOS_LEADER'),
     ('voter_rules_count_unfit_nodes', 'server/members/steward.c', E,
-     '2 * size_of(next & level(view)) <= size_of(next)', 'false'),
+     '2 * size_of(next & caught_up(view)) <= size_of(next)', 'false'),
     # Detection of leaders and candidates that make no progress.
     ('candidate_is_never_given_up', 'paxos/health.c', E, 'paxos->candidacy.awaited_us', 'UINT64_MAX'),
     ('leader_is_never_stuck', 'paxos/health.c', S, 'since_us = paxos->leadership.decided_us;', ';'),
-    ('slow_node_is_never_detected', 'paxos/health.c', E, 'length_us(own) > patience_us(paxos)', 'false'),
+    ('slow_node_is_never_detected', 'paxos/health.c', E, 'length_us(own) > timeout_us(paxos)', 'false'),
     ('slow_disks_get_no_time', 'paxos/health.c', E, 'FLUSHES * quorum_usual_us(paxos)', '0'),
     ('execution_is_not_watched', 'server/replication/replica.c', S,
      'fitness_issue(&replica->fitness.execute, output->apply_to, now.monotonic_ns);', ';'),
@@ -322,7 +322,7 @@ WHOLE = {
         '    clock->part_ns += elapsed_ns < SESSION_STEP_NS ? elapsed_ns : SESSION_STEP_NS;\n    if (clock->part_ns',
         '    clock->part_ns += MUTANT || elapsed_ns < SESSION_STEP_NS ? elapsed_ns : SESSION_STEP_NS;\n'
         '    while (MUTANT && clock->part_ns >= 2 * SESSION_STEP_NS) {\n        clock->part_ns -= SESSION_STEP_NS;\n'
-        '        clock->step++;\n        look_at_bucket(clock, expired, context);\n    }\n    if (clock->part_ns'),
+        '        clock->step++;\n        check_bucket(clock, expired, context);\n    }\n    if (clock->part_ns'),
     'ended_session_may_send_commands': (
         'if (actor != ERROR_OK) {', 'if (actor != ERROR_OK && !MUTANT) {'),
     'history_begins_one_too_early': (
@@ -367,7 +367,7 @@ WHOLE = {
         'if (!paxos->peers[i].voter && (!MUTANT || paxos->peers[i].match <= matches[0]))\n            continue;\n'
         '        size_t at = paxos->peers[i].voter ? count++ : 0;'),
     'always_accepts_the_leader': (
-        'count_unhappy_leadership(paxos);\n    if', 'if (MUTANT) paxos->election.happy = true;\n    count_unhappy_leadership(paxos);\n    if'),
+        'count_unhealthy_rounds(paxos);\n    if', 'if (MUTANT) paxos->election.accepts_leader = true;\n    count_unhealthy_rounds(paxos);\n    if'),
 }
 MUTANTS = [mutant for mutant in MUTANTS if mutant[4] is not None or mutant[0] in WHOLE]
 

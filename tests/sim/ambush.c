@@ -11,7 +11,7 @@
 enum { SKIP_MAX = 4 };
 
 // An extra message type: any message that carries, accepts or decides the last entry of an epoch.
-enum { ANY_OF_AN_END = MESSAGE_TYPE_COUNT };
+enum { ANY_EPOCH_END = MESSAGE_TYPE_COUNT };
 
 #define HANG_NS (500 * MILLISECOND_NS) // mean duration of a hang or stall
 
@@ -38,71 +38,71 @@ static uint8_t draw_type(struct world *world)
     if (world->swarm.theme == THEME_LEARNING)
         return learning[choose(choices, sizeof learning)];
     if (world->swarm.theme == THEME_MEMBERS)
-        return ANY_OF_AN_END;
-    return (uint8_t)(1 + choose(choices, ANY_OF_AN_END));
+        return ANY_EPOCH_END;
+    return (uint8_t)(1 + choose(choices, ANY_EPOCH_END));
 }
 
-static struct ambush draw(struct world *world)
+static struct trigger draw(struct world *world)
 {
     struct choice_stream *choices = &world->choices;
 
-    struct ambush ambush = {.type = draw_type(world),
-                            .action = (uint8_t)choose(choices, AMBUSH_COUNT),
-                            .skip = choose(choices, SKIP_MAX)};
+    struct trigger trigger = {.type = draw_type(world),
+                              .action = (uint8_t)choose(choices, TRIGGER_COUNT),
+                              .skip = choose(choices, SKIP_MAX)};
 
-    if (ambush.type == MESSAGE_PREPARE && choose(choices, 2) == 1)
-        ambush.action = AMBUSH_CUT_OFF;
-    return ambush;
+    if (trigger.type == MESSAGE_PREPARE && choose(choices, 2) == 1)
+        trigger.action = TRIGGER_CUT_OFF;
+    return trigger;
 }
 
-void ambush_draw(struct world *world)
+void trigger_draw(struct world *world)
 {
     if (choose(&world->choices, 2) == 0)
         return;
-    world->swarm.last_blow = draw(world);
-    world->swarm.last_blow.skip = 0;
+    world->swarm.final_trigger = draw(world);
+    world->swarm.final_trigger.skip = 0;
 }
 
-void ambush_lay(struct world *world)
+void trigger_set(struct world *world)
 {
-    struct ambush *ambush = &world->ambushes[choose(&world->choices, AMBUSHES_MAX)];
+    struct trigger *trigger = &world->triggers[choose(&world->choices, TRIGGERS_MAX)];
 
-    *ambush = draw(world);
-    world_count(world, COUNT_AMBUSHES);
+    *trigger = draw(world);
+    world_count(world, COUNT_TRIGGERS);
 }
 
 // ---- Firing ------------------------------------------------------------------------------------
 
-static enum passage spring(struct world *world, enum ambush_action action, struct node *node,
+static enum send_fate fire(struct world *world, enum trigger_action action, struct node *node,
                            uint16_t to)
 {
     uint64_t until_ns = draw_until(world);
 
-    world_log(world, node, "trigger: %s", ambush_name(action));
-    world_count(world, COUNT_SPRUNG);
+    world_log(world, node, "trigger: %s", trigger_name(action));
+    world_count(world, COUNT_FIRED);
     switch (action) {
-    case AMBUSH_LOSE:
-        return PASSAGE_LOST;
-    case AMBUSH_STALL:
+    case TRIGGER_LOSE:
+        return FATE_LOST;
+    case TRIGGER_STALL:
         network_stall(world, node->index, (uint16_t)(to - 1), until_ns);
-        return PASSAGE_FREE;
-    case AMBUSH_HOLD:
+        return FATE_SENT;
+    case TRIGGER_HOLD:
         network_repeat(world, node->index, (uint16_t)(to - 1), until_ns, true);
-        return PASSAGE_FREE;
-    case AMBUSH_REPEAT:
+        return FATE_SENT;
+    case TRIGGER_REPEAT:
         network_repeat(world, node->index, (uint16_t)(to - 1), until_ns, false);
-        return PASSAGE_FREE;
+        return FATE_SENT;
     default:
         world_schedule(world, 0,
-                       (struct event){.kind = EVENT_AMBUSH,
-                                      .node = NOBODY,
+                       (struct event){.kind = EVENT_TRIGGER,
+                                      .node = NODE_NONE,
                                       .a = action,
                                       .b = node->index | (uint64_t)to << 8});
     }
-    if (action == AMBUSH_LAST_WORDS)
-        return PASSAGE_LAST;
-    return action == AMBUSH_KILL_BEFORE || action == AMBUSH_POWER_BEFORE ? PASSAGE_NEVER
-                                                                         : PASSAGE_FREE;
+    if (action == TRIGGER_KILL_AFTER)
+        return FATE_DIES_AFTER;
+    return action == TRIGGER_KILL_BEFORE || action == TRIGGER_POWER_BEFORE ? FATE_DIES_BEFORE
+                                                                           : FATE_SENT;
 }
 
 // Cuts the sender's links to the receiver and to a random subset of the other nodes.
@@ -117,7 +117,7 @@ static void cut_off(struct world *world, uint16_t sender, uint16_t receiver)
     faults_heal_later(world);
 }
 
-void ambush_on_spring(struct world *world, struct event *event)
+void trigger_on_fire(struct world *world, struct event *event)
 {
     struct node *sender = &world->nodes[event->b & 0xff];
     struct node *receiver = &world->nodes[(event->b >> 8) - 1];
@@ -126,69 +126,69 @@ void ambush_on_spring(struct world *world, struct event *event)
     sender->silent = false;
     if (world->healing)
         return;
-    switch ((enum ambush_action)event->a) {
-    case AMBUSH_LAST_WORDS:
+    switch ((enum trigger_action)event->a) {
+    case TRIGGER_KILL_AFTER:
         if (choose(&world->choices, 2) == 1)
             receiver->stuck_until_ns = until_ns;
         faults_kill(sender);
         break;
-    case AMBUSH_KILL_BEFORE:
-    case AMBUSH_KILL_SENDER:
+    case TRIGGER_KILL_BEFORE:
+    case TRIGGER_KILL_SENDER:
         faults_kill(sender);
         break;
-    case AMBUSH_POWER_BEFORE:
-    case AMBUSH_POWER_SENDER:
+    case TRIGGER_POWER_BEFORE:
+    case TRIGGER_POWER_SENDER:
         faults_power(sender);
         break;
-    case AMBUSH_KILL_RECEIVER:
+    case TRIGGER_KILL_RECEIVER:
         faults_kill(receiver);
         break;
-    case AMBUSH_POWER_RECEIVER:
+    case TRIGGER_POWER_RECEIVER:
         faults_power(receiver);
         break;
-    case AMBUSH_ISOLATE_SENDER:
-        faults_isolate(world, sender->index, NOBODY);
+    case TRIGGER_ISOLATE_SENDER:
+        faults_isolate(world, sender->index, NODE_NONE);
         break;
-    case AMBUSH_ISOLATE_PAIR:
+    case TRIGGER_ISOLATE_PAIR:
         faults_isolate(world, sender->index, receiver->index);
         break;
-    case AMBUSH_ISOLATE_RECEIVER:
-        faults_isolate(world, receiver->index, NOBODY);
+    case TRIGGER_ISOLATE_RECEIVER:
+        faults_isolate(world, receiver->index, NODE_NONE);
         break;
-    case AMBUSH_CUT_OFF:
+    case TRIGGER_CUT_OFF:
         cut_off(world, sender->index, receiver->index);
         break;
-    case AMBUSH_HANG_SENDER:
+    case TRIGGER_HANG_SENDER:
         sender->stuck_until_ns = until_ns;
         break;
-    case AMBUSH_HANG_RECEIVER:
+    case TRIGGER_HANG_RECEIVER:
         receiver->stuck_until_ns = until_ns;
         break;
-    case AMBUSH_PAUSE_SENDER:
+    case TRIGGER_PAUSE_SENDER:
         node_pause(sender, until_ns);
         break;
-    case AMBUSH_PAUSE_RECEIVER:
+    case TRIGGER_PAUSE_RECEIVER:
         node_pause(receiver, until_ns);
         break;
-    case AMBUSH_TEACH_SENDER:
-        bulk_teach(sender);
+    case TRIGGER_CATCH_UP_SENDER:
+        bulk_force_catch_up(sender);
         break;
-    case AMBUSH_TEACH_RECEIVER:
-        bulk_teach(receiver);
+    case TRIGGER_CATCH_UP_RECEIVER:
+        bulk_force_catch_up(receiver);
         break;
-    case AMBUSH_TRANSFER:
+    case TRIGGER_TRANSFER:
         faults_transfer(sender);
         break;
-    case AMBUSH_LOSE:
-    case AMBUSH_STALL:
-    case AMBUSH_HOLD:
-    case AMBUSH_REPEAT:
-    case AMBUSH_COUNT:
+    case TRIGGER_LOSE:
+    case TRIGGER_STALL:
+    case TRIGGER_HOLD:
+    case TRIGGER_REPEAT:
+    case TRIGGER_COUNT:
         break;
     }
 }
 
-static bool is_of_an_end(const struct world *world, const struct paxos_message *message)
+static bool concerns_epoch_end(const struct world *world, const struct paxos_message *message)
 {
     for (uint32_t i = 0; i < message->entry_count; i++) {
         if (message->entries[i].type == ENTRY_MEMBERS)
@@ -197,47 +197,47 @@ static bool is_of_an_end(const struct world *world, const struct paxos_message *
     return epochs_may_end(world, message->last) || epochs_may_end(world, message->decided);
 }
 
-static bool waits_for(const struct world *world, const struct ambush *ambush,
+static bool waits_for(const struct world *world, const struct trigger *trigger,
                       const struct paxos_message *message)
 {
-    return ambush->type == ANY_OF_AN_END ? is_of_an_end(world, message)
-                                         : ambush->type == message->type;
+    return trigger->type == ANY_EPOCH_END ? concerns_epoch_end(world, message)
+                                          : trigger->type == message->type;
 }
 
-static enum passage last_blow(struct world *world, struct node *node, uint16_t to)
+static enum send_fate final_trigger(struct world *world, struct node *node, uint16_t to)
 {
-    enum passage passage = spring(world, world->swarm.last_blow.action, node, to);
+    enum send_fate send_fate = fire(world, world->swarm.final_trigger.action, node, to);
 
-    world->swarm.last_blow.type = 0;
-    world_schedule(world, 0, (struct event){.kind = EVENT_CALM, .node = NOBODY});
-    return passage;
+    world->swarm.final_trigger.type = 0;
+    world_schedule(world, 0, (struct event){.kind = EVENT_END_FAULTS, .node = NODE_NONE});
+    return send_fate;
 }
 
-enum passage ambush_on_send(struct node *node, const struct paxos_message *message)
+enum send_fate trigger_on_send(struct node *node, const struct paxos_message *message)
 {
     struct world *world = node->world;
 
     if (world->healing)
-        return PASSAGE_FREE;
+        return FATE_SENT;
     if (world->now_ns > world->swarm.faults_ns / 2 &&
-        waits_for(world, &world->swarm.last_blow, message))
-        return last_blow(world, node, message->to);
-    for (unsigned i = 0; i < AMBUSHES_MAX; i++) {
-        struct ambush *ambush = &world->ambushes[i];
-        if (!waits_for(world, ambush, message))
+        waits_for(world, &world->swarm.final_trigger, message))
+        return final_trigger(world, node, message->to);
+    for (unsigned i = 0; i < TRIGGERS_MAX; i++) {
+        struct trigger *trigger = &world->triggers[i];
+        if (!waits_for(world, trigger, message))
             continue;
-        if (ambush->skip > 0) {
-            ambush->skip--;
+        if (trigger->skip > 0) {
+            trigger->skip--;
             continue;
         }
-        ambush->type = 0;
-        return spring(world, ambush->action, node, message->to);
+        trigger->type = 0;
+        return fire(world, trigger->action, node, message->to);
     }
-    return PASSAGE_FREE;
+    return FATE_SENT;
 }
 
-void ambush_on_calm(struct world *world, struct event *event)
+void trigger_on_end_faults(struct world *world, struct event *event)
 {
     (void)event;
-    world->calm = true;
+    world->end_faults = true;
 }

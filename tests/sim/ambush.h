@@ -8,16 +8,16 @@
 #include "tests/sim/node.h"
 
 // In half of the seeds, chooses a final trigger, which ends the fault phase when it fires.
-void ambush_draw(struct world *world);
+void trigger_draw(struct world *world);
 // Sets a trigger with a random message type and a random action.
-void ambush_lay(struct world *world);
+void trigger_set(struct world *world);
 // The fate of a message that is about to be sent.
-enum passage {
-    PASSAGE_FREE,
-    PASSAGE_LOST,
-    PASSAGE_NEVER, // lost, like all later messages: the sender is about to die
-    PASSAGE_LAST,  // sent, but no later message is
+enum send_fate {
+    FATE_SENT,
+    FATE_LOST,
+    FATE_DIES_BEFORE, // lost, like all later messages: the sender is about to die
+    FATE_DIES_AFTER,  // sent, but no later message is
 };
-enum passage ambush_on_send(struct node *node, const struct paxos_message *message);
-void ambush_on_spring(struct world *world, struct event *event);
-void ambush_on_calm(struct world *world, struct event *event);
+enum send_fate trigger_on_send(struct node *node, const struct paxos_message *message);
+void trigger_on_fire(struct world *world, struct event *event);
+void trigger_on_end_faults(struct world *world, struct event *event);

@@ -188,7 +188,7 @@ static void install(struct node *node)
     }
     live_replace(node->live, state);
     node->state = state;
-    attendance_installed(node);
+    node_sessions_installed(node);
     notifier_changed(node);
     ASSERT(view_open(state, &view) == ERROR_OK);
     oracle_position(node, view_position(view));
@@ -234,7 +234,7 @@ void apply_on_run(struct world *world, struct event *event)
     uint32_t format = state_writing_position(node->state)->format;
     ASSERT(state_commit(node->state) == ERROR_OK);
     replica_note_format(node->replica, format);
-    attendance_changed(node);
+    node_sessions_changed(node);
     hand_out(node, &outcomes);
     steward_executed(node);
     notifier_changed(node);

@@ -27,7 +27,7 @@ struct heard {
     bool ended; // its expiry was proposed; later requests wait for the outcome
 };
 
-struct attendance {
+struct node_sessions {
     struct session_keeper *keeper;
     struct heard_time time; // stays zero, so no time is discounted
     struct map heard;       // session id -> struct heard
@@ -38,21 +38,21 @@ struct attendance {
 
 static uint64_t running_ns(const struct node *node)
 {
-    return node_time(node).monotonic_ns - node->attendance->paused_ns;
+    return node_time(node).monotonic_ns - node->node_sessions->paused_ns;
 }
 
-void attendance_pause(struct node *node, uint64_t real_ns)
+void node_sessions_pause(struct node *node, uint64_t real_ns)
 {
     uint64_t local_ns = node_local_span_ns(node, real_ns);
 
     if (local_ns > SESSION_STEP_NS)
-        node->attendance->paused_ns += local_ns - SESSION_STEP_NS;
+        node->node_sessions->paused_ns += local_ns - SESSION_STEP_NS;
 }
 
-void attendance_resume(struct node *node, uint64_t real_ns)
+void node_sessions_resume(struct node *node, uint64_t real_ns)
 {
     uint64_t local_ns = node_local_span_ns(node, real_ns);
-    uint64_t *paused_ns = &node->attendance->paused_ns;
+    uint64_t *paused_ns = &node->node_sessions->paused_ns;
 
     *paused_ns -= local_ns < *paused_ns ? local_ns : *paused_ns;
 }
@@ -61,39 +61,39 @@ void attendance_resume(struct node *node, uint64_t real_ns)
 
 static struct heard *heard_of(struct node *node, uint64_t session)
 {
-    struct heard *heard = map_get(&node->attendance->heard, session);
+    struct heard *heard = map_get(&node->node_sessions->heard, session);
 
     if (heard == NULL) {
         heard = memory_zalloc(sizeof *heard);
-        map_put(&node->attendance->heard, session, heard);
+        map_put(&node->node_sessions->heard, session, heard);
     }
     return heard;
 }
 
-static void forget(struct attendance *attendance)
+static void forget(struct node_sessions *node_sessions)
 {
     void *value;
     uint64_t id;
 
-    for (size_t at = 0; map_next(&attendance->heard, &at, &id, &value);)
+    for (size_t at = 0; map_next(&node_sessions->heard, &at, &id, &value);)
         free(value);
-    map_deinit(&attendance->heard);
-    attendance->heard = (struct map){0};
+    map_deinit(&node_sessions->heard);
+    node_sessions->heard = (struct map){0};
 }
 
 // Resets the record when the node begins to lead, because a new leader must give every session its
 // full timeout.
 static void follow(struct node *node)
 {
-    struct attendance *attendance = node->attendance;
+    struct node_sessions *node_sessions = node->node_sessions;
     struct paxos_status status;
 
     status = *replica_status(node->replica);
-    if (status.role != PAXOS_LEADER || ballot_compare(status.ballot, attendance->led) == 0)
+    if (status.role != PAXOS_LEADER || ballot_compare(status.ballot, node_sessions->led) == 0)
         return;
-    forget(attendance);
-    attendance->led = status.ballot;
-    attendance->leads_ns = running_ns(node);
+    forget(node_sessions);
+    node_sessions->led = status.ballot;
+    node_sessions->leads_ns = running_ns(node);
 }
 
 // Records activity of a session, if this node leads.
@@ -122,7 +122,7 @@ static void check_silence(struct node *node, uint64_t id)
 
     follow(node);
     struct heard *heard = heard_of(node, id);
-    uint64_t since_ns = node->attendance->leads_ns;
+    uint64_t since_ns = node->node_sessions->leads_ns;
     bool again = heard->ended;
     if (heard->at_ns > since_ns)
         since_ns = heard->at_ns;
@@ -188,7 +188,7 @@ static void port_expired(void *context)
 {
     struct node *node = context;
 
-    world_count(node->world, COUNT_TOLD_EXPIRED);
+    world_count(node->world, COUNT_EXPIRIES_REPORTED);
 }
 
 // ---- Start and stop -----------------------------------------------------------------------------
@@ -198,7 +198,7 @@ static void require(enum error error)
     ASSERT(error == ERROR_OK);
 }
 
-void attendance_start(struct node *node)
+void node_sessions_start(struct node *node)
 {
     uint64_t silence_ms = node->world->swarm.heartbeat_us * CONTACT_HEARTBEATS / 1000;
     struct session_keeper_settings settings = {
@@ -212,46 +212,46 @@ void attendance_start(struct node *node)
                                          .wake = port_wake,
                                          .expired = port_expired};
 
-    node->attendance = memory_zalloc(sizeof *node->attendance);
-    settings.heard = &node->attendance->time;
-    node->attendance->keeper = session_keeper_new(&settings, &ports);
-    require(session_keeper_load(node->attendance->keeper, node->live));
+    node->node_sessions = memory_zalloc(sizeof *node->node_sessions);
+    settings.heard = &node->node_sessions->time;
+    node->node_sessions->keeper = session_keeper_new(&settings, &ports);
+    require(session_keeper_load(node->node_sessions->keeper, node->live));
 }
 
-void attendance_stop(struct node *node)
+void node_sessions_stop(struct node *node)
 {
-    session_keeper_free(node->attendance->keeper);
-    forget(node->attendance);
-    free(node->attendance);
-    node->attendance = NULL;
+    session_keeper_free(node->node_sessions->keeper);
+    forget(node->node_sessions);
+    free(node->node_sessions);
+    node->node_sessions = NULL;
 }
 
 // ---- Events -------------------------------------------------------------------------------------
 
-void attendance_changed(struct node *node)
+void node_sessions_changed(struct node *node)
 {
     if (state_changed_sessions(node->state) > 0)
-        require(session_keeper_changed(node->attendance->keeper, node->live, node->state));
+        require(session_keeper_changed(node->node_sessions->keeper, node->live, node->state));
 }
 
-void attendance_installed(struct node *node)
+void node_sessions_installed(struct node *node)
 {
-    require(session_keeper_load(node->attendance->keeper, node->live));
+    require(session_keeper_load(node->node_sessions->keeper, node->live));
 }
 
-bool attendance_touch(struct node *node, uint64_t session, const uint8_t *proof)
+bool node_sessions_touch(struct node *node, uint64_t session, const uint8_t *proof)
 {
     hear(node, session);
-    return session_keeper_touch(node->attendance->keeper, session, proof);
+    return session_keeper_touch(node->node_sessions->keeper, session, proof);
 }
 
-void attendance_renew(struct node *node, struct read_wait *wait)
+void node_sessions_renew(struct node *node, struct read_wait *wait)
 {
     hear(node, wait->renew);
-    session_keeper_renew(node->attendance->keeper, wait);
+    session_keeper_renew(node->node_sessions->keeper, wait);
 }
 
-void attendance_receive(struct node *node, uint16_t from, const void *data, size_t length)
+void node_sessions_receive(struct node *node, uint16_t from, const void *data, size_t length)
 {
     uint64_t ids[TOUCH_IDS_MAX];
     struct touch_frame frame;
@@ -261,38 +261,38 @@ void attendance_receive(struct node *node, uint16_t from, const void *data, size
         for (uint32_t i = 0; i < frame.count; i++)
             hear(node, ids[i]);
     }
-    session_keeper_receive(node->attendance->keeper, from, data, length);
+    session_keeper_receive(node->node_sessions->keeper, from, data, length);
     node_stepped(node);
     node_wake(node);
 }
 
-void attendance_drain(struct node *node)
+void node_sessions_drain(struct node *node)
 {
-    session_keeper_drain(node->attendance->keeper);
+    session_keeper_drain(node->node_sessions->keeper);
 }
 
-void attendance_turn(struct node *node)
+void node_sessions_run(struct node *node)
 {
     follow(node);
-    session_keeper_turn(node->attendance->keeper, node_time(node).monotonic_ns);
+    session_keeper_turn(node->node_sessions->keeper, node_time(node).monotonic_ns);
 }
 
 // The session clock advances in a separate event, so that messages that have already arrived are
 // handled first. Session expiry notices here that the node has become leader.
-void attendance_tick(struct node *node)
+void node_sessions_tick(struct node *node)
 {
     follow(node);
-    session_keeper_tick(node->attendance->keeper, node_time(node).monotonic_ns);
+    session_keeper_tick(node->node_sessions->keeper, node_time(node).monotonic_ns);
     world_schedule(node->world, 0,
                    (struct event){.kind = EVENT_AFTER_TICK, .node = node->index, .run = node->run});
 }
 
-void attendance_on_after_tick(struct world *world, struct event *event)
+void node_sessions_on_after_tick(struct world *world, struct event *event)
 {
     struct node *node = &world->nodes[event->node];
     uint64_t now_ns = node_time(node).monotonic_ns;
 
-    session_keeper_advance(node->attendance->keeper, now_ns, now_ns);
+    session_keeper_advance(node->node_sessions->keeper, now_ns, now_ns);
     node_stepped(node);
     node_wake(node);
 }

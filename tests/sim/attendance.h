@@ -9,28 +9,28 @@
 #include "tests/sim/node.h"
 
 // Starts session expiry with the sessions of the recovered state.
-void attendance_start(struct node *node);
+void node_sessions_start(struct node *node);
 // Frees the node's session expiry. Call it after the replica is freed.
-void attendance_stop(struct node *node);
+void node_sessions_stop(struct node *node);
 
 // Call after each committed transaction.
-void attendance_changed(struct node *node);
+void node_sessions_changed(struct node *node);
 // Call after a checkpoint has replaced the state.
-void attendance_installed(struct node *node);
+void node_sessions_installed(struct node *node);
 
 // Records a request with the session's credential. Returns whether this node knows the session.
-bool attendance_touch(struct node *node, uint64_t session, const uint8_t *proof);
-void attendance_renew(struct node *node, struct read_wait *wait);
+bool node_sessions_touch(struct node *node, uint64_t session, const uint8_t *proof);
+void node_sessions_renew(struct node *node, struct read_wait *wait);
 // Handles a frame of server/sessions/touch_frame.h.
-void attendance_receive(struct node *node, uint16_t from, const void *data, size_t length);
+void node_sessions_receive(struct node *node, uint16_t from, const void *data, size_t length);
 
 // The core loop calls these in each iteration and at each tick.
-void attendance_turn(struct node *node);
-void attendance_tick(struct node *node);
-void attendance_on_after_tick(struct world *world, struct event *event);
+void node_sessions_run(struct node *node);
+void node_sessions_tick(struct node *node);
+void node_sessions_on_after_tick(struct world *world, struct event *event);
 // Call when the node begins an orderly shutdown.
-void attendance_drain(struct node *node);
+void node_sessions_drain(struct node *node);
 // Records that the process is paused for `real_ns`.
-void attendance_pause(struct node *node, uint64_t real_ns);
+void node_sessions_pause(struct node *node, uint64_t real_ns);
 // Records that a pause ends `real_ns` earlier than planned.
-void attendance_resume(struct node *node, uint64_t real_ns);
+void node_sessions_resume(struct node *node, uint64_t real_ns);

@@ -86,7 +86,7 @@ enum error bulk_installed(struct node *node, const struct checkpoint_info *info)
     return trim(node);
 }
 
-void bulk_teach(struct node *node)
+void bulk_force_catch_up(struct node *node)
 {
     enum { BACK = 3 };
     struct world *world = node->world;
@@ -100,23 +100,23 @@ void bulk_teach(struct node *node)
         return;
     paxos_slot from = node->status.decided + 1;
     uint32_t back = choose(&world->choices, BACK);
-    world_count(world, COUNT_TAUGHT);
+    world_count(world, COUNT_FORCED_CATCH_UPS);
     courier_lagging(&world->nodes[giver], node->id, from > back ? from - back : 1);
 }
 
 // Makes a peer send decided entries that this node did not request. It prefers a node whose log
 // contradicts the decided log, or whose promise is lower than another node's.
-static void teach_unasked(struct node *node)
+static void maybe_force_catch_up(struct node *node)
 {
     enum { SELDOM = 20 };
     struct world *world = node->world;
 
-    if (world->healing || !choose_chance(&world->choices, world->swarm.teaching))
+    if (world->healing || !choose_chance(&world->choices, world->swarm.forced_catch_ups))
         return;
     const struct node *other = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
     if (oracle_contradicts(node) || choose(&world->choices, SELDOM) == SELDOM - 1 ||
         ballot_compare(node->status.ballot, other->status.ballot) < 0)
-        bulk_teach(node);
+        bulk_force_catch_up(node);
 }
 
 // Reports the disk as full when its free space is below the reserve. The disk can still fill up
@@ -150,5 +150,5 @@ void bulk_on_check(struct world *world, struct event *event)
     if (error == ERROR_OK)
         watch_space(node);
     if (error == ERROR_OK)
-        teach_unasked(node);
+        maybe_force_catch_up(node);
 }

@@ -87,7 +87,7 @@ void courier_start(struct node *node)
                                    .renew = port_renew,
                                    .tree_room = port_tree_room};
 
-    node->begun_anew = node->renewed = 0;
+    node->installed_slot = node->renewed = 0;
     node->errands = errands_new(&settings, &ports);
     node->courier_busy = false;
 }
@@ -175,7 +175,7 @@ void courier_on_install(struct world *world, struct event *event)
     retention_answer(&node->retention, accepted);
     if (accepted) {
         world_count(world, COUNT_INSTALLS);
-        node->begun_anew = install->position.slot;
+        node->installed_slot = install->position.slot;
     }
     node_stepped(node);
     node_wake(node);

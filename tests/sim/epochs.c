@@ -166,7 +166,7 @@ static uint64_t newest_entered(const struct world *world, node_set nodes)
     return newest;
 }
 
-bool epochs_can_go_on(const struct world *world, node_set left)
+bool epochs_can_continue(const struct world *world, node_set left)
 {
     const struct epochs *epochs = world->epochs;
     uint64_t from = newest_entered(world, left);
@@ -216,7 +216,7 @@ void epochs_check(const struct node *node)
 static void change_later(struct world *world, uint64_t delay_ns, uint64_t tries)
 {
     world_schedule(world, delay_ns,
-                   (struct event){.kind = EVENT_CHANGE, .node = NOBODY, .a = tries});
+                   (struct event){.kind = EVENT_CHANGE, .node = NODE_NONE, .a = tries});
 }
 
 // Adds or removes one voter, or picks a whole new set. Omits nodes with a damaged disk.
@@ -263,7 +263,7 @@ static bool change(struct node *node)
     return change.members.count > 0 && epochs_end(node, epoch, &change);
 }
 
-static void know(struct node *node, node_set others)
+static void set_spares(struct node *node, node_set others)
 {
     struct paxos_spares spares = {0};
 
@@ -280,18 +280,18 @@ static void know(struct node *node, node_set others)
 void epochs_heal(struct world *world)
 {
     for (size_t i = 0; i < world->swarm.nodes; i++)
-        know(&world->nodes[i], UINT32_MAX);
+        set_spares(&world->nodes[i], UINT32_MAX);
 }
 
 // Sometimes gives one node a random set of spares, because nodes learn at different times that a
 // spare has joined or left.
-static void meet_others(struct world *world)
+static void vary_spares(struct world *world)
 {
     struct choice_stream *choices = &world->choices;
 
     if (world->mode != MODE_QUIET && choose(choices, 8) == 7)
-        know(&world->nodes[choose(choices, (uint32_t)world->swarm.nodes)],
-             choose(choices, 1u << world->swarm.nodes));
+        set_spares(&world->nodes[choose(choices, (uint32_t)world->swarm.nodes)],
+                   choose(choices, 1u << world->swarm.nodes));
 }
 
 void epochs_on_change(struct world *world, struct event *event)
@@ -301,7 +301,7 @@ void epochs_on_change(struct world *world, struct event *event)
 
     if (world->healing)
         return;
-    meet_others(world);
+    vary_spares(world);
     if (node->up && node->paused_until_ns <= world->now_ns && node->status.serving)
         changed = change(node);
     if (changed || event->a == 0)

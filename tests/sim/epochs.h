@@ -22,7 +22,7 @@ bool epochs_may_end(const struct world *world, paxos_slot slot);
 bool is_quorum(node_set of, node_set voters);
 // Returns whether the nodes in `left` can continue if all others are lost. They need a majority in
 // the newest epoch that one of them has entered, in all later ones, and in all that are proposed.
-bool epochs_can_go_on(const struct world *world, node_set left);
+bool epochs_can_continue(const struct world *world, node_set left);
 // Returns whether the nodes in `forgetful` are a quorum of any epoch so far. If such nodes lost
 // their promises, they could decide other values on their own.
 bool epochs_can_be_forged(const struct world *world, node_set forgetful);

@@ -24,17 +24,17 @@ void faults_start(struct world *world)
 
     if (swarm->fault_interval_ns > 0)
         world_schedule(world, choose_delay(&world->choices, swarm->fault_interval_ns),
-                       (struct event){.kind = EVENT_FAULT, .node = NOBODY});
+                       (struct event){.kind = EVENT_FAULT, .node = NODE_NONE});
     if (swarm->change_ns > 0)
-        world_schedule(
-            world, choose_delay(&world->choices, swarm->change_ns),
-            (struct event){.kind = swarm->steward ? EVENT_LOOK : EVENT_CHANGE, .node = NOBODY});
+        world_schedule(world, choose_delay(&world->choices, swarm->change_ns),
+                       (struct event){.kind = swarm->steward ? EVENT_VOTER_RULES : EVENT_CHANGE,
+                                      .node = NODE_NONE});
     for (uint32_t i = 0; i < swarm->floods; i++)
         world_schedule(world, choose_between(&world->choices, 0, swarm->faults_ns),
-                       (struct event){.kind = EVENT_FLOOD, .node = NOBODY});
+                       (struct event){.kind = EVENT_FLOOD, .node = NODE_NONE});
     if (swarm->power_interval_ns > 0)
         world_schedule(world, choose_delay(&world->choices, swarm->power_interval_ns),
-                       (struct event){.kind = EVENT_POWER, .node = NOBODY});
+                       (struct event){.kind = EVENT_POWER, .node = NODE_NONE});
 }
 
 // ---- Single faults -----------------------------------------------------------------------------
@@ -44,7 +44,7 @@ static struct node *any_node(struct world *world)
     return &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
 }
 
-static void come_back(struct node *node)
+static void restart_soon(struct node *node)
 {
     node_restart_later(node, MILLISECOND_NS +
                                  choose_delay(choices_of(node->world), 300 * MILLISECOND_NS));
@@ -59,20 +59,20 @@ static void cut_or_join(struct world *world, uint16_t a, uint16_t b, bool cut)
 void faults_kill(struct node *node)
 {
     node_kill(node);
-    come_back(node);
+    restart_soon(node);
 }
 
 void faults_power(struct node *node)
 {
     node_power_loss(node);
-    come_back(node);
+    restart_soon(node);
 }
 
 void faults_heal_later(struct world *world)
 {
     world_count(world, COUNT_PARTITIONS);
     world_schedule(world, choose_delay(&world->choices, SECOND_NS),
-                   (struct event){.kind = EVENT_HEAL, .node = NOBODY});
+                   (struct event){.kind = EVENT_HEAL, .node = NODE_NONE});
 }
 
 void faults_isolate(struct world *world, uint16_t who, uint16_t but)
@@ -105,7 +105,7 @@ static void fill_disk(struct world *world, struct node *node)
     world_count(world, COUNT_DISK_FULL);
     disk_fake_set_free(node->disk, choose(&world->choices, 100000));
     world_schedule(world, choose_delay(&world->choices, SECOND_NS),
-                   (struct event){.kind = EVENT_HEAL, .node = NOBODY, .a = node->index + 1u});
+                   (struct event){.kind = EVENT_HEAL, .node = NODE_NONE, .a = node->index + 1u});
 }
 
 static node_set undamaged_nodes(const struct world *world)
@@ -119,12 +119,12 @@ static node_set undamaged_nodes(const struct world *world)
     return set;
 }
 
-static node_set exchanged_disks(const struct world *world)
+static node_set replaced_disks(const struct world *world)
 {
     node_set set = 0;
 
     for (size_t i = 0; i < world->swarm.nodes; i++) {
-        if (world->nodes[i].outcast)
+        if (world->nodes[i].disk_replaced)
             set |= 1u << i;
     }
     return set;
@@ -173,7 +173,7 @@ static void damage(struct world *world, struct node *node)
     struct pick pick = {.world = world,
                         .directory = choose(&world->choices, 3) == 0 ? "checkpoint" : "journal"};
 
-    if (node->damaged || !epochs_can_go_on(world, undamaged_nodes(world) & ~(1u << node->index)))
+    if (node->damaged || !epochs_can_continue(world, undamaged_nodes(world) & ~(1u << node->index)))
         return;
     if (node->disk->operations->list(node->disk, pick.directory, pick_name, &pick) != ERROR_OK ||
         pick.seen == 0)
@@ -183,22 +183,22 @@ static void damage(struct world *world, struct node *node)
         return;
     }
     node_kill(node);
-    node_set exchanged = exchanged_disks(world) | 1u << node->index;
-    if (!epochs_can_be_forged(world, exchanged) &&
-        choose_chance(&world->choices, world->swarm.exchanges)) {
-        introduction_exchange_disk(node);
-        come_back(node);
+    node_set replaced = replaced_disks(world) | 1u << node->index;
+    if (!epochs_can_be_forged(world, replaced) &&
+        choose_chance(&world->choices, world->swarm.disk_replacements)) {
+        handshake_replace_disk(node);
+        restart_soon(node);
         return;
     }
     spoil(world, node, pick.name);
-    come_back(node);
+    restart_soon(node);
 }
 
 void faults_wipe(struct node *node)
 {
     struct world *world = node->world;
 
-    if (node->damaged || !epochs_can_go_on(world, undamaged_nodes(world) & ~(1u << node->index)))
+    if (node->damaged || !epochs_can_continue(world, undamaged_nodes(world) & ~(1u << node->index)))
         return;
     node_kill(node);
     node->wiped = node->damaged = node->halted = true;
@@ -374,7 +374,7 @@ static void replay(struct world *world, const struct node *node)
     network_replay(world, deposed != NULL ? deposed->index : node->index);
 }
 
-static void strike(struct world *world, enum fault_kind kind)
+static void inject(struct world *world, enum fault_kind kind)
 {
     struct node *node = any_node(world);
 
@@ -431,14 +431,14 @@ static void strike(struct world *world, enum fault_kind kind)
     case FAULT_STALL:
         stall_links(world, node);
         break;
-    case FAULT_AMBUSH:
-        ambush_lay(world);
+    case FAULT_TRIGGER:
+        trigger_set(world);
         break;
     case FAULT_REPLAY:
         replay(world, node);
         break;
     case FAULT_DEPOSE:
-        faults_isolate(world, faults_leader(world)->index, NOBODY);
+        faults_isolate(world, faults_leader(world)->index, NODE_NONE);
         break;
     case FAULT_COUNT:
         break;
@@ -452,9 +452,9 @@ void faults_on_due(struct world *world, struct event *event)
         return;
     enum fault_kind kind = draw_kind(world);
     world_log(world, NULL, "fault %d", (int)kind);
-    strike(world, kind);
+    inject(world, kind);
     world_schedule(world, choose_delay(&world->choices, world->swarm.fault_interval_ns),
-                   (struct event){.kind = EVENT_FAULT, .node = NOBODY});
+                   (struct event){.kind = EVENT_FAULT, .node = NODE_NONE});
 }
 
 void faults_on_power(struct world *world, struct event *event)
@@ -465,33 +465,33 @@ void faults_on_power(struct world *world, struct event *event)
     power_all(world, MILLISECOND_NS);
     world_schedule(world,
                    MILLISECOND_NS + choose_delay(&world->choices, world->swarm.power_interval_ns),
-                   (struct event){.kind = EVENT_POWER, .node = NOBODY});
+                   (struct event){.kind = EVENT_POWER, .node = NODE_NONE});
 }
 
 // ---- Healing -----------------------------------------------------------------------------------
 
-static void leave_out(const struct world *world, uint16_t node, node_set *core)
+static void leave_out(const struct world *world, uint16_t node, node_set *healed_nodes)
 {
-    if (epochs_can_go_on(world, *core & ~(1u << node)))
-        *core &= ~(1u << node);
+    if (epochs_can_continue(world, *healed_nodes & ~(1u << node)))
+        *healed_nodes &= ~(1u << node);
 }
 
 // Chooses the nodes to heal: all undamaged nodes, or with partial healing often little more than a
 // quorum.
-static void choose_core(struct world *world)
+static void choose_healed_nodes(struct world *world)
 {
-    node_set core = undamaged_nodes(world);
+    node_set healed_nodes = undamaged_nodes(world);
 
-    if (world->in_part && choose(&world->choices, 4) != 0)
-        leave_out(world, faults_leader(world)->index, &core);
-    for (uint32_t i = world->in_part ? choose(&world->choices, 60) : 0; i > 0; i--)
-        leave_out(world, any_node(world)->index, &core);
-    world->core = core;
+    if (world->partial_healing && choose(&world->choices, 4) != 0)
+        leave_out(world, faults_leader(world)->index, &healed_nodes);
+    for (uint32_t i = world->partial_healing ? choose(&world->choices, 60) : 0; i > 0; i--)
+        leave_out(world, any_node(world)->index, &healed_nodes);
+    world->healed_nodes = healed_nodes;
 }
 
 // A node that is not healed may stay broken permanently: its disk or its apply thread hangs, or its
 // links pass only heartbeats.
-static void break_for_good(struct world *world, struct node *node)
+static void break_permanently(struct world *world, struct node *node)
 {
     uint64_t never_ns = UINT64_MAX / 2;
 
@@ -501,22 +501,22 @@ static void break_for_good(struct world *world, struct node *node)
         node->apply_stuck_until_ns = never_ns;
     world_log(world, node, "stays broken: disk=%d apply=%d", node->stuck_until_ns == never_ns,
               node->apply_stuck_until_ns == never_ns);
-    if (!world->whole_core && choose(&world->choices, 4) == 3)
-        mute(world, node, world->core, choose(&world->choices, 3));
+    if (!world->must_converge && choose(&world->choices, 4) == 3)
+        mute(world, node, world->healed_nodes, choose(&world->choices, 3));
 }
 
 // Repairs the links among the healed nodes. With partial healing, their links to the other nodes
 // stay as they are (for example half-open), are chosen again at random, or are all cut.
 static void heal_links(struct world *world)
 {
-    bool alone = world->in_part && world->whole_core;
-    bool redraw = world->in_part && !alone && choose(&world->choices, 4) != 0;
+    bool alone = world->partial_healing && world->must_converge;
+    bool redraw = world->partial_healing && !alone && choose(&world->choices, 4) != 0;
     bool ended = choose(&world->choices, 2) == 1;
 
     for (uint16_t a = 0; a < world->swarm.nodes; a++) {
         for (uint16_t b = 0; b < world->swarm.nodes; b++) {
-            size_t inside = (world->core >> a & 1) + (world->core >> b & 1);
-            if (inside == 2 || !world->in_part)
+            size_t inside = (world->healed_nodes >> a & 1) + (world->healed_nodes >> b & 1);
+            if (inside == 2 || !world->partial_healing)
                 network_heal(world, a, b, ended);
             else if (inside == 1 && alone)
                 network_cut(world, a, b, true);
@@ -537,22 +537,22 @@ static void heal_node(struct world *world, struct node *node)
         node_restart_later(node, MILLISECOND_NS + choose(&world->choices, 1000) * MICROSECOND_NS);
 }
 
-void faults_end(struct world *world, bool in_part)
+void faults_end(struct world *world, bool partial_healing)
 {
     world->healing = true;
-    world->in_part = in_part;
-    choose_core(world);
-    world->whole_core = !in_part || choose(&world->choices, 2) == 0;
-    world->only_reads = !world->whole_core && choose(&world->choices, 8) == 7;
-    world_log(world, NULL, "healing: nodes=%x", world->core);
+    world->partial_healing = partial_healing;
+    choose_healed_nodes(world);
+    world->must_converge = !partial_healing || choose(&world->choices, 2) == 0;
+    world->only_reads = !world->must_converge && choose(&world->choices, 8) == 7;
+    world_log(world, NULL, "healing: nodes=%x", world->healed_nodes);
     heal_links(world);
     for (size_t i = 0; i < world->swarm.nodes; i++) {
-        if ((world->core >> i & 1) != 0)
+        if ((world->healed_nodes >> i & 1) != 0)
             heal_node(world, &world->nodes[i]);
-        else if (in_part && world->nodes[i].up)
-            break_for_good(world, &world->nodes[i]);
+        else if (partial_healing && world->nodes[i].up)
+            break_permanently(world, &world->nodes[i]);
     }
     epochs_heal(world);
     watchers_heal(world);
-    takers_heal(world);
+    lock_clients_heal(world);
 }

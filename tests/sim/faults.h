@@ -22,7 +22,7 @@
     F(APPLY_STUCK, apply_stuck, 2, true)                                                           \
     F(MUTE, mute, 2, false)                                                                        \
     F(STALL, stall, 4, false)                                                                      \
-    F(AMBUSH, ambush, 24, false)                                                                   \
+    F(TRIGGER, trigger, 24, false)                                                                 \
     F(REPLAY, replay, 3, false)                                                                    \
     F(DEPOSE, depose, 3, false)
 
@@ -36,8 +36,8 @@ enum fault_kind {
 // Chooses the seed's limits and its mix of faults (swarm.c).
 void swarm_draw(struct world *world, size_t nodes);
 void faults_start(struct world *world);
-// Ends the fault phase and heals all nodes, or with `in_part` only a random quorum.
-void faults_end(struct world *world, bool in_part);
+// Ends the fault phase and heals all nodes, or with `partial_healing` only a random quorum.
+void faults_end(struct world *world, bool partial_healing);
 // Each of these injects one fault.
 void faults_kill(struct node *node);
 void faults_power(struct node *node);
@@ -50,7 +50,7 @@ void faults_wipe(struct node *node);
 struct node *faults_leader(struct world *world);
 // Schedules the healing of all cut links.
 void faults_heal_later(struct world *world);
-// Cuts all links of a node for a while, except those to `but` (`NOBODY`: no exception).
+// Cuts all links of a node for a while, except those to `but` (`NODE_NONE`: no exception).
 void faults_isolate(struct world *world, uint16_t who, uint16_t but);
 void faults_on_due(struct world *world, struct event *event);
 void faults_on_power(struct world *world, struct event *event);

@@ -30,13 +30,13 @@ static void encode(struct operation *operation, struct who who, const struct op 
     buffer_deinit(&encoded);
 }
 
-static struct op access_op(struct world *world, const struct guest *guest, enum op_type type,
-                           struct text *text)
+static struct op access_op(struct world *world, const struct user_client *user_client,
+                           enum op_type type, struct text *text)
 {
     bytes_put_u64(text->number, workload_number(world));
     memset(text->hash, 0, sizeof text->hash);
     memcpy(text->hash, text->number, sizeof text->number);
-    snprintf(text->name, sizeof text->name, "u%u", guest->number);
+    snprintf(text->name, sizeof text->name, "u%u", user_client->number);
     return (struct op){.type = (uint8_t)type,
                        .access = {.user = text->name,
                                   .user_length = strlen(text->name),
@@ -45,15 +45,15 @@ static struct op access_op(struct world *world, const struct guest *guest, enum 
 }
 
 // Creates or changes the user, with random grants for some of the znodes that these clients write.
-static void put_user(struct world *world, const struct guest *guest, struct operation *operation,
-                     bool with_token)
+static void put_user(struct world *world, const struct user_client *user_client,
+                     struct operation *operation, bool with_token)
 {
     static const char *const paths[] = {"/g0", "/g1", "/"};
     struct grant grants[2];
     struct buffer list = {0};
     const char *reason;
     struct text text;
-    struct op op = access_op(world, guest, OP_USER_PUT, &text);
+    struct op op = access_op(world, user_client, OP_USER_PUT, &text);
 
     for (size_t i = 0; i < 2; i++) {
         const char *path = paths[(i + choose(&world->choices, 2)) % 2 + i];
@@ -86,23 +86,24 @@ static void write(struct world *world, struct who who, struct operation *operati
     encode(operation, who, &op);
 }
 
-static void ask_about_tokens(struct world *world, const struct guest *guest, struct who who,
-                             enum op_type type, struct operation *operation)
+static void ask_about_tokens(struct world *world, const struct user_client *user_client,
+                             struct who who, enum op_type type, struct operation *operation)
 {
     struct text text;
-    struct op op = access_op(world, guest, type, &text);
+    struct op op = access_op(world, user_client, type, &text);
     bool by_himself = choose(&world->choices, 2) == 1;
 
     if (type == OP_TOKEN_MAKE) {
         op.access.hash = text.hash;
         op.access.ttl_ms = 1 + choose(&world->choices, TTL_MAX);
     } else {
-        op.access.token =
-            guest->maker != 0 && choose(&world->choices, 2) == 1 ? guest->maker : guest->token;
+        op.access.token = user_client->maker != 0 && choose(&world->choices, 2) == 1
+                              ? user_client->maker
+                              : user_client->token;
     }
     if (type == OP_TOKEN_EXPIRE) {
         op.access.user_length = 0;
-        op.access.user_id = guest->user;
+        op.access.user_id = user_client->user;
         who = (struct who){.kind = WHO_NODE};
     } else if (!by_himself) {
         who = root;
@@ -110,38 +111,40 @@ static void ask_about_tokens(struct world *world, const struct guest *guest, str
     encode(operation, who, &op);
 }
 
-bool guest_begin(struct world *world, struct guest *guest, struct operation *operation)
+bool user_client_begin(struct world *world, struct user_client *user_client,
+                       struct operation *operation)
 {
-    struct who who = {.kind = WHO_USER, .user = guest->user, .token = guest->token};
+    struct who who = {.kind = WHO_USER, .user = user_client->user, .token = user_client->token};
 
-    if (world->swarm.guests == 0 || !choose_chance(&world->choices, world->swarm.guests))
+    if (world->swarm.user_requests == 0 ||
+        !choose_chance(&world->choices, world->swarm.user_requests))
         return false;
-    operation->asks = ASKS_GUEST;
+    operation->asks = ASKS_USER;
     operation->key = NO_KEY;
-    if (guest->token == 0) {
-        guest->number = choose(&world->choices, USERS);
-        put_user(world, guest, operation, true);
+    if (user_client->token == 0) {
+        user_client->number = choose(&world->choices, USERS);
+        put_user(world, user_client, operation, true);
         return true;
     }
     uint32_t kind = choose(&world->choices, 32);
     if (kind < 20)
         write(world, who, operation);
     else if (kind < 24)
-        ask_about_tokens(world, guest, who, OP_TOKEN_MAKE, operation);
+        ask_about_tokens(world, user_client, who, OP_TOKEN_MAKE, operation);
     else if (kind < 26)
-        ask_about_tokens(world, guest, who, OP_TOKEN_DELETE, operation);
+        ask_about_tokens(world, user_client, who, OP_TOKEN_DELETE, operation);
     else if (kind < 29)
-        ask_about_tokens(world, guest, who, OP_TOKEN_EXPIRE, operation);
+        ask_about_tokens(world, user_client, who, OP_TOKEN_EXPIRE, operation);
     else if (kind < 31)
-        put_user(world, guest, operation, false);
+        put_user(world, user_client, operation, false);
     else
-        ask_about_tokens(world, guest, root, OP_USER_DELETE, operation);
+        ask_about_tokens(world, user_client, root, OP_USER_DELETE, operation);
     return true;
 }
 
 // A client that has created a token uses it from then on. It notices that its user or token is gone
 // when a request fails.
-void guest_end(struct guest *guest, const struct operation *operation)
+void user_client_end(struct user_client *user_client, const struct operation *operation)
 {
     struct result result;
     struct op_result done;
@@ -150,13 +153,15 @@ void guest_end(struct guest *guest, const struct operation *operation)
         return;
     ASSERT(result_decode(operation->result->data, operation->result->length, &result) == ERROR_OK);
     if (result.error == ERROR_UNAUTHENTICATED)
-        guest->token = 0;
+        user_client->token = 0;
     if (result.error != ERROR_OK)
         return;
     result_next_op(&result, &done);
     if ((done.flags & RESULT_HAS_ACCESS) != 0 && done.access.token != 0) {
-        guest->maker = guest->token != 0 && guest->user == done.access.user ? guest->token : 0;
-        guest->user = done.access.user;
-        guest->token = done.access.token;
+        user_client->maker = user_client->token != 0 && user_client->user == done.access.user
+                                 ? user_client->token
+                                 : 0;
+        user_client->user = done.access.user;
+        user_client->token = done.access.token;
     }
 }

@@ -6,7 +6,7 @@
 
 #include "tests/sim/workload.h"
 
-struct guest {
+struct user_client {
     uint32_t number; // number in the user's name; several clients share a user
     uint64_t user;   // the user's id
     uint64_t token;  // id of the current token; 0 if there is none
@@ -15,6 +15,7 @@ struct guest {
 
 // Returns whether the client's next request is by or about its user. If so, stores the command in
 // `operation`.
-bool guest_begin(struct world *world, struct guest *guest, struct operation *operation);
+bool user_client_begin(struct world *world, struct user_client *user_client,
+                       struct operation *operation);
 // Updates the client with the result of a finished operation.
-void guest_end(struct guest *guest, const struct operation *operation);
+void user_client_end(struct user_client *user_client, const struct operation *operation);

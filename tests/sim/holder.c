@@ -36,9 +36,9 @@ static struct op with_number(struct world *world, struct op op, struct text *tex
     return op;
 }
 
-static struct op session_op(const struct holder *holder, enum op_type type)
+static struct op session_op(const struct session_client *session_client, enum op_type type)
 {
-    return (struct op){.type = (uint8_t)type, .session = {.id = holder->id}};
+    return (struct op){.type = (uint8_t)type, .session = {.id = session_client->id}};
 }
 
 // ---- Requests -----------------------------------------------------------------------------------
@@ -55,14 +55,14 @@ static void encode_as(struct operation *operation, const struct command *command
     buffer_deinit(&encoded);
 }
 
-static void encode(struct operation *operation, const struct holder *holder, bool as_actor,
-                   const struct op *ops, uint32_t count)
+static void encode(struct operation *operation, const struct session_client *session_client,
+                   bool as_actor, const struct op *ops, uint32_t count)
 {
     struct command command = {.op_count = count, .multi = count > 1, .who.kind = WHO_OPEN};
 
     if (as_actor) {
-        command.actor = holder->id;
-        command.proof = holder->proof;
+        command.actor = session_client->id;
+        command.proof = session_client->proof;
     }
     encode_as(operation, &command, ops);
 }
@@ -70,13 +70,14 @@ static void encode(struct operation *operation, const struct holder *holder, boo
 // Adds an Idempotency-Key, which makes the command unique and lets the client retry until it knows
 // the outcome.
 static void encode_keyed(struct world *world, struct operation *operation,
-                         const struct holder *holder, const struct op *ops, uint32_t count)
+                         const struct session_client *session_client, const struct op *ops,
+                         uint32_t count)
 {
     struct command command = {.op_count = count,
                               .multi = count > 1,
                               .who.kind = WHO_OPEN,
-                              .actor = holder->id,
-                              .proof = holder->proof};
+                              .actor = session_client->id,
+                              .proof = session_client->proof};
     uint8_t key[8];
 
     workload_key(world, &command, key);
@@ -84,66 +85,74 @@ static void encode_keyed(struct world *world, struct operation *operation,
     encode_as(operation, &command, ops);
 }
 
-static void open_session(struct world *world, struct holder *holder, struct operation *operation)
+static void open_session(struct world *world, struct session_client *session_client,
+                         struct operation *operation)
 {
     struct op op = {.type = OP_SESSION_OPEN};
 
-    memset(holder->proof, 0, sizeof holder->proof);
-    bytes_put_u64(holder->proof, workload_number(world));
-    holder->timeout_ms =
+    memset(session_client->proof, 0, sizeof session_client->proof);
+    bytes_put_u64(session_client->proof, workload_number(world));
+    session_client->timeout_ms =
         (uint32_t)choose_between(&world->choices, SESSION_TIMEOUT_MIN_MS, world->swarm.timeout_ms);
-    op.session.timeout_ms = holder->timeout_ms;
-    op.session.proof = holder->proof;
+    op.session.timeout_ms = session_client->timeout_ms;
+    op.session.proof = session_client->proof;
     operation->asks = ASKS_OPEN;
-    encode(operation, holder, false, &op, 1);
+    encode(operation, session_client, false, &op, 1);
 }
 
-static void bind_session(struct world *world, struct holder *holder, struct operation *operation)
+static void bind_session(struct world *world, struct session_client *session_client,
+                         struct operation *operation)
 {
-    struct op op = session_op(holder, OP_SESSION_BIND);
+    struct op op = session_op(session_client, OP_SESSION_BIND);
 
-    holder->binding.node = (uint16_t)(1 + choose(&world->choices, (uint32_t)world->swarm.nodes));
-    holder->binding.boot = 1;
-    holder->binding.counter = ++holder->bound;
-    op.session.binding = holder->binding;
+    session_client->binding.node =
+        (uint16_t)(1 + choose(&world->choices, (uint32_t)world->swarm.nodes));
+    session_client->binding.boot = 1;
+    session_client->binding.counter = ++session_client->bound;
+    op.session.binding = session_client->binding;
     op.session.grace_ms = 1000;
     operation->asks = ASKS_BIND;
-    encode(operation, holder, true, &op, 1);
+    encode(operation, session_client, true, &op, 1);
 }
 
 // Reports the end of a connection: either the newest one, or belatedly the one before.
-static void hang_up(struct world *world, struct holder *holder, struct operation *operation)
+static void hang_up(struct world *world, struct session_client *session_client,
+                    struct operation *operation)
 {
-    struct op op = session_op(holder, OP_SESSION_UNBIND_CLOSE);
-    bool late = choose(&world->choices, 4) != 0 && holder->bound - holder->hung_up > 1;
+    struct op op = session_op(session_client, OP_SESSION_UNBIND_CLOSE);
+    bool late =
+        choose(&world->choices, 4) != 0 && session_client->bound - session_client->hung_up > 1;
 
-    op.session.binding = holder->binding;
+    op.session.binding = session_client->binding;
     op.session.binding.counter -= late;
-    holder->hung_up = op.session.binding.counter;
+    session_client->hung_up = op.session.binding.counter;
     operation->asks = ASKS_CLOSE;
-    encode(operation, holder, false, &op, 1);
+    encode(operation, session_client, false, &op, 1);
 }
 
 // Sets the session's timeout, as a node does for a client that gets its lock.
-static void extend_session(struct world *world, struct holder *holder, struct operation *operation)
+static void extend_session(struct world *world, struct session_client *session_client,
+                           struct operation *operation)
 {
-    struct op op = session_op(holder, OP_SESSION_EXTEND);
+    struct op op = session_op(session_client, OP_SESSION_EXTEND);
 
-    op.session.binding = holder->binding;
-    op.session.timeout_ms = holder->timeout_ms;
+    op.session.binding = session_client->binding;
+    op.session.timeout_ms = session_client->timeout_ms;
     operation->asks = ASKS_WRITE;
-    encode_keyed(world, operation, holder, &op, 1);
+    encode_keyed(world, operation, session_client, &op, 1);
 }
 
-static void close_session(struct world *world, struct holder *holder, struct operation *operation)
+static void close_session(struct world *world, struct session_client *session_client,
+                          struct operation *operation)
 {
-    struct op op = session_op(holder, OP_SESSION_CLOSE);
+    struct op op = session_op(session_client, OP_SESSION_CLOSE);
 
     operation->asks = ASKS_CLOSE;
-    encode_keyed(world, operation, holder, &op, 1);
+    encode_keyed(world, operation, session_client, &op, 1);
 }
 
-static void make_ephemeral(struct world *world, struct holder *holder, struct operation *operation)
+static void make_ephemeral(struct world *world, struct session_client *session_client,
+                           struct operation *operation)
 {
     uint32_t number = choose(&world->choices, (uint32_t)world->swarm.keys);
     uint32_t kind = choose(&world->choices, 3);
@@ -158,11 +167,11 @@ static void make_ephemeral(struct world *world, struct holder *holder, struct op
     if (kind == 2)
         ops[1] = with_number(world, path_op(&texts[1], OP_PUT, "m", number), &texts[1]);
     operation->asks = ASKS_WRITE;
-    encode(operation, holder, true, ops, kind == 2 ? 2 : 1);
+    encode(operation, session_client, true, ops, kind == 2 ? 2 : 1);
 }
 
 // The ephemeral may belong to another session.
-static void delete_ephemeral(struct world *world, struct holder *holder,
+static void delete_ephemeral(struct world *world, struct session_client *session_client,
                              struct operation *operation)
 {
     struct text text;
@@ -170,7 +179,7 @@ static void delete_ephemeral(struct world *world, struct holder *holder,
         path_op(&text, OP_DELETE, "e", choose(&world->choices, (uint32_t)world->swarm.keys));
 
     operation->asks = ASKS_WRITE;
-    encode_keyed(world, operation, holder, &op, 1);
+    encode_keyed(world, operation, session_client, &op, 1);
 }
 
 static void renew(struct operation *operation)
@@ -179,67 +188,71 @@ static void renew(struct operation *operation)
     operation->asks = ASKS_RENEWAL;
 }
 
-static void ask(struct world *world, struct holder *holder, struct operation *operation)
+static void ask(struct world *world, struct session_client *session_client,
+                struct operation *operation)
 {
-    uint64_t often_ns = holder->timeout_ms * MILLISECOND_NS / RENEWALS;
+    uint64_t often_ns = session_client->timeout_ms * MILLISECOND_NS / RENEWALS;
     uint32_t kind = choose(&world->choices, 32);
 
-    if (world->now_ns - holder->renewed_ns > often_ns || kind < 4)
+    if (world->now_ns - session_client->renewed_ns > often_ns || kind < 4)
         renew(operation);
     else if (kind < 7)
-        delete_ephemeral(world, holder, operation);
+        delete_ephemeral(world, session_client, operation);
     else if (kind < 20)
-        make_ephemeral(world, holder, operation);
+        make_ephemeral(world, session_client, operation);
     else if (kind < 26)
-        bind_session(world, holder, operation);
-    else if (kind < 28 && holder->bound > holder->hung_up)
-        hang_up(world, holder, operation);
+        bind_session(world, session_client, operation);
+    else if (kind < 28 && session_client->bound > session_client->hung_up)
+        hang_up(world, session_client, operation);
     else if (kind < 29)
-        close_session(world, holder, operation);
-    else if (holder->bound > 0 && world->swarm.tenants > 0)
-        extend_session(world, holder, operation);
+        close_session(world, session_client, operation);
+    else if (session_client->bound > 0 && world->swarm.tenants > 0)
+        extend_session(world, session_client, operation);
     else
         renew(operation);
 }
 
-bool holder_begin(struct world *world, struct holder *holder, struct operation *operation)
+bool session_client_begin(struct world *world, struct session_client *session_client,
+                          struct operation *operation)
 {
     if (!choose_chance(&world->choices, world->swarm.sessions))
         return false;
-    if (holder->id != 0 && choose_chance(&world->choices, world->swarm.lapses))
-        *holder = (struct holder){0}; // abandon the session, so that it expires
+    if (session_client->id != 0 && choose_chance(&world->choices, world->swarm.abandons))
+        *session_client = (struct session_client){0}; // abandon the session, so that it expires
     operation->key = NO_KEY;
-    operation->session = holder->id;
-    if (holder->id == 0) {
-        open_session(world, holder, operation);
+    operation->session = session_client->id;
+    if (session_client->id == 0) {
+        open_session(world, session_client, operation);
         return true;
     }
-    ask(world, holder, operation);
+    ask(world, session_client, operation);
     if (operation->asks != ASKS_CLOSE)
-        holder->renewed_ns = world->now_ns;
+        session_client->renewed_ns = world->now_ns;
     return true;
 }
 
 // ---- Results ------------------------------------------------------------------------------------
 
-static void opened(struct world *world, struct holder *holder, const struct operation *operation)
+static void opened(struct world *world, struct session_client *session_client,
+                   const struct operation *operation)
 {
     if (operation->status != OPERATION_OK)
         return;
     ASSERT(operation->session != 0);
     world_count(world, COUNT_OPENED);
-    holder->id = operation->session;
-    holder->renewed_ns = world->now_ns;
-    holder->binding = (struct session_binding){0};
-    holder->bound = holder->hung_up = 0;
+    session_client->id = operation->session;
+    session_client->renewed_ns = world->now_ns;
+    session_client->binding = (struct session_binding){0};
+    session_client->bound = session_client->hung_up = 0;
 }
 
-void holder_end(struct world *world, struct holder *holder, const struct operation *operation)
+void session_client_end(struct world *world, struct session_client *session_client,
+                        const struct operation *operation)
 {
     bool ok = operation->status == OPERATION_OK;
 
     if (operation->asks == ASKS_OPEN)
-        opened(world, holder, operation);
+        opened(world, session_client, operation);
     if (operation->asks == ASKS_RENEWAL && ok && operation->content != 0)
         world_count(world, COUNT_RENEWED);
     if (operation->asks == ASKS_BIND && ok && operation->changed)
@@ -249,10 +262,10 @@ void holder_end(struct world *world, struct holder *holder, const struct operati
     if (closed)
         world_count(world, COUNT_CLOSED);
     if (closed || operation->gone)
-        holder->id = 0;
+        session_client->id = 0;
 }
 
-uint64_t holder_look(struct view *view, uint64_t session)
+uint64_t session_client_hash(struct view *view, uint64_t session)
 {
     struct session_info info;
 

@@ -6,7 +6,7 @@
 #include "storage/state/session.h"
 #include "tests/sim/workload.h"
 
-struct holder {
+struct session_client {
     uint64_t id; // 0 if there is no session
     uint8_t proof[SESSION_PROOF_BYTES];
     uint32_t timeout_ms;
@@ -18,8 +18,10 @@ struct holder {
 
 // Returns whether the client's next request is about its session. If so, fills in `operation`, with
 // a command unless it is a renewal.
-bool holder_begin(struct world *world, struct holder *holder, struct operation *operation);
+bool session_client_begin(struct world *world, struct session_client *session_client,
+                          struct operation *operation);
 // Updates the client with the result of a finished operation.
-void holder_end(struct world *world, struct holder *holder, const struct operation *operation);
+void session_client_end(struct world *world, struct session_client *session_client,
+                        const struct operation *operation);
 // Returns a hash of the session's data in `view`, or 0 if the session does not exist.
-uint64_t holder_look(struct view *view, uint64_t session);
+uint64_t session_client_hash(struct view *view, uint64_t session);

@@ -18,6 +18,6 @@ int hub_round(struct hub *hub)
     atomic_store(&hub->signalled, false);
     bool read = scan(hub);
     take_sessions(hub);
-    int timeout_ms = keep_time(hub, &running);
+    int timeout_ms = handle_deadlines(hub, &running);
     return !read && (timeout_ms < 0 || timeout_ms > RETRY_MS) ? RETRY_MS : timeout_ms;
 }

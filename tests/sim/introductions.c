@@ -10,7 +10,7 @@
 
 // Returns whether the receiver has the incarnation that node `by` expects. Otherwise that node
 // sends it nothing.
-static bool is_sought(const struct node *receiver, uint16_t by)
+static bool has_expected_incarnation(const struct node *receiver, uint16_t by)
 {
     const struct identity *identity = &receiver->world->nodes[by - 1].identity;
     const struct cluster_member *known = identity_member(identity, receiver->id);
@@ -19,21 +19,21 @@ static bool is_sought(const struct node *receiver, uint16_t by)
                                    sizeof known->incarnation) == 0;
 }
 
-bool introduction_passes(struct node *receiver, const struct node_met *who, bool outcast)
+bool handshake_accepts(struct node *receiver, const struct node_met *who, bool disk_replaced)
 {
     struct world *world = receiver->world;
     struct failure failure = {0};
 
-    if (receiver->outcast && !is_sought(receiver, who->node)) {
+    if (receiver->disk_replaced && !has_expected_incarnation(receiver, who->node)) {
         world_count(world, COUNT_REFUSED_PEERS);
         return false;
     }
     enum error error = identity_meet(receiver->disk, &receiver->identity, who, &failure);
 
-    if (error == ERROR_OK && outcast && !receiver->outcast)
+    if (error == ERROR_OK && disk_replaced && !receiver->disk_replaced)
         world_fail(world, SIM_CORRECTNESS, "introductions",
                    "node %u accepts node %u, whose disk was replaced", receiver->id, who->node);
-    if (error == ERROR_FOREIGN && !outcast && !receiver->outcast)
+    if (error == ERROR_FOREIGN && !disk_replaced && !receiver->disk_replaced)
         world_fail(world, SIM_CORRECTNESS, "introductions", "node %u refuses node %u: %s",
                    receiver->id, who->node, failure.text);
     if (error == ERROR_FOREIGN)
@@ -43,7 +43,7 @@ bool introduction_passes(struct node *receiver, const struct node_met *who, bool
     return error == ERROR_OK;
 }
 
-struct node_met introduction_of(const struct node *node)
+struct node_met handshake_of(const struct node *node)
 {
     struct node_met who = {
         .node = node->id, .boot = node->identity.boot_count, .runs = node->identity.runs};
@@ -54,9 +54,9 @@ struct node_met introduction_of(const struct node *node)
 
 // ---- Replaced disks ----------------------------------------------------------------------------
 
-void introduction_keep_copy(struct node *node)
+void handshake_copy_disk(struct node *node)
 {
-    if (node->older_disk != NULL || node->world->swarm.exchanges == 0 ||
+    if (node->older_disk != NULL || node->world->swarm.disk_replacements == 0 ||
         !choose_chance(choices_of(node->world), 300000))
         return;
     node->older_disk = disk_fake_clone(node->disk);
@@ -80,11 +80,11 @@ static bool all_have_met(const struct node *node)
 
 // Keeps the old disk's contents in `lost`. The oracles still count them, because a quorum tolerates
 // this loss.
-static void cast_out(struct node *node, struct disk *disk)
+static void replace_disk(struct node *node, struct disk *disk)
 {
     disk_fake_free(node->disk);
     node->disk = disk;
-    node->outcast = node->damaged = true;
+    node->disk_replaced = node->damaged = true;
     shadow_copy(&node->lost, &node->shadow);
     shadow_deinit(&node->shadow);
     shadow_deinit(&node->torn);
@@ -100,7 +100,7 @@ static bool keep_all(void *context, const char *name, uint64_t sector)
     return true;
 }
 
-void introduction_exchange_disk(struct node *node)
+void handshake_replace_disk(struct node *node)
 {
     struct failure failure = {0};
     struct disk *older = node->older_disk;
@@ -108,13 +108,13 @@ void introduction_exchange_disk(struct node *node)
     node->older_disk = NULL;
     if (older == NULL || !all_have_met(node)) {
         disk_fake_free(older);
-        cast_out(node, disk_fake_new());
-        world_count(node->world, COUNT_BLANKED);
+        replace_disk(node, disk_fake_new());
+        world_count(node->world, COUNT_EMPTIED);
         return;
     }
     disk_fake_crash(older, keep_all,
                     NULL); // a restored copy is completely durable
-    cast_out(node, older);
+    replace_disk(node, older);
     shadow_read(&node->shadow, node->disk, &node->identity, node->world->swarm.segment_bytes, 0,
                 &failure);
     world_count(node->world, COUNT_ROLLED_BACK);

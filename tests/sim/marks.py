@@ -68,7 +68,7 @@ LINES = [
     ('"a checkpoint received from a peer was rejected"', 3, 'only a faulty peer sends one; test_transfer'),
     ('return install_again(transfer, executed)', 0, 'rare; test_transfer'),
     ('checkpoint_part_write(incoming->part', 2, 'the disk must fill up between two checks; test_transfer'),
-    ('return give_back_room(transfer);', 3, 'as above'),
+    ('return abort_for_space(transfer);', 3, 'as above'),
     ('return error == ERROR_MISSING ? ERROR_OK : error;', 0, 'the disk must fail at this moment; test_transfer'),
 ]
 FUNCTIONS = {

@@ -105,7 +105,7 @@ void model_free(struct model *model)
 
 // ---- Znodes -------------------------------------------------------------------------------------
 
-static size_t *place_of(const struct model *model, const char *path, size_t length)
+static size_t *bucket_of(const struct model *model, const char *path, size_t length)
 {
     size_t at = hash64(path, length, 0) % model->by_path_size;
 
@@ -124,22 +124,22 @@ static void enlarge(struct model *model)
     model->by_path_size *= 2;
     model->by_path = memory_zalloc(model->by_path_size * sizeof *model->by_path);
     for (size_t i = 0; i < model->node_count; i++)
-        *place_of(model, model->nodes[i].path, model->nodes[i].length) = i + 1;
+        *bucket_of(model, model->nodes[i].path, model->nodes[i].length) = i + 1;
 }
 
 static struct model_node *node_of(struct model *model, const char *path, size_t length)
 {
-    size_t *place = place_of(model, path, length);
+    size_t *bucket = bucket_of(model, path, length);
 
-    if (*place != 0)
-        return &model->nodes[*place - 1];
+    if (*bucket != 0)
+        return &model->nodes[*bucket - 1];
     model->nodes =
         grown(model->nodes, model->node_count, &model->node_capacity, sizeof *model->nodes);
     struct model_node *node = &model->nodes[model->node_count++];
     *node = (struct model_node){.path = memory_alloc(length + 1), .length = length};
     memcpy(node->path, path, length);
     node->path[length] = '\0';
-    *place = model->node_count;
+    *bucket = model->node_count;
     if (model->node_count * 2 > model->by_path_size)
         enlarge(model);
     return node;
@@ -489,11 +489,11 @@ static void execute_op(struct model *model, const struct entry *entry,
 static void check_actor(const struct model *model, const struct entry *entry,
                         const struct command *command, const struct result *result)
 {
-    bool told = result->error == ERROR_SESSION_EXPIRED;
+    bool expired = result->error == ERROR_SESSION_EXPIRED;
 
-    if (command->proof != NULL && told == lives(model, command->actor))
+    if (command->proof != NULL && expired == lives(model, command->actor))
         DIFFERS(model, "slot %" PRIu64 " says that session %" PRIu64 " %s", entry->slot,
-                command->actor, told ? "does not exist" : "exists");
+                command->actor, expired ? "does not exist" : "exists");
 }
 
 // A write must fail with LOCK_LOST exactly if one of the lock entries that it names has ended.
@@ -557,7 +557,7 @@ void model_execute(struct model *model, const struct entry *entry, const uint8_t
 static void compare_node(const struct model *model, struct view *view, const char *path)
 {
     size_t length = strlen(path);
-    const struct model_node *node = &model->nodes[*place_of(model, path, length) - 1];
+    const struct model_node *node = &model->nodes[*bucket_of(model, path, length) - 1];
     struct znode found;
     bool exists = view_get(view, path, length, false, &found) == ERROR_OK;
 
@@ -673,13 +673,14 @@ static bool compare_past_row(void *context, const struct past_change *row)
 }
 
 // Returns the znode whose kept history includes `node`, or NULL if there is none.
-static const struct model_node *keeper_of(const struct model *model, const struct model_node *node)
+static const struct model_node *history_root(const struct model *model,
+                                             const struct model_node *node)
 {
     for (size_t length = node->length; length > 1;
          length = path_parent_length(node->path, length)) {
-        size_t place = *place_of(model, node->path, length);
-        if (place != 0 && model->nodes[place - 1].kept != 0)
-            return &model->nodes[place - 1];
+        size_t bucket = *bucket_of(model, node->path, length);
+        if (bucket != 0 && model->nodes[bucket - 1].kept != 0)
+            return &model->nodes[bucket - 1];
     }
     return NULL;
 }
@@ -688,7 +689,7 @@ static const struct model_node *keeper_of(const struct model *model, const struc
 static void compare_past(const struct model *model, const struct model_node *node,
                          struct view *view)
 {
-    const struct model_node *top = keeper_of(model, node);
+    const struct model_node *top = history_root(model, node);
     struct past_rows rows = {.model = model, .top = top};
     struct kept_history history;
 

@@ -134,8 +134,8 @@ bool access_model_may_read(const struct access_model *model, const struct who *w
            level_at(model, who->user, zxid, path, length) >= LEVEL_READ;
 }
 
-bool access_model_was_said(const struct access_model *model, const struct who *who, uint64_t after,
-                           uint64_t until)
+bool access_model_grants_set(const struct access_model *model, const struct who *who,
+                             uint64_t after, uint64_t until)
 {
     return who->kind == WHO_USER && grants_of(model, who->user, until)->zxid > after;
 }
@@ -143,7 +143,7 @@ bool access_model_was_said(const struct access_model *model, const struct who *w
 bool access_model_has_changed(const struct access_model *model, const struct who *who,
                               uint64_t after, uint64_t until)
 {
-    if (!access_model_was_said(model, who, after, until))
+    if (!access_model_grants_set(model, who, after, until))
         return false;
     const struct model_grants *before = grants_of(model, who->user, after);
     const struct model_grants *now = grants_of(model, who->user, until);

@@ -24,8 +24,8 @@ bool access_model_may_read(const struct access_model *model, const struct who *w
                            const char *path, size_t length);
 // The first function returns whether the user's grants were set at a zxid in (after, until]. The
 // second returns whether they also differ from those at `after`.
-bool access_model_was_said(const struct access_model *model, const struct who *who, uint64_t after,
-                           uint64_t until);
+bool access_model_grants_set(const struct access_model *model, const struct who *who,
+                             uint64_t after, uint64_t until);
 bool access_model_has_changed(const struct access_model *model, const struct who *who,
                               uint64_t after, uint64_t until);
 // Fails the run if the state has the wrong number of users or tokens.

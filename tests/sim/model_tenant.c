@@ -83,7 +83,7 @@ void tenant_model_free(struct tenant_model *model)
 
 // ---- Path indexes -------------------------------------------------------------------------------
 
-static size_t place_of(const struct tenant_model *model, const char *path, size_t length)
+static size_t index_of(const struct tenant_model *model, const char *path, size_t length)
 {
     size_t at = 0;
 
@@ -97,7 +97,7 @@ static size_t parent_of(const struct tenant_model *model, size_t at)
 {
     const char *path = model->paths[at];
 
-    return place_of(model, path, path_parent_length(path, strlen(path)));
+    return index_of(model, path, path_parent_length(path, strlen(path)));
 }
 
 // Returns the first index after the subtree of `at`.
@@ -141,7 +141,7 @@ static bool is_too_long(const struct trial *trial)
 
 // ---- Permissions --------------------------------------------------------------------------------
 
-static bool is_meant(const struct who *who, const struct acl_entry *entry)
+static bool entry_matches(const struct who *who, const struct acl_entry *entry)
 {
     if (entry->scheme == SCHEME_DIGEST)
         return who->digests_length == entry->id_length + 2 &&
@@ -158,7 +158,7 @@ static bool may(const struct trial *trial, size_t at, uint32_t permission)
         return true;
     struct acl list = {znode->list, znode->list_length};
     while (acl_next(&list, &entry)) {
-        if ((entry.permissions & permission) != 0 && is_meant(trial->who, &entry))
+        if ((entry.permissions & permission) != 0 && entry_matches(trial->who, &entry))
             return true;
     }
     return false;
@@ -286,7 +286,7 @@ static enum error count_quota(struct trial *trial)
 
 // ---- Znodes -------------------------------------------------------------------------------------
 
-static void begin_life(const struct trial *trial, struct tenant_znode *znode)
+static void restart_ttl(const struct trial *trial, struct tenant_znode *znode)
 {
     znode->due_us = trial->entry->log_time_us + znode->ttl_ms * 1000;
 }
@@ -305,7 +305,7 @@ static enum error insert(struct trial *trial, size_t at, const struct op *op)
                                    .mzxid = trial->zxid,
                                    .ttl_ms = op->ttl_ms};
     set_list(znode, op->acl);
-    begin_life(trial, znode);
+    restart_ttl(trial, znode);
     if (parent != ROOT)
         trial->now->znodes[parent].had_children = true;
     return ERROR_OK;
@@ -355,7 +355,7 @@ static enum error set(struct trial *trial)
     znode->mzxid = trial->zxid;
     znode->version++;
     if (znode->kind == ZNODE_TTL)
-        begin_life(trial, znode);
+        restart_ttl(trial, znode);
     return ERROR_OK;
 }
 
@@ -402,10 +402,10 @@ static void remove_znode(struct trial *trial, size_t at)
 
     trial->now->znodes[at].exists = false;
     if (parent != ROOT && trial->now->znodes[parent].kind == ZNODE_CONTAINER)
-        begin_life(trial, &trial->now->znodes[parent]);
+        restart_ttl(trial, &trial->now->znodes[parent]);
 }
 
-static enum error check_doomed(const struct trial *trial)
+static enum error check_deletable(const struct trial *trial)
 {
     const struct tenant_znode *znode = &trial->now->znodes[trial->at];
     size_t parent = parent_of(trial->model, trial->at);
@@ -422,7 +422,7 @@ static enum error check_doomed(const struct trial *trial)
 
 static enum error delete_one(struct trial *trial)
 {
-    enum error error = check_doomed(trial);
+    enum error error = check_deletable(trial);
 
     if (error != ERROR_OK)
         return error;
@@ -461,7 +461,7 @@ static enum error check_subtree(const struct trial *trial)
 // Deletes leaves first, until the limit is reached or a permission is missing.
 static enum error delete_tree(struct trial *trial)
 {
-    enum error error = check_doomed(trial);
+    enum error error = check_deletable(trial);
     uint32_t work = 0;
 
     if (error == ERROR_OK && (trial->op->flags & OP_PARTIAL) == 0)
@@ -651,7 +651,7 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
     for (uint32_t i = 0; i < command.op_count && error == ERROR_OK; i++) {
         command_next_op(&command, &op);
         trial.op = &op;
-        trial.at = place_of(model, op.path, op.path_length);
+        trial.at = index_of(model, op.path, op.path_length);
         trial.result = (struct op_result){0};
         if (trial.at == ROOT && !is_on_history(&op))
             return; // not in the tenants' subtrees
@@ -711,7 +711,7 @@ static bool compare_quota(void *context, const struct quota *found)
     uint64_t nodes, bytes;
 
     pass_without(quotas);
-    if (place_of(model, found->path, found->path_length) != quotas->at)
+    if (index_of(model, found->path, found->path_length) != quotas->at)
         DIFFERS(model, "%.*s has a quota out of order", (int)found->path_length, found->path);
     const struct tenant_quota *expected = &model->now.quotas[quotas->at];
     add_up(model, &model->now, quotas->at, &nodes, &bytes);

@@ -26,8 +26,8 @@ struct packet {
     uint32_t connection; // number of the connection that carries it
     struct node_met who;
     struct release_hello release;
-    bool outcast; // the sender's disk was replaced
-    bool arrived; // a replay of a delivered packet: it passes cut links
+    bool disk_replaced; // the sender's disk was replaced
+    bool arrived;       // a replay of a delivered packet: it passes cut links
     size_t length;
     uint8_t bytes[];
 };
@@ -167,9 +167,9 @@ static struct packet *wrap(const struct world *world, uint16_t from, uint16_t to
                               .to_run = world->nodes[to].run,
                               .channel = channel,
                               .connection = world->network->connections[from][to][channel],
-                              .who = introduction_of(&world->nodes[from]),
+                              .who = handshake_of(&world->nodes[from]),
                               .release = releases_hello(&world->nodes[from]),
-                              .outcast = world->nodes[from].outcast,
+                              .disk_replaced = world->nodes[from].disk_replaced,
                               .length = length};
     memcpy(packet->bytes, data, length);
     return packet;
@@ -207,15 +207,15 @@ static uint8_t type_of(const struct packet *packet)
 
 static void remember(struct network *network, const struct packet *packet)
 {
-    struct packet **places = network->memories[packet->to][packet->from].packets[type_of(packet)];
+    struct packet **stored = network->memories[packet->to][packet->from].packets[type_of(packet)];
 
     if (packet->arrived)
         return; // a replay, so it is already stored
-    free(places[REMEMBERED - 1]);
+    free(stored[REMEMBERED - 1]);
     for (size_t i = REMEMBERED - 1; i > 0; i--)
-        places[i] = places[i - 1];
-    places[0] = memory_copy(packet, sizeof *packet + packet->length);
-    places[0]->arrived = true;
+        stored[i] = stored[i - 1];
+    stored[0] = memory_copy(packet, sizeof *packet + packet->length);
+    stored[0]->arrived = true;
 }
 
 // Delivers a stored packet from `from` to `to` again, preferably one of `type`.
@@ -224,8 +224,8 @@ static void replay(struct world *world, uint16_t to, uint16_t from, uint32_t typ
     const struct packet *packet = NULL;
 
     for (uint32_t i = 0; i < TYPES && packet == NULL; i++) {
-        struct packet **places = world->network->memories[to][from].packets[(type + i) % TYPES];
-        packet = places[choose(&world->choices, REMEMBERED)];
+        struct packet **stored = world->network->memories[to][from].packets[(type + i) % TYPES];
+        packet = stored[choose(&world->choices, REMEMBERED)];
     }
     if (packet == NULL || packet->to_run != world->nodes[to].run)
         return;
@@ -273,7 +273,7 @@ void network_deliver(struct world *world, struct event *event)
     }
     if (*known_run != packet->from_run &&
         (!releases_meet(node, packet->release) ||
-         !introduction_passes(node, &packet->who, packet->outcast)))
+         !handshake_accepts(node, &packet->who, packet->disk_replaced)))
         return;
     *known_run = packet->from_run;
     if (world->swarm.replays > 0) {
@@ -286,7 +286,7 @@ void network_deliver(struct world *world, struct event *event)
     }
     if (packet->length > 0 &&
         (packet->bytes[0] == FRAME_TOUCH || packet->bytes[0] == FRAME_TOUCHED)) {
-        attendance_receive(node, (uint16_t)(packet->from + 1), packet->bytes, packet->length);
+        node_sessions_receive(node, (uint16_t)(packet->from + 1), packet->bytes, packet->length);
         return;
     }
     oracle_delivered(node, packet->bytes, packet->length);
@@ -296,7 +296,7 @@ void network_deliver(struct world *world, struct event *event)
     node_wake(node);
 }
 
-static void tell_down(struct world *world, uint16_t who, uint16_t about)
+static void report_down(struct world *world, uint16_t who, uint16_t about)
 {
     const struct node *node = &world->nodes[who];
 
@@ -308,7 +308,7 @@ static void tell_down(struct world *world, uint16_t who, uint16_t about)
 }
 
 // Reports to a node that its connection to peer `about` is established again.
-static void tell_up(struct world *world, uint16_t who, uint16_t about)
+static void report_up(struct world *world, uint16_t who, uint16_t about)
 {
     enum { REDIALS = 4 };
     const struct node *node = &world->nodes[who];
@@ -329,10 +329,10 @@ void network_end(struct world *world, uint16_t from, uint16_t to, enum peer_chan
     if (channel != PEER_CONTROL)
         return;
     if (notified) {
-        tell_down(world, from, to);
-        tell_down(world, to, from);
+        report_down(world, from, to);
+        report_down(world, to, from);
     }
-    tell_up(world, from, to);
+    report_up(world, from, to);
 }
 
 void network_reset(struct world *world, uint16_t a, uint16_t b)
@@ -351,7 +351,7 @@ void network_node_down(struct world *world, uint16_t index, bool notified)
             uplink_drop(world, i, index, (enum peer_channel)channel);
         }
         if (i != index && notified && !is_cut(world->network, index, i, PEER_CONTROL))
-            tell_down(world, i, index);
+            report_down(world, i, index);
     }
 }
 
@@ -360,7 +360,7 @@ void network_node_up(struct world *world, uint16_t index)
     memset(world->network->known_run[index], 0, sizeof world->network->known_run[index]);
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         if (i != index)
-            tell_up(world, i, index);
+            report_up(world, i, index);
     }
 }
 

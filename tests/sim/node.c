@@ -87,7 +87,7 @@ static void log_change(struct node *node, const struct paxos_status *before)
 
 // Reads the core's status, and passes newly decided slots to the oracles. May run in the middle of
 // a step.
-static void look(struct node *node)
+static void read_status(struct node *node)
 {
     struct paxos_status before = node->status;
 
@@ -98,7 +98,7 @@ static void look(struct node *node)
     if (before.role != node->status.role && node->status.role != PAXOS_FOLLOWER &&
         choose_chance(choices_of(node->world), node->world->swarm.replays))
         network_replay(node->world, node->index);
-    paxos_slot seen = before.decided > node->begun_anew ? before.decided : node->begun_anew;
+    paxos_slot seen = before.decided > node->installed_slot ? before.decided : node->installed_slot;
     for (paxos_slot slot = seen + 1; slot <= node->status.decided; slot++)
         oracle_decided(node, paxos_entry(node->paxos, slot));
 }
@@ -119,7 +119,7 @@ static void port_apply(void *context, const struct entry *entry)
 
     if (node->dying)
         return;
-    look(node);
+    read_status(node);
     apply_entry(node, entry);
 }
 
@@ -135,7 +135,7 @@ static void send_over(struct node *node, uint16_t to, enum peer_channel channel,
                       size_t length)
 {
     struct paxos_message message;
-    enum passage passage = PASSAGE_FREE;
+    enum send_fate send_fate = FATE_SENT;
 
     if (node->dying || node->silent)
         return;
@@ -144,26 +144,27 @@ static void send_over(struct node *node, uint16_t to, enum peer_channel channel,
                    node->id, length);
     if (*(const uint8_t *)data == FRAME_PAXOS &&
         paxos_message_decode((const uint8_t *)data + 1, length - 1, &message) == ERROR_OK) {
-        passage = ambush_on_send(node, &message);
-        if (passage == PASSAGE_FREE || passage == PASSAGE_LAST) {
+        send_fate = trigger_on_send(node, &message);
+        if (send_fate == FATE_SENT || send_fate == FATE_DIES_AFTER) {
             oracle_sent(node, &message);
             oracle_sent_entries(node, &message);
         }
-        world_log(
-            node->world, node,
-            "-> n%u %s b=%" PRIu64 ".%u l=%" PRIu64 ".%u p=%" PRIu64 ".%u lb=%" PRIu64
-            ".%u slot=%" PRIu64 "+%u last=%" PRIu64 " dec=%" PRIu64 " round=%" PRIu64 " happy=%d",
-            to, paxos_message_name(message.type), message.ballot.round, message.ballot.node,
-            message.leader.round, message.leader.node, message.promised.round,
-            message.promised.node, message.log_ballot.round, message.log_ballot.node, message.slot,
-            message.entry_count, message.last, message.decided, message.round, message.happy);
+        world_log(node->world, node,
+                  "-> n%u %s b=%" PRIu64 ".%u l=%" PRIu64 ".%u p=%" PRIu64 ".%u lb=%" PRIu64
+                  ".%u slot=%" PRIu64 "+%u last=%" PRIu64 " dec=%" PRIu64 " round=%" PRIu64
+                  " happy=%d",
+                  to, paxos_message_name(message.type), message.ballot.round, message.ballot.node,
+                  message.leader.round, message.leader.node, message.promised.round,
+                  message.promised.node, message.log_ballot.round, message.log_ballot.node,
+                  message.slot, message.entry_count, message.last, message.decided, message.round,
+                  message.accepts_leader);
         paxos_message_release(&message);
     } else {
         world_log(node->world, node, "-> n%u forwards %zu bytes", to, length);
     }
-    if (passage == PASSAGE_FREE || passage == PASSAGE_LAST)
+    if (send_fate == FATE_SENT || send_fate == FATE_DIES_AFTER)
         network_send(node->world, node->id, to, channel, data, length);
-    node->silent = passage == PASSAGE_NEVER || passage == PASSAGE_LAST;
+    node->silent = send_fate == FATE_DIES_BEFORE || send_fate == FATE_DIES_AFTER;
 }
 
 static void port_send(void *context, uint16_t to, const void *data, size_t length)
@@ -200,11 +201,11 @@ static void port_fault(void *context, enum paxos_fault fault)
 
 void node_wake(struct node *node)
 {
-    if (node->turn_scheduled)
+    if (node->iteration_scheduled)
         return;
-    node->turn_scheduled = true;
+    node->iteration_scheduled = true;
     world_schedule(node->world, choose_delay(choices_of(node->world), 10 * MICROSECOND_NS),
-                   (struct event){.kind = EVENT_TURN, .node = node->index, .run = node->run});
+                   (struct event){.kind = EVENT_ITERATION, .node = node->index, .run = node->run});
 }
 
 static void set_timer(struct node *node)
@@ -228,17 +229,17 @@ static void set_timer(struct node *node)
 
 void node_stepped(struct node *node)
 {
-    look(node);
+    read_status(node);
     oracle_stepped(node);
     set_timer(node);
 }
 
-void node_on_turn(struct world *world, struct event *event)
+void node_on_iteration(struct world *world, struct event *event)
 {
     struct node *node = &world->nodes[event->node];
 
-    node->turn_scheduled = false;
-    attendance_turn(node);
+    node->iteration_scheduled = false;
+    node_sessions_run(node);
     struct replica_time now = node_time(node);
     replica_run(node->replica, now);
     // The core loop does not wake for fewer submissions than replica_awaited, so that wait must
@@ -262,16 +263,16 @@ static void keep_pace(struct node *node)
                                  .queued = uplink_queued(world, node->index, i, PEER_CONTROL) +
                                            uplink_queued(world, node->index, i, PEER_BULK)};
         if (i != node->index && world->nodes[i].up)
-            pace_see(&sample, &link);
+            pace_add_link(&sample, &link);
     }
     uint64_t before = node->pace.bytes_per_ms;
-    pace_look(&node->pace, &sample, local_ns(node));
+    pace_update(&node->pace, &sample, local_ns(node));
     if (node->pace.bytes_per_ms != before)
         world_log(world, node, "proposes %" PRIu64 " bytes/ms", node->pace.bytes_per_ms);
     replica_set_pace(node->replica, node->pace.bytes_per_ms, local_ns(node));
 }
 
-static void tell_busy(struct node *node)
+static void report_busy(struct node *node)
 {
     for (uint16_t i = 0; i < node->world->swarm.nodes; i++) {
         if (uplink_queued(node->world, node->index, i, PEER_CONTROL) > 0)
@@ -288,11 +289,11 @@ void node_on_tick(struct world *world, struct event *event)
     node->timer_at_ns = 0;
     if (local_ns(node) >= node->tick_ns + TICK_NS) {
         node->tick_ns = local_ns(node);
-        attendance_tick(node);
+        node_sessions_tick(node);
         keep_pace(node);
         releases_tick(node);
     }
-    tell_busy(node);
+    report_busy(node);
     replica_tick(node->replica, node_time(node));
     node_stepped(node);
     node_wake(node);
@@ -323,7 +324,7 @@ static enum error boot_identity(struct node *node, struct failure *failure)
 
     if (error != ERROR_MISSING)
         return error;
-    machine_next_bytes((uint8_t)(node->outcast ? UINT8_MAX - node->id : node->id));
+    machine_next_bytes((uint8_t)(node->disk_replaced ? UINT8_MAX - node->id : node->id));
     error = identity_format(node->disk, node->id, &node->identity, failure);
     if (error == ERROR_OK)
         error = identity_boot(node->disk, node->id, &node->identity, failure);
@@ -332,7 +333,7 @@ static enum error boot_identity(struct node *node, struct failure *failure)
 
 // Creates the cluster. All nodes get the same members, and each incarnation repeats its node's
 // number.
-static enum error found(struct node *node, struct failure *failure)
+static enum error bootstrap(struct node *node, struct failure *failure)
 {
     static const uint8_t cluster[16] = "simulated";
     struct cluster_member members[PAXOS_NODES_MAX] = {0};
@@ -374,7 +375,7 @@ static enum error recover(struct node *node, struct recovery_result *result,
     enum error error = boot_identity(node, failure);
 
     if (error == ERROR_OK && node->identity.member_count == 0)
-        error = found(node, failure);
+        error = bootstrap(node, failure);
     if (error == ERROR_OK)
         error = state_open("", 0, &node->state, failure);
     struct recovery_settings settings = settings_of(node->world);
@@ -442,7 +443,7 @@ static bool choose_sector(void *context, const char *name, uint64_t sector)
 static void start_failed(struct node *node, bool disturbed, enum error error,
                          const struct failure *failure)
 {
-    bool healed = node->world->healing && (node->world->core >> node->index & 1) != 0;
+    bool healed = node->world->healing && (node->world->healed_nodes >> node->index & 1) != 0;
 
     world_log(node->world, node, "start failed: %s", failure->text);
     node->up = false;
@@ -460,7 +461,7 @@ static void start_failed(struct node *node, bool disturbed, enum error error,
     node->halted = true;
 }
 
-static void look_at_position(struct node *node)
+static void check_position(struct node *node)
 {
     struct view *view;
 
@@ -481,7 +482,7 @@ void node_start(struct node *node)
     node->up = true;
     node->dying = false;
     node->silent = false;
-    node->turn_scheduled = false;
+    node->iteration_scheduled = false;
     node->timer_at_ns = 0;
     node->tick_ns = local_ns(node);
     node->pace = (struct pace){0};
@@ -490,7 +491,7 @@ void node_start(struct node *node)
     node->stuck_until_ns = 0;
     node->apply_stuck_until_ns = 0;
     network_node_up(node->world, node->index);
-    introduction_keep_copy(node);
+    handshake_copy_disk(node);
     bool disturbed = disturb_start(node);
     enum error error = recover(node, &result, &failure);
     disk_fake_fail(node->disk, 0, ERROR_OK, false);
@@ -501,11 +502,11 @@ void node_start(struct node *node)
     node->live = live_new(node->state);
     plug_in(node, &result);
     node->status = *replica_status(node->replica);
-    attendance_start(node);
-    stewardship_start(node);
+    node_sessions_start(node);
+    membership_start(node);
     notifier_start(node);
     oracle_recovered(node);
-    look_at_position(node);
+    check_position(node);
     bulk_start(node);
     courier_start(node);
     replica_start(node->replica, node_time(node));
@@ -522,7 +523,7 @@ void node_on_start(struct world *world, struct event *event)
         return;
     // Peers remember a limited number of runs, so they cannot detect an older copy that starts too
     // often.
-    if (node->outcast && ++node->outcast_starts >= PAXOS_RUNS_KEPT / 2) {
+    if (node->disk_replaced && ++node->starts_since_replaced >= PAXOS_RUNS_KEPT / 2) {
         node->halted = true;
         return;
     }
@@ -543,12 +544,12 @@ static void end_process(struct node *node)
 {
     node->dying = true;
     watchers_node_down(node);
-    takers_node_down(node);
+    lock_clients_node_down(node);
     courier_stop(node);
     replica_free(node->replica);
     node->replica = NULL;
-    attendance_stop(node);
-    stewardship_stop(node);
+    node_sessions_stop(node);
+    membership_stop(node);
     notifier_stop(node);
     flush_abandon(node);
     apply_abandon(node);
@@ -574,7 +575,7 @@ void node_stop(struct node *node)
     if (!node->up)
         return;
     world_count(node->world, COUNT_STOPS);
-    attendance_drain(node);
+    node_sessions_drain(node);
     replica_drain(node->replica, node_time(node).monotonic_ns + within_ns, node_time(node));
     node_stepped(node);
     world_schedule(node->world, within_ns + 2 * TICK_NS,
@@ -621,7 +622,7 @@ void node_pause(struct node *node, uint64_t until_ns)
     if (node->paused_until_ns > from_ns)
         from_ns = node->paused_until_ns;
     if (node->up && until_ns > from_ns)
-        attendance_pause(node, until_ns - from_ns);
+        node_sessions_pause(node, until_ns - from_ns);
     node->paused_until_ns = until_ns > from_ns ? until_ns : from_ns;
 }
 
@@ -632,7 +633,7 @@ void node_resume(struct node *node)
     if (node->paused_until_ns <= now_ns)
         return;
     if (node->up)
-        attendance_resume(node, node->paused_until_ns - now_ns);
+        node_sessions_resume(node, node->paused_until_ns - now_ns);
     node->paused_until_ns = now_ns; // lock clients check whether the node was paused
 }
 

@@ -31,8 +31,8 @@ struct apply {
     paxos_slot reached; // highest slot reported to the core loop
 };
 
-struct attendance;
-struct stewardship;
+struct node_sessions;
+struct membership;
 struct notifier;
 struct errands;
 
@@ -44,16 +44,16 @@ struct node {
     struct shadow shadow; // the disk's contents according to the completed flushes
     struct shadow torn;   // its contents if the interrupted flush reached the disk
     bool has_torn;
-    struct ballot sent_promise; // highest ballot promised in a message, over all runs
-    bool damaged;               // its disk was damaged or replaced
-    bool outcast;               // its disk was replaced by an empty or older one
-    unsigned outcast_starts;    // starts since the replacement
-    struct shadow lost;         // contents of the disk before the replacement
-    struct disk *older_disk;    // an earlier copy of the disk, or NULL
-    bool wiped;                 // it has left the cluster, and its disk counts as erased
-    bool halted;                // it never starts again
-    uint64_t old_until_ns;      // it runs the old release until then (releases.h)
-    uint64_t started_ns;        // start time of this run
+    struct ballot sent_promise;     // highest ballot promised in a message, over all runs
+    bool damaged;                   // its disk was damaged or replaced
+    bool disk_replaced;             // its disk was replaced by an empty or older one
+    unsigned starts_since_replaced; // starts since the replacement
+    struct shadow lost;             // contents of the disk before the replacement
+    struct disk *older_disk;        // an earlier copy of the disk, or NULL
+    bool wiped;                     // it has left the cluster, and its disk counts as erased
+    bool halted;                    // it never starts again
+    uint64_t old_until_ns;          // it runs the old release until then (releases.h)
+    uint64_t started_ns;            // start time of this run
 
     bool up;
     uint32_t run; // incremented at each start of the process
@@ -62,8 +62,8 @@ struct node {
     struct identity identity;
     struct live *live;
     struct state *state; // the current state of `live`
-    struct attendance *attendance;
-    struct stewardship *stewardship; // NULL unless the seed uses the voter rules
+    struct node_sessions *node_sessions;
+    struct membership *membership; // NULL unless the seed uses the voter rules
     struct notifier *notifier;
     struct journal *journal;
     struct replica *replica;
@@ -74,13 +74,13 @@ struct node {
     struct errands *errands;    // tasks of the catch-up thread
     bool courier_busy;          // an event for that thread is scheduled
     paxos_slot renewed;         // an intact checkpoint must cover this slot; 0: none
-    paxos_slot begun_anew;      // the last installed checkpoint; the log starts after it
+    paxos_slot installed_slot;  // the last installed checkpoint; the log starts after it
     uint64_t timer;             // number of the valid tick event
     uint64_t timer_at_ns;       // its due time, on the node's clock
     struct pace pace;
     uint64_t handed[NODES_MAX]; // control and bulk bytes sent to each node
     uint64_t tick_ns;           // time of the last periodic work, on the node's clock
-    bool turn_scheduled;
+    bool iteration_scheduled;
     struct paxos_status status; // status after the last step
     paxos_slot candidate_last;  // end of its log before it became leader
 
@@ -125,7 +125,7 @@ void node_stepped(struct node *node);
 // Returns a node that still acts as leader although another leads in a higher ballot, or NULL.
 struct node *node_deposed(struct world *world);
 
-void node_on_turn(struct world *world, struct event *event);
+void node_on_iteration(struct world *world, struct event *event);
 void node_on_tick(struct world *world, struct event *event);
 void node_on_peer_down(struct world *world, struct event *event);
 void node_on_peer_up(struct world *world, struct event *event);
@@ -153,7 +153,7 @@ void apply_on_applied(struct world *world, struct event *event);
 void bulk_start(struct node *node);
 // Makes the most advanced node send decided entries to `node` without a request. That must be safe
 // at any time: late, twice, or during an election.
-void bulk_teach(struct node *node);
+void bulk_force_catch_up(struct node *node);
 void bulk_on_check(struct world *world, struct event *event);
 // Call after this checkpoint has replaced the state.
 enum error bulk_installed(struct node *node, const struct checkpoint_info *info);

@@ -16,7 +16,7 @@
 
 enum { BARRIER_MIN_MS = 2000 };
 
-#define PATIENCE_NS (2 * SECOND_NS) // timeout of a command
+#define COMMAND_TIMEOUT_NS (2 * SECOND_NS) // timeout of a command
 
 struct notifier {
     struct service service;
@@ -64,7 +64,7 @@ static void read_later(void *context, struct read_wait *wait)
     ASSERT(wait->barrier);
     if (wait->renew != 0) {
         wait->deadline_ns = node_time(node).monotonic_ns + left_ns;
-        attendance_renew(node, wait);
+        node_sessions_renew(node, wait);
         return;
     }
     struct barrier *barrier = memory_zalloc(sizeof *barrier);
@@ -78,7 +78,7 @@ static void read_later(void *context, struct read_wait *wait)
 void notifier_submit(struct node *node, struct submission *submission)
 {
     submission->received_ns = node_time(node).monotonic_ns;
-    submission->deadline_ns = submission->received_ns + PATIENCE_NS;
+    submission->deadline_ns = submission->received_ns + COMMAND_TIMEOUT_NS;
     oracle_proposed(node->world, submission->command);
     replica_submit(node->replica, submission);
     node_wake(node);
@@ -91,7 +91,7 @@ static void submit(void *context, struct submission *submission)
 
 static bool touch(void *context, uint64_t session, const uint8_t *proof)
 {
-    return attendance_touch(context, session, proof);
+    return node_sessions_touch(context, session, proof);
 }
 
 static void departed(struct submission *submission, enum error error, struct blob *result)
@@ -122,13 +122,13 @@ static void depart(void *context, uint64_t session, const struct session_binding
 
 // ---- The client's connection, which is always alive ---------------------------------------------
 
-static void set_patience(struct request *request, uint32_t milliseconds)
+static void set_ack_timeout(struct request *request, uint32_t milliseconds)
 {
     (void)request;
     (void)milliseconds;
 }
 
-static bool is_answered(struct request *request, uint32_t milliseconds)
+static bool is_acknowledged(struct request *request, uint32_t milliseconds)
 {
     (void)request;
     (void)milliseconds;
@@ -155,7 +155,7 @@ static void schedule(struct node *node, uint64_t delay_ns)
             .kind = EVENT_NOTIFY, .node = node->index, .run = node->run, .a = notifier->round});
 }
 
-void notifier_look(struct node *node)
+void notifier_wake(struct node *node)
 {
     if (node->notifier->scheduled)
         return;
@@ -177,7 +177,7 @@ void notifier_changed(struct node *node)
     live_release(node->live, &live);
     hub_changed(node->notifier->lobby.hub, zxid);
     hub_session_changed(node->notifier->lobby.hub, 0);
-    notifier_look(node);
+    notifier_wake(node);
 }
 
 void notifier_on_run(struct world *world, struct event *event)
@@ -198,7 +198,7 @@ void notifier_on_run(struct world *world, struct event *event)
 // a barrier takes longer than the shortest client timeouts.
 static uint64_t barrier_ms(const struct world *world)
 {
-    uint64_t patience_ms = world->swarm.patience_ns / MILLISECOND_NS;
+    uint64_t patience_ms = world->swarm.request_timeout_ns / MILLISECOND_NS;
 
     return patience_ms < BARRIER_MIN_MS ? BARRIER_MIN_MS : patience_ms;
 }
@@ -226,8 +226,8 @@ void notifier_start(struct node *node)
                                                  .submit = submit,
                                                  .touch = touch,
                                                  .depart = depart};
-    notifier->service.set_patience = set_patience;
-    notifier->service.is_answered = is_answered;
+    notifier->service.set_ack_timeout = set_ack_timeout;
+    notifier->service.is_acknowledged = is_acknowledged;
     notifier->service.has_room = has_room;
 }
 

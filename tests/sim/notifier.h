@@ -14,7 +14,7 @@ void notifier_stop(struct node *node);
 // Reports to the hub that the state is visible up to its newest zxid.
 void notifier_changed(struct node *node);
 // Schedules a round of the hub. Call it when a stream may have begun to wait.
-void notifier_look(struct node *node);
+void notifier_wake(struct node *node);
 // Returns whether the hub has pending work.
 bool notifier_busy(const struct node *node);
 void notifier_on_run(struct world *world, struct event *event);

@@ -143,13 +143,13 @@ static void list_commands(struct replay *replay, const struct entry *entry)
 
 static bool same_answer(const struct operation *operation, const struct result *result)
 {
-    struct result told;
+    struct result replied;
 
     if (operation->status != OPERATION_OK)
         return false;
-    ASSERT(result_decode(operation->result->data, operation->result->length, &told) == ERROR_OK);
-    return told.zxid == result->zxid && told.error == result->error &&
-           told.failed_op == result->failed_op && told.op_count == result->op_count;
+    ASSERT(result_decode(operation->result->data, operation->result->length, &replied) == ERROR_OK);
+    return replied.zxid == result->zxid && replied.error == result->error &&
+           replied.failed_op == result->failed_op && replied.op_count == result->op_count;
 }
 
 // A failed execution of a keyed command does not count, because a retry may execute it again.
@@ -189,8 +189,8 @@ static uint64_t content_of(struct view *view, const struct operation *operation)
 {
     uint64_t value;
 
-    return operation->asks == ASKS_RENEWAL ? holder_look(view, operation->session)
-                                           : workload_look(view, operation->key, &value);
+    return operation->asks == ASKS_RENEWAL ? session_client_hash(view, operation->session)
+                                           : workload_read(view, operation->key, &value);
 }
 
 // Checks that the reads that were served at `slot` saw the same data as the replayed state has.
@@ -341,7 +341,7 @@ void oracle_check_history(struct world *world)
     compare(&replay, model_compare_all);
     note_start(&replay);
     oracle_check_watchers(world, replay.model, replay.starts, replay.zxid);
-    takers_check(world);
+    lock_clients_check(world);
     for (size_t i = 0; i < replay.history->count; i++) {
         if (!replay.history->operations[i].read)
             check_operation(&replay, i);

@@ -60,7 +60,7 @@ struct oracle {
 // old disk's.
 static inline const struct shadow *oracle_disk(const struct node *node)
 {
-    return node->outcast ? &node->lost : &node->shadow;
+    return node->disk_replaced ? &node->lost : &node->shadow;
 }
 
 // Returns whether the cluster must be stable: in mode quiet, after it has had time to elect a

@@ -26,7 +26,7 @@ struct events {
 
 // A state of the search. Already ordered are known[0, first), the later ones in the bit set `done`,
 // and the unknown writes in the bit set `used`.
-struct stand {
+struct search_state {
     uint64_t first;
     uint64_t done;
     uint64_t used;
@@ -40,9 +40,9 @@ struct search {
     bool gave_up;
 };
 
-static bool seen_before(struct search *search, const struct stand *stand)
+static bool seen_before(struct search *search, const struct search_state *search_state)
 {
-    uint64_t hash = hash64(stand, sizeof *stand, 0) | 1;
+    uint64_t hash = hash64(search_state, sizeof *search_state, 0) | 1;
     size_t at = hash % (2 * STATES_MAX);
 
     while (search->seen[at] != 0) {
@@ -55,26 +55,29 @@ static bool seen_before(struct search *search, const struct stand *stand)
     return false;
 }
 
-static bool is_done(const struct stand *stand, size_t index)
+static bool is_done(const struct search_state *search_state, size_t index)
 {
-    return index < stand->first || (stand->done >> (index - stand->first) & 1) != 0;
+    return index < search_state->first ||
+           (search_state->done >> (index - search_state->first) & 1) != 0;
 }
 
 // Returns the earliest end among the unordered operations. One that started later cannot come next.
-static uint64_t earliest_end(const struct events *events, const struct stand *stand)
+static uint64_t earliest_end(const struct events *events, const struct search_state *search_state)
 {
     uint64_t end_ns = UINT64_MAX;
 
-    for (size_t i = stand->first; i < events->known_count && i < stand->first + WIDTH; i++) {
-        if (!is_done(stand, i) && events->known[i]->completed_ns < end_ns)
+    for (size_t i = search_state->first; i < events->known_count && i < search_state->first + WIDTH;
+         i++) {
+        if (!is_done(search_state, i) && events->known[i]->completed_ns < end_ns)
             end_ns = events->known[i]->completed_ns;
     }
     return end_ns;
 }
 
-static struct stand after_known(const struct stand *stand, size_t index, uint64_t value)
+static struct search_state after_known(const struct search_state *search_state, size_t index,
+                                       uint64_t value)
 {
-    struct stand next = *stand;
+    struct search_state next = *search_state;
 
     next.value = value;
     next.done |= (uint64_t)1 << (index - next.first);
@@ -85,36 +88,39 @@ static struct stand after_known(const struct stand *stand, size_t index, uint64_
     return next;
 }
 
-static bool find_order(struct search *search, struct stand stand);
+static bool find_order(struct search *search, struct search_state search_state);
 
-static bool try_known(struct search *search, const struct stand *stand, uint64_t end_ns)
+static bool try_known(struct search *search, const struct search_state *search_state,
+                      uint64_t end_ns)
 {
     const struct events *events = search->events;
 
-    for (size_t i = stand->first; i < events->known_count; i++) {
+    for (size_t i = search_state->first; i < events->known_count; i++) {
         const struct operation *operation = events->known[i];
         if (operation->invoked_ns > end_ns)
             break;
-        if (i >= stand->first + WIDTH) {
+        if (i >= search_state->first + WIDTH) {
             search->gave_up = true; // one operation overlaps more than WIDTH others
             return true;
         }
-        if (is_done(stand, i) || (operation->read && operation->value != stand->value))
+        if (is_done(search_state, i) ||
+            (operation->read && operation->value != search_state->value))
             continue;
-        if (find_order(search, after_known(stand, i, operation->value)))
+        if (find_order(search, after_known(search_state, i, operation->value)))
             return true;
     }
     return false;
 }
 
-static bool try_unknown(struct search *search, const struct stand *stand, uint64_t end_ns)
+static bool try_unknown(struct search *search, const struct search_state *search_state,
+                        uint64_t end_ns)
 {
     const struct events *events = search->events;
 
     for (size_t i = 0; i < events->unknown_count; i++) {
-        if ((stand->used >> i & 1) != 0 || events->unknown[i]->invoked_ns > end_ns)
+        if ((search_state->used >> i & 1) != 0 || events->unknown[i]->invoked_ns > end_ns)
             continue;
-        struct stand next = *stand;
+        struct search_state next = *search_state;
         next.used |= (uint64_t)1 << i;
         next.value = events->unknown[i]->value;
         if (find_order(search, next))
@@ -123,14 +129,14 @@ static bool try_unknown(struct search *search, const struct stand *stand, uint64
     return false;
 }
 
-static bool find_order(struct search *search, struct stand stand)
+static bool find_order(struct search *search, struct search_state search_state)
 {
-    if (stand.first == search->events->known_count || search->gave_up)
+    if (search_state.first == search->events->known_count || search->gave_up)
         return true;
-    if (seen_before(search, &stand))
+    if (seen_before(search, &search_state))
         return false;
-    uint64_t end_ns = earliest_end(search->events, &stand);
-    return try_known(search, &stand, end_ns) || try_unknown(search, &stand, end_ns);
+    uint64_t end_ns = earliest_end(search->events, &search_state);
+    return try_known(search, &search_state, end_ns) || try_unknown(search, &search_state, end_ns);
 }
 
 static bool touches(const struct operation *operation, uint32_t key)
@@ -171,7 +177,7 @@ void oracle_check_registers(struct world *world)
         memset(search.seen, 0, 2 * STATES_MAX * sizeof(uint64_t));
         search.seen_count = 0;
         search.gave_up = false;
-        if (!find_order(&search, (struct stand){0}))
+        if (!find_order(&search, (struct search_state){0}))
             world_fail(world, SIM_CORRECTNESS, "register",
                        "no order of the %zu operations on /k%u explains their replies",
                        events.known_count, key);

@@ -71,5 +71,5 @@ void oracle_expired(struct world *world, uint64_t session, uint32_t timeout_ms, 
 
 void oracle_ended(struct world *world, uint64_t session, paxos_slot slot, bool silent)
 {
-    takers_ended(world, session, world->oracle->slots[slot - 1].decided_ns, silent);
+    lock_clients_ended(world, session, world->oracle->slots[slot - 1].decided_ns, silent);
 }

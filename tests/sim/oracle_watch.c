@@ -17,7 +17,7 @@
 struct checking {
     struct world *world;
     size_t watcher;
-    struct told told;
+    struct received received;
     const struct access_model *access;
     const struct model_change *changes;
     size_t change_count;
@@ -36,7 +36,7 @@ struct seen {
     uint64_t mzxid;
 };
 
-struct picture {
+struct copy {
     struct seen *all;
     size_t count;
     size_t capacity;
@@ -48,31 +48,32 @@ struct picture {
 
 // ---- The filter ---------------------------------------------------------------------------------
 
-static bool covers(const struct told *told, const char *watched, const char *path, size_t length)
+static bool covers(const struct received *received, const char *watched, const char *path,
+                   size_t length)
 {
     size_t prefix = strlen(watched);
 
     if (length == prefix && memcmp(watched, path, length) == 0)
         return true;
-    return told->recursive && length > prefix && memcmp(watched, path, prefix) == 0 &&
+    return received->recursive && length > prefix && memcmp(watched, path, prefix) == 0 &&
            (prefix == 1 || path[prefix] == '/');
 }
 
-static bool is_watched(const struct told *told, const char *path, size_t length)
+static bool is_watched(const struct received *received, const char *path, size_t length)
 {
-    const char *watched = told->paths;
+    const char *watched = received->paths;
 
-    for (size_t i = 0; i < told->path_count; i++) {
-        if (covers(told, watched, path, length))
+    for (size_t i = 0; i < received->path_count; i++) {
+        if (covers(received, watched, path, length))
             return true;
         watched += strlen(watched) + 1;
     }
     return false;
 }
 
-static bool is_for_him(const struct checking *checking, const char *path, size_t length)
+static bool is_visible(const struct checking *checking, const char *path, size_t length)
 {
-    return is_watched(&checking->told, path, length) &&
+    return is_watched(&checking->received, path, length) &&
            access_model_may_read(checking->access, &checking->who, checking->as_of, path, length);
 }
 
@@ -80,31 +81,31 @@ static bool is_of_child(const struct checking *checking, const struct model_chan
 {
     size_t length = strlen(change->path);
 
-    return !checking->told.recursive && change->kind != CHANGE_CHANGED && length > 1 &&
-           is_for_him(checking, change->path, path_parent_length(change->path, length));
+    return !checking->received.recursive && change->kind != CHANGE_CHANGED && length > 1 &&
+           is_visible(checking, change->path, path_parent_length(change->path, length));
 }
 
 // ---- Changes ------------------------------------------------------------------------------------
 
-static bool same_path(const struct told_event *event, const char *path, size_t length)
+static bool same_path(const struct received_event *event, const char *path, size_t length)
 {
     return strlen(event->path) == length && memcmp(event->path, path, length) == 0;
 }
 
-static bool is_node_event(const struct told_event *event, const struct model_change *change)
+static bool is_node_event(const struct received_event *event, const struct model_change *change)
 {
-    static const uint8_t kinds[] = {[CHANGE_CREATED] = TOLD_CREATED,
-                                    [CHANGE_CHANGED] = TOLD_CHANGED,
-                                    [CHANGE_DELETED] = TOLD_DELETED};
+    static const uint8_t kinds[] = {[CHANGE_CREATED] = RECEIVED_CREATED,
+                                    [CHANGE_CHANGED] = RECEIVED_CHANGED,
+                                    [CHANGE_DELETED] = RECEIVED_DELETED};
 
     return event->kind == kinds[change->kind] && event->zxid == change->zxid &&
            same_path(event, change->path, strlen(change->path)) &&
            (change->kind == CHANGE_DELETED || event->mzxid == change->zxid);
 }
 
-static bool is_children_event(const struct told_event *event, const struct model_change *change)
+static bool is_children_event(const struct received_event *event, const struct model_change *change)
 {
-    return event->kind == TOLD_CHILDREN && event->zxid == change->zxid &&
+    return event->kind == RECEIVED_CHILDREN && event->zxid == change->zxid &&
            same_path(event, change->path, path_parent_length(change->path, strlen(change->path)));
 }
 
@@ -112,15 +113,15 @@ static bool is_children_event(const struct told_event *event, const struct model
 static size_t expect_change(const struct checking *checking, const struct model_change *change,
                             size_t from, size_t to)
 {
-    const struct told *told = &checking->told;
-    bool node = is_for_him(checking, change->path, strlen(change->path));
+    const struct received *received = &checking->received;
+    bool node = is_visible(checking, change->path, strlen(change->path));
     bool child = is_of_child(checking, change);
     size_t at = from;
 
-    if (node && (at == to || !is_node_event(&told->events[at++], change)))
+    if (node && (at == to || !is_node_event(&received->events[at++], change)))
         FAILS(checking, "reliable", "missed the change of %s at zxid %" PRIu64, change->path,
               change->zxid);
-    if (child && (at == to || !is_children_event(&told->events[at++], change)))
+    if (child && (at == to || !is_children_event(&received->events[at++], change)))
         FAILS(checking, "reliable",
               "missed the children event for the change of %s at zxid %" PRIu64, change->path,
               change->zxid);
@@ -132,8 +133,8 @@ static size_t expect_change(const struct checking *checking, const struct model_
 // existing znodes.
 static void check_changes(struct checking *checking, size_t from, size_t to)
 {
-    const struct told_event *last = &checking->told.events[to - 1];
-    size_t end = last->kind == TOLD_BOOKMARK ? to - 1 : to;
+    const struct received_event *last = &checking->received.events[to - 1];
+    size_t end = last->kind == RECEIVED_BOOKMARK ? to - 1 : to;
 
     if (access_model_has_changed(checking->access, &checking->who, checking->rights,
                                  checking->as_of))
@@ -147,55 +148,55 @@ static void check_changes(struct checking *checking, size_t from, size_t to)
     if (from != end)
         FAILS(checking, "unique",
               "received an event for %s at zxid %" PRIu64 " twice, or without a change",
-              checking->told.events[from].path, checking->told.events[from].zxid);
+              checking->received.events[from].path, checking->received.events[from].zxid);
 }
 
 // ---- Snapshots ----------------------------------------------------------------------------------
 
-static struct seen *find(const struct picture *picture, const char *path)
+static struct seen *find(const struct copy *copy, const char *path)
 {
-    for (size_t i = 0; i < picture->count; i++) {
-        if (strcmp(picture->all[i].path, path) == 0)
-            return &picture->all[i];
+    for (size_t i = 0; i < copy->count; i++) {
+        if (strcmp(copy->all[i].path, path) == 0)
+            return &copy->all[i];
     }
     return NULL;
 }
 
-static void put(struct picture *picture, const char *path, uint64_t mzxid)
+static void put(struct copy *copy, const char *path, uint64_t mzxid)
 {
-    struct seen *seen = find(picture, path);
+    struct seen *seen = find(copy, path);
 
     if (seen == NULL) {
-        if (picture->count == picture->capacity) {
-            picture->capacity = picture->capacity * 2 + 64;
-            picture->all = memory_realloc(picture->all, picture->capacity * sizeof *picture->all);
+        if (copy->count == copy->capacity) {
+            copy->capacity = copy->capacity * 2 + 64;
+            copy->all = memory_realloc(copy->all, copy->capacity * sizeof *copy->all);
         }
-        seen = &picture->all[picture->count++];
+        seen = &copy->all[copy->count++];
     }
     *seen = (struct seen){.path = path, .mzxid = mzxid};
 }
 
-static void take_out(struct picture *picture, const char *path)
+static void take_out(struct copy *copy, const char *path)
 {
-    struct seen *seen = find(picture, path);
+    struct seen *seen = find(copy, path);
 
     if (seen != NULL)
-        *seen = picture->all[--picture->count];
+        *seen = copy->all[--copy->count];
 }
 
-static void paint_told(struct picture *picture, const struct told_event *event)
+static void apply_event(struct copy *copy, const struct received_event *event)
 {
     switch (event->kind) {
-    case TOLD_CREATED:
-    case TOLD_CHANGED:
-    case TOLD_SNAPSHOT:
-        put(picture, event->path, event->mzxid);
+    case RECEIVED_CREATED:
+    case RECEIVED_CHANGED:
+    case RECEIVED_SNAPSHOT:
+        put(copy, event->path, event->mzxid);
         break;
-    case TOLD_DELETED:
-        take_out(picture, event->path);
+    case RECEIVED_DELETED:
+        take_out(copy, event->path);
         break;
-    case TOLD_RESET:
-        picture->count = 0;
+    case RECEIVED_RESET:
+        copy->count = 0;
         break;
     default:
         break;
@@ -208,21 +209,21 @@ static bool is_initial(const char *path)
 }
 
 // At the closing bookmark, the watcher's copy must equal the state at the bookmark's zxid.
-static void compare_pictures(const struct checking *checking, const struct picture *told,
-                             const struct picture *real, uint64_t zxid)
+static void compare_copies(const struct checking *checking, const struct copy *received,
+                           const struct copy *real, uint64_t zxid)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < real->count; i++) {
-        const struct seen *seen = find(told, real->all[i].path);
+        const struct seen *seen = find(received, real->all[i].path);
         if (seen == NULL || seen->mzxid != real->all[i].mzxid)
             FAILS(checking, "snapshot",
                   "%s was changed at zxid %" PRIu64 ", not at %" PRIu64
                   " as reported in the snapshot of %" PRIu64,
                   real->all[i].path, real->all[i].mzxid, seen != NULL ? seen->mzxid : 0, zxid);
     }
-    for (size_t i = 0; i < told->count; i++)
-        count += !is_initial(told->all[i].path);
+    for (size_t i = 0; i < received->count; i++)
+        count += !is_initial(received->all[i].path);
     if (count != real->count)
         FAILS(checking, "snapshot",
               "the snapshot has %zu znodes at zxid %" PRIu64 ", but the state has %zu", count, zxid,
@@ -231,37 +232,37 @@ static void compare_pictures(const struct checking *checking, const struct pictu
 
 static void check_snapshot(struct checking *checking, size_t from, size_t to)
 {
-    const struct told *told = &checking->told;
-    uint64_t zxid = told->events[to - 1].zxid;
-    struct picture painted = {0}, real = {0};
+    const struct received *received = &checking->received;
+    uint64_t zxid = received->events[to - 1].zxid;
+    struct copy rebuilt = {0}, real = {0};
 
-    if (told->events[to - 1].kind != TOLD_BOOKMARK)
+    if (received->events[to - 1].kind != RECEIVED_BOOKMARK)
         FAILS(checking, "snapshot", "the snapshot of %" PRIu64 " has no end", zxid);
     for (size_t i = from; i < to; i++)
-        paint_told(&painted, &told->events[i]);
+        apply_event(&rebuilt, &received->events[i]);
     for (checking->at = 0;
          checking->at < checking->change_count && checking->changes[checking->at].zxid <= zxid;
          checking->at++) {
         const struct model_change *change = &checking->changes[checking->at];
-        if (!is_for_him(checking, change->path, strlen(change->path)))
+        if (!is_visible(checking, change->path, strlen(change->path)))
             continue;
         if (change->kind == CHANGE_DELETED)
             take_out(&real, change->path);
         else
             put(&real, change->path, change->zxid);
     }
-    compare_pictures(checking, &painted, &real, zxid);
-    free(painted.all);
+    compare_copies(checking, &rebuilt, &real, zxid);
+    free(rebuilt.all);
     free(real.all);
 }
 
 // ---- Groups -------------------------------------------------------------------------------------
 
 // Checks that a reset was justified. That depends only on its zxid, not on the node that sent it.
-static void check_reset(const struct checking *checking, const struct told_event *reset)
+static void check_reset(const struct checking *checking, const struct received_event *reset)
 {
     bool other =
-        access_model_was_said(checking->access, &reset->who, checking->position, reset->zxid);
+        access_model_grants_set(checking->access, &reset->who, checking->position, reset->zxid);
 
     if (reset->zxid > checking->last_zxid || checking->starts[reset->zxid] == UINT64_MAX)
         FAILS(checking, "resumable", "a reset has zxid %" PRIu64 ", which no state had",
@@ -275,7 +276,7 @@ static void check_reset(const struct checking *checking, const struct told_event
 
 // No event may name a znode that the user cannot read, whether it is a change or part of a
 // snapshot.
-static void check_secrets(const struct checking *checking, const struct told_event *event)
+static void check_secrets(const struct checking *checking, const struct received_event *event)
 {
     if (event->path[0] != '\0' && !is_initial(event->path) &&
         !access_model_may_read(checking->access, &event->who, event->as_of, event->path,
@@ -289,9 +290,9 @@ static void check_secrets(const struct checking *checking, const struct told_eve
 // Checks a group: a series of events in which only the last has an id.
 static void check_group(struct checking *checking, size_t from, size_t to)
 {
-    const struct told_event *events = checking->told.events;
-    const struct told_event *last = &events[to - 1];
-    bool snapshot = from == 0 && checking->told.snapshot;
+    const struct received_event *events = checking->received.events;
+    const struct received_event *last = &events[to - 1];
+    bool snapshot = from == 0 && checking->received.snapshot;
     bool same_token = last->who.token == checking->who.token;
 
     checking->rights =
@@ -300,8 +301,8 @@ static void check_group(struct checking *checking, size_t from, size_t to)
     checking->as_of = last->as_of;
     for (size_t i = from; i < to; i++) {
         check_secrets(checking, &events[i]);
-        snapshot |= events[i].kind == TOLD_RESET;
-        if (events[i].kind == TOLD_RESET)
+        snapshot |= events[i].kind == RECEIVED_RESET;
+        if (events[i].kind == RECEIVED_RESET)
             check_reset(checking, &events[i]);
         if (events[i].zxid < checking->position ||
             (i > from && events[i].zxid < events[i - 1].zxid))
@@ -322,7 +323,7 @@ static void check_group(struct checking *checking, size_t from, size_t to)
 // Checks that the watcher has missed no change after its last event.
 static void check_end(struct checking *checking)
 {
-    if (checking->told.count == 0)
+    if (checking->received.count == 0)
         FAILS(checking, "reliable", "received %s", "nothing");
     for (; checking->at < checking->change_count; checking->at++)
         expect_change(checking, &checking->changes[checking->at], 0, 0);
@@ -338,11 +339,11 @@ void oracle_check_watchers(struct world *world, const struct model *model, const
     for (size_t i = 0; i < watchers_count(world); i++) {
         size_t from = 0;
         checking.watcher = i;
-        checking.told = watchers_told(world, i);
+        checking.received = watchers_received(world, i);
         checking.at = 0;
         checking.position = checking.as_of = 0;
-        for (size_t to = 1; to <= checking.told.count; to++) {
-            if (!checking.told.events[to - 1].has_id)
+        for (size_t to = 1; to <= checking.received.count; to++) {
+            if (!checking.received.events[to - 1].has_id)
                 continue;
             check_group(&checking, from, to);
             from = to;

@@ -14,22 +14,22 @@
 enum {
     // Scenario 0: all nodes are new; 1 to 3: all are upgraded after so many quarters of the fault
     // phase; 4: some never are.
-    STORIES = 5,
+    SCENARIOS = 5,
     NEVER = 4,
     WAY_BACK_MS = 100,
-    RELAPSE_MS = 150, // how long a late downgrade lasts
+    DOWNGRADE_MS = 150, // how long a late downgrade lasts
 };
 
-static uint64_t story_of(const struct world *world)
+static uint64_t scenario_of(const struct world *world)
 {
-    return world->seed % STORIES;
+    return world->seed % SCENARIOS;
 }
 
 // Returns whether an operator requests the switch. Otherwise the cluster waits for the timers and
 // for all members.
 static bool operator_asks(const struct world *world)
 {
-    return story_of(world) != NEVER && world->seed / STORIES % 4 != 0;
+    return scenario_of(world) != NEVER && world->seed / SCENARIOS % 4 != 0;
 }
 
 static uint32_t newest_of(const struct node *node)
@@ -48,8 +48,8 @@ void releases_start(struct node *node, uint32_t format)
     const struct world *world = node->world;
     const uint64_t drawn[] = {world->seed, node->id, node->run};
     uint64_t dice = hash64(drawn, sizeof drawn, 0) % 6;
-    uint64_t story = story_of(world);
-    uint64_t upgraded_ns = story == NEVER ? UINT64_MAX : world->swarm.faults_ns / 4 * story;
+    uint64_t scenario = scenario_of(world);
+    uint64_t upgraded_ns = scenario == NEVER ? UINT64_MAX : world->swarm.faults_ns / 4 * scenario;
 
     node->started_ns = world->now_ns;
     node->old_until_ns = 0;
@@ -58,7 +58,7 @@ void releases_start(struct node *node, uint32_t format)
     if (world->now_ns < upgraded_ns && (dice < 3 || node->id == 1))
         node->old_until_ns = upgraded_ns;
     else if (node->run > 1 && dice == 0)
-        node->old_until_ns = world->now_ns + RELAPSE_MS * MILLISECOND_NS;
+        node->old_until_ns = world->now_ns + DOWNGRADE_MS * MILLISECOND_NS;
 }
 
 // ---- The switch ---------------------------------------------------------------------------------
@@ -68,12 +68,12 @@ static void see_member(const struct node *leader, const struct node *other,
 {
     const struct world *world = leader->world;
     uint64_t uptime_ms = (world->now_ns - other->started_ns) / MILLISECOND_NS;
-    bool heard = other == leader || (other->up && !other->outcast &&
+    bool heard = other == leader || (other->up && !other->disk_replaced &&
                                      network_passes(leader->world, other->index, leader->index));
 
     status->members[status->member_count++] = (struct member_status){
         .id = other->id,
-        .spare = !paxos_members_name(&leader->status.members, other->id),
+        .spare = !paxos_members_contain(&leader->status.members, other->id),
         .silent_ms = !heard,
         .likeness = LIKENESS_SAME,
         .release = {.newest = newest_of(other),
@@ -101,7 +101,7 @@ static void see(struct node *leader, struct node_status *status)
 
 static bool is_due(const struct world *world, const struct node_status *status)
 {
-    struct format_wish wish = {.format = FORMAT_NEWEST};
+    struct format_request wish = {.format = FORMAT_NEWEST};
     char why[UPGRADE_DETAIL_MAX];
     struct upgrade upgrade;
 

@@ -19,17 +19,17 @@
 #include "tests/sim/oracle.h"
 
 enum {
-    HASTE = 20,     // speed of the rules' clock, relative to the node's
-    LAG_SLOTS = 50, // a node that lags by more is not caught up
-    WISHES = 40,    // one check in so many sets a preferred role
+    CLOCK_SPEEDUP = 20,     // speed of the rules' clock, relative to the node's
+    LAG_SLOTS = 50,         // a node that lags by more is not caught up
+    ROLE_CHANGE_EVERY = 40, // one check in so many sets a preferred role
 };
 
-#define LOOK_NS          (20 * MILLISECOND_NS)
-#define RETRY_NS         (2 * MILLISECOND_NS) // after the driver has refused a change
-#define REPLACE_AFTER_NS (10 * SECOND_NS)     // on the rules' clock
-#define PATIENCE_NS      SECOND_NS
+#define LOOK_NS            (20 * MILLISECOND_NS)
+#define RETRY_NS           (2 * MILLISECOND_NS) // after the driver has refused a change
+#define REPLACE_AFTER_NS   (10 * SECOND_NS)     // on the rules' clock
+#define COMMAND_TIMEOUT_NS SECOND_NS
 
-struct stewardship {
+struct membership {
     struct registrar *registrar;
     struct steward_watch watch;
     struct ballot ballot; // the ballot that `watch` belongs to
@@ -41,7 +41,7 @@ static void port_submit(void *context, struct submission *submission)
 {
     struct node *node = context;
 
-    submission->deadline_ns = node_time(node).monotonic_ns + PATIENCE_NS;
+    submission->deadline_ns = node_time(node).monotonic_ns + COMMAND_TIMEOUT_NS;
     oracle_proposed(node->world, submission->command);
     replica_submit(node->replica, submission);
 }
@@ -80,7 +80,7 @@ static void wish(struct node *node, uint16_t about, enum member_wish wish)
 
 // Admits the lowest node that was never a member. The cluster assigns numbers in order, and they
 // must match those that the simulated nodes already have.
-static void let_next_in(struct node *node, const struct members *members)
+static void admit_next(struct node *node, const struct members *members)
 {
     const struct world *world = node->world;
     char address[MEMBER_ADDRESS_MAX];
@@ -94,16 +94,16 @@ static void let_next_in(struct node *node, const struct members *members)
     struct joiner joiner = {.wish = next, .address = address};
     memset(joiner.incarnation, next, sizeof joiner.incarnation);
     snprintf(address, sizeof address, "n%u:%d", (unsigned)next, PEER_PORT_DEFAULT);
-    registrar_join(node->stewardship->registrar, &joiner);
+    registrar_join(node->membership->registrar, &joiner);
 }
 
 // Sometimes sets the preferred role of a random member. In mode quiet no member leaves, because its
 // requests would then fail.
-static void wish_something(struct node *node, const struct members *members)
+static void maybe_set_role(struct node *node, const struct members *members)
 {
     struct choice_stream *choices = choices_of(node->world);
 
-    if (members->count == 0 || choose(choices, WISHES) != WISHES - 1)
+    if (members->count == 0 || choose(choices, ROLE_CHANGE_EVERY) != ROLE_CHANGE_EVERY - 1)
         return;
     uint16_t about = members->row[choose(choices, (uint32_t)members->count)].node;
     wish(node, about,
@@ -134,8 +134,8 @@ static bool is_fit(const struct node *node, const struct node *other)
 
 static void see(struct node *node)
 {
-    struct stewardship *own = node->stewardship;
-    struct steward_sight sights[NODES_MAX];
+    struct membership *own = node->membership;
+    struct steward_observation sights[NODES_MAX];
     size_t count = node->world->swarm.nodes;
 
     if (ballot_compare(own->ballot, node->status.ballot) != 0)
@@ -143,9 +143,10 @@ static void see(struct node *node)
     own->ballot = node->status.ballot;
     for (size_t i = 0; i < count; i++) {
         const struct node *other = &node->world->nodes[i];
-        sights[i] = (struct steward_sight){.node = other->id, .level = is_fit(node, other)};
+        sights[i] =
+            (struct steward_observation){.node = other->id, .caught_up = is_fit(node, other)};
     }
-    steward_see(&own->watch, sights, count, node_time(node).monotonic_ns * HASTE);
+    steward_observe(&own->watch, sights, count, node_time(node).monotonic_ns * CLOCK_SPEEDUP);
 }
 
 // A majority of the new voters must be able to vote, so that the cluster can continue.
@@ -169,7 +170,7 @@ static bool change(struct node *node, const struct paxos_members *next,
     check_next(node, next);
     if (!epochs_end(node, position->members.epoch, &change))
         return false;
-    node->stewardship->watch = (struct steward_watch){0};
+    node->membership->watch = (struct steward_watch){0};
     return true;
 }
 
@@ -188,7 +189,7 @@ void steward_executed(struct node *node)
     struct state_position position;
     struct members members;
 
-    if (node->stewardship == NULL)
+    if (node->membership == NULL)
         return;
     read_state(node, &members, &position);
     if (members_has_left(&members, node->id))
@@ -196,9 +197,9 @@ void steward_executed(struct node *node)
 }
 
 // Applies the rules once. Returns the delay until the next check.
-static uint64_t look(struct node *node)
+static uint64_t apply_rules(struct node *node)
 {
-    struct stewardship *own = node->stewardship;
+    struct membership *own = node->membership;
     struct steward_view view = {.replace_after_ns = REPLACE_AFTER_NS};
     struct state_position position;
     struct steward_step step;
@@ -208,8 +209,8 @@ static uint64_t look(struct node *node)
     registrar_tick(own->registrar, NULL);
     read_state(node, &members, &position);
     wipe_departed(node->world, &members);
-    let_next_in(node, &members);
-    wish_something(node, &members);
+    admit_next(node, &members);
+    maybe_set_role(node, &members);
     see(node);
     steward_compare(&own->watch, &members, &view);
     steward_decide(&view, &step);
@@ -231,16 +232,16 @@ void steward_on_look(struct world *world, struct event *event)
         struct node *node = &world->nodes[i];
         if (!node->up || node->paused_until_ns > world->now_ns || !node->status.serving)
             continue;
-        uint64_t again_ns = look(node);
+        uint64_t again_ns = apply_rules(node);
         if (again_ns < next_ns)
             next_ns = again_ns;
     }
-    world_schedule(world, next_ns, (struct event){.kind = EVENT_LOOK, .node = NOBODY});
+    world_schedule(world, next_ns, (struct event){.kind = EVENT_VOTER_RULES, .node = NODE_NONE});
 }
 
 // ---- Start and stop -----------------------------------------------------------------------------
 
-void stewardship_start(struct node *node)
+void membership_start(struct node *node)
 {
     const struct registrar_ports ports = {
         .context = node, .submit = port_submit, .leads = port_leads};
@@ -255,15 +256,15 @@ void stewardship_start(struct node *node)
         *entry = (struct peer_entry){.node = i, .port = PEER_PORT_DEFAULT};
         snprintf(entry->host, sizeof entry->host, "n%u", i);
     }
-    node->stewardship = memory_zalloc(sizeof *node->stewardship);
-    node->stewardship->registrar = registrar_new(&node->identity, &list, &self, &ports);
+    node->membership = memory_zalloc(sizeof *node->membership);
+    node->membership->registrar = registrar_new(&node->identity, &list, &self, &ports);
 }
 
-void stewardship_stop(struct node *node)
+void membership_stop(struct node *node)
 {
-    if (node->stewardship == NULL)
+    if (node->membership == NULL)
         return;
-    registrar_free(node->stewardship->registrar);
-    free(node->stewardship);
-    node->stewardship = NULL;
+    registrar_free(node->membership->registrar);
+    free(node->membership);
+    node->membership = NULL;
 }

@@ -6,8 +6,8 @@
 
 // Starts and stops member registration, in seeds that use the voter rules. Call the first after the
 // driver is created, and the second after it is freed.
-void stewardship_start(struct node *node);
-void stewardship_stop(struct node *node);
+void membership_start(struct node *node);
+void membership_stop(struct node *node);
 // Call after the state has changed. If the node has left the cluster, its driver is retired and
 // answers the pending requests, as in server/node_apply.c.
 void steward_executed(struct node *node);

@@ -66,7 +66,7 @@ static void draw_limits(struct world *world, size_t nodes)
     static const uint32_t retained[] = {0, 1, 1, 2, 4, 32};
     static const uint64_t longest_delays_us[] = {3000, 3000, 3000, 30000};
     static const uint64_t longest_heartbeats_ms[] = {200, 40};
-    static const uint64_t longest_thoughts_ms[] = {100, 10};
+    static const uint64_t longest_pauses_ms[] = {100, 10};
     static const uint64_t longest_bulk_ms[] = {1, 10, 300};
     struct choice_stream *choices = &world->choices;
     struct swarm *swarm = &world->swarm;
@@ -93,8 +93,8 @@ static void draw_limits(struct world *world, size_t nodes)
     if (world->mode != MODE_QUIET && choose(choices, 2) == 0)
         swarm->entries_max = 1 + choose(choices, 40);
     swarm->think_ns =
-        choose_between(choices, 1, longest_thoughts_ms[choose(choices, 2)]) * MILLISECOND_NS;
-    swarm->patience_ns = choose_between(choices, 200, 3000) * MILLISECOND_NS;
+        choose_between(choices, 1, longest_pauses_ms[choose(choices, 2)]) * MILLISECOND_NS;
+    swarm->request_timeout_ns = choose_between(choices, 200, 3000) * MILLISECOND_NS;
     swarm->delay_least_ns = choose_between(choices, 20, 1000) * MICROSECOND_NS;
     swarm->delay_ns =
         choose_between(choices, 10, longest_delays_us[choose(choices, 4)]) * MICROSECOND_NS;
@@ -105,15 +105,15 @@ static void draw_limits(struct world *world, size_t nodes)
     swarm->flush_ns = choose_between(choices, 20, 3000) * MICROSECOND_NS;
     swarm->apply_ns = choose_between(choices, 10, 1000) * MICROSECOND_NS;
     swarm->checkpoints = sometimes(world, 300000);
-    swarm->exchanges = 600000;
+    swarm->disk_replacements = 600000;
     if (choose(choices, 2) == 1)
         swarm->reserve = 1 + choose(choices, 200000);
     if (choose(choices, 3) != 0)
         swarm->sessions = 50000 + choose(choices, 750000);
-    swarm->lapses = 25000;
+    swarm->abandons = 25000;
     swarm->timeout_ms = SESSION_TIMEOUT_MIN_MS + choose(choices, 1000);
     draw_watching(world);
-    swarm->outlasts = choose(choices, 3) == 2;
+    swarm->waits_for_expiry = choose(choices, 3) == 2;
 }
 
 static void add_fault(struct swarm *swarm, enum fault_kind kind, uint32_t times)
@@ -168,7 +168,7 @@ static void draw_large(struct world *world)
 }
 
 // The last node starts several seconds late, and must catch up while the links stay saturated.
-static void draw_return(struct world *world)
+static void draw_late_node(struct world *world)
 {
     struct swarm *swarm = &world->swarm;
 
@@ -195,7 +195,7 @@ static void draw_full_links(struct world *world)
     draw_uplink(world);
     // The other nodes must form a quorum without the late one.
     if (swarm->nodes > 2 && choose(&world->choices, 2) == 1)
-        draw_return(world);
+        draw_late_node(world);
 }
 
 // Makes every flush on every disk slow, for the whole run.
@@ -237,7 +237,7 @@ static void hurry(struct world *world, uint64_t think_ns)
 {
     world->swarm.clients = choose_between(&world->choices, 6, 12);
     world->swarm.think_ns = think_ns;
-    world->swarm.patience_ns = choose_between(&world->choices, 50, 300) * MILLISECOND_NS;
+    world->swarm.request_timeout_ns = choose_between(&world->choices, 50, 300) * MILLISECOND_NS;
 }
 
 // Leaders are paused or deposed without noticing, while clients rely on their renewals.
@@ -256,10 +256,10 @@ static void draw_sessions(struct world *world)
     swarm->heartbeat_us = choose_between(&world->choices, 10, 60) * 1000;
     swarm->sessions = 900000;
     swarm->timeout_ms = SESSION_TIMEOUT_MIN_MS;
-    swarm->lapses = 200000;
+    swarm->abandons = 200000;
     swarm->clients = choose_between(&world->choices, 6, 12);
     swarm->think_ns = choose_between(&world->choices, 10, 100) * MILLISECOND_NS;
-    swarm->patience_ns = choose_between(&world->choices, 500, 3000) * MILLISECOND_NS;
+    swarm->request_timeout_ns = choose_between(&world->choices, 500, 3000) * MILLISECOND_NS;
     swarm->loss = swarm->corruption = 0;
 }
 
@@ -291,7 +291,7 @@ static void draw_members(struct world *world)
     if (swarm->change_ns == 0)
         draw_changes(world);
     swarm->change_ns = choose_between(&world->choices, 5, 200) * MILLISECOND_NS;
-    add_fault(swarm, FAULT_AMBUSH, 4);
+    add_fault(swarm, FAULT_TRIGGER, 4);
     add_fault(swarm, FAULT_DEPOSE, 1);
     swarm->fault_interval_ns = choose_between(&world->choices, 10, 200) * MILLISECOND_NS;
     swarm->flush_ns = choose_between(&world->choices, 20, 20000) * MICROSECOND_NS;
@@ -308,7 +308,7 @@ static void draw_theme(struct world *world)
     case THEME_ELECTIONS: // badly timed campaigns, with replays of old messages
         add_fault(swarm, FAULT_TRANSFER, 10);
         swarm->fault_interval_ns = choose_between(&world->choices, 10, 100) * MILLISECOND_NS;
-        add_fault(swarm, FAULT_AMBUSH, 1);
+        add_fault(swarm, FAULT_TRIGGER, 1);
         if (swarm->voters < 4)
             add_voters(swarm);
         hurry(world, MILLISECOND_NS);
@@ -326,7 +326,7 @@ static void draw_theme(struct world *world)
         hurry(world, 5 * MILLISECOND_NS);
         break;
     case THEME_LEARNING: // lagging followers with conflicting entries and slow disks
-        swarm->teaching = 1000000;
+        swarm->forced_catch_ups = 1000000;
         add_fault(swarm, FAULT_DEPOSE, 2);
         add_fault(swarm, FAULT_DISK_STUCK, 4);
         swarm->retain = 1;
@@ -367,9 +367,9 @@ static void draw_faults(struct world *world)
             add_fault(swarm, (enum fault_kind)i, 1);
     }
     swarm->replays = sometimes(world, 1000000);
-    swarm->teaching = sometimes(world, 1000000);
+    swarm->forced_catch_ups = sometimes(world, 1000000);
     draw_theme(world);
-    ambush_draw(world);
+    trigger_draw(world);
     draw_large(world);
 }
 
@@ -382,7 +382,7 @@ static void draw_locks(struct world *world)
 
     if (swarm->strain_ns > 0)
         return;
-    swarm->takers = 3;
+    swarm->lock_clients = 3;
     if (world->seed % 16 == 5)
         return;
     swarm->apply_ns = 20 * MILLISECOND_NS;
@@ -411,7 +411,7 @@ void swarm_draw(struct world *world, size_t nodes)
     draw_limits(world, nodes);
     if (world->mode == MODE_QUIET) {
         world->swarm.faults_ns += 2 * SECOND_NS;
-        world->swarm.patience_ns += 2 * SECOND_NS;
+        world->swarm.request_timeout_ns += 2 * SECOND_NS;
         // A lagging node must catch up before requests time out.
         if (world->swarm.bulk_ns > 10 * MILLISECOND_NS)
             world->swarm.bulk_ns = 10 * MILLISECOND_NS;
@@ -427,7 +427,7 @@ void swarm_draw(struct world *world, size_t nodes)
         world->swarm.power_interval_ns = choose_between(&world->choices, 3, 200) * MILLISECOND_NS;
     // These depend on the seed's number and consume no choice, so they do not affect other seeds.
     if ((world->mode == MODE_SAFETY || world->mode == MODE_LIVENESS) && world->seed % 8 == 7) {
-        world->swarm.guests = 300000;
+        world->swarm.user_requests = 300000;
         world->swarm.watchers += 2;
     }
     if ((world->mode == MODE_SAFETY || world->mode == MODE_LIVENESS) && world->seed % 8 == 5)

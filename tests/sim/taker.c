@@ -20,11 +20,11 @@ enum {
     LONG_MS = PLACE_WAITING_MS + 1000, // a timeout that applies only once it holds the lock
 };
 
-#define READ_NS (200 * MICROSECOND_NS) // mean time between two reads
-#define HOLD_NS (50 * MILLISECOND_NS)  // mean time that most clients hold the lock
-#define LINE    "/lock"
+#define READ_NS   (200 * MICROSECOND_NS) // mean time between two reads
+#define HOLD_NS   (50 * MILLISECOND_NS)  // mean time that most clients hold the lock
+#define LOCK_PATH "/lock"
 
-struct taker {
+struct lock_client {
     struct world *world;
     uint16_t index;
     struct node *node;      // NULL if not connected
@@ -42,15 +42,15 @@ struct taker {
 // One grant of the lock to a client.
 struct held {
     uint64_t token;
-    uint64_t told_ns;
+    uint64_t granted_ns;
     uint64_t over_ns;  // when its connection ended; 0: never
     uint64_t ended_ns; // when the end of its entry was decided; 0: never
     bool silent;       // the entry expired
-    bool stood_still;  // its node was paused after the grant
+    bool was_paused;   // its node was paused after the grant
 };
 
-struct takers {
-    struct taker *all;
+struct lock_clients {
+    struct lock_client *all;
     size_t count;
     struct held *held;
     size_t held_count;
@@ -58,47 +58,48 @@ struct takers {
     uint64_t streams; // number of streams opened so far
 };
 
-static void look_at(struct taker *taker, uint64_t delay_ns)
+static void schedule_in(struct lock_client *lock_client, uint64_t delay_ns)
 {
-    world_schedule(
-        taker->world, delay_ns,
-        (struct event){
-            .kind = EVENT_TAKE, .node = NOBODY, .a = taker->index, .b = taker->connection});
+    world_schedule(lock_client->world, delay_ns,
+                   (struct event){.kind = EVENT_TAKE,
+                                  .node = NODE_NONE,
+                                  .a = lock_client->index,
+                                  .b = lock_client->connection});
 }
 
-static void later(struct taker *taker, uint64_t mean_ns)
+static void later(struct lock_client *lock_client, uint64_t mean_ns)
 {
-    look_at(taker, choose_delay(&taker->world->choices, mean_ns));
+    schedule_in(lock_client, choose_delay(&lock_client->world->choices, mean_ns));
 }
 
 // ---- Connections --------------------------------------------------------------------------------
 
-static void detach(struct taker *taker)
+static void detach(struct lock_client *lock_client)
 {
-    struct takers *takers = taker->world->takers;
+    struct lock_clients *lock_clients = lock_client->world->lock_clients;
 
-    if (taker->held > 0) {
-        struct held *held = &takers->held[taker->held - 1];
-        held->over_ns = taker->world->now_ns;
-        held->stood_still = taker->node->paused_until_ns > held->told_ns;
+    if (lock_client->held > 0) {
+        struct held *held = &lock_clients->held[lock_client->held - 1];
+        held->over_ns = lock_client->world->now_ns;
+        held->was_paused = lock_client->node->paused_until_ns > held->granted_ns;
     }
-    taker->held = 0;
-    taker->node = NULL;
-    taker->connection++;
-    taker->asleep = false;
-    if (taker->stream != NULL)
-        stream_unref(taker->stream);
-    taker->stream = NULL;
-    if (!taker->done)
-        later(taker, 10 * MILLISECOND_NS);
+    lock_client->held = 0;
+    lock_client->node = NULL;
+    lock_client->connection++;
+    lock_client->asleep = false;
+    if (lock_client->stream != NULL)
+        stream_unref(lock_client->stream);
+    lock_client->stream = NULL;
+    if (!lock_client->done)
+        later(lock_client, 10 * MILLISECOND_NS);
 }
 
 static void resume(void *context)
 {
-    struct taker *taker = context;
+    struct lock_client *lock_client = context;
 
-    taker->asleep = false;
-    later(taker, READ_NS);
+    lock_client->asleep = false;
+    later(lock_client, READ_NS);
 }
 
 static struct node *choose_node(struct world *world)
@@ -106,7 +107,7 @@ static struct node *choose_node(struct world *world)
     struct node *node = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
 
     for (size_t i = 0; i < world->swarm.nodes && world->healing; i++) {
-        if ((world->core >> node->index & 1) != 0)
+        if ((world->healed_nodes >> node->index & 1) != 0)
             break;
         node = &world->nodes[(node->index + 1u) % world->swarm.nodes];
     }
@@ -117,7 +118,7 @@ static struct node *choose_node(struct world *world)
 
 struct entering {
     struct submission submission;
-    struct taker *taker;
+    struct lock_client *lock_client;
     uint64_t connection;
     struct place_settings settings;
 };
@@ -126,20 +127,20 @@ struct entering {
 static void entered(struct submission *submission, enum error error, struct blob *result)
 {
     struct entering *entering = CONTAINER_OF(submission, struct entering, submission);
-    struct taker *taker = entering->taker;
+    struct lock_client *lock_client = entering->lock_client;
     struct result answer = {.error = (uint8_t)error};
 
     if (error == ERROR_OK)
         ASSERT(result_decode(result->data, result->length, &answer) == ERROR_OK);
-    if (entering->connection == taker->connection && answer.error == ERROR_OK) {
-        taker->before = taker->token;
-        taker->token = entering->settings.token = answer.zxid;
-        place_stream_open(&taker->request, &entering->settings);
-        taker->stream = taker->request.reply.stream;
-        stream_attach(taker->stream, resume, taker);
-        later(taker, READ_NS);
-    } else if (entering->connection == taker->connection) {
-        detach(taker);
+    if (entering->connection == lock_client->connection && answer.error == ERROR_OK) {
+        lock_client->before = lock_client->token;
+        lock_client->token = entering->settings.token = answer.zxid;
+        place_stream_open(&lock_client->request, &entering->settings);
+        lock_client->stream = lock_client->request.reply.stream;
+        stream_attach(lock_client->stream, resume, lock_client);
+        later(lock_client, READ_NS);
+    } else if (entering->connection == lock_client->connection) {
+        detach(lock_client);
     }
     blob_unref(result);
     blob_unref(submission->command);
@@ -159,74 +160,76 @@ static struct blob *encode(const struct op *op, uint64_t token)
     return blob;
 }
 
-static void enter(struct taker *taker)
+static void enter(struct lock_client *lock_client)
 {
-    struct world *world = taker->world;
+    struct world *world = lock_client->world;
     struct entering *entering = memory_zalloc(sizeof *entering);
     struct place_settings *settings = &entering->settings;
     uint8_t proof[SESSION_PROOF_BYTES] = {0};
 
-    entering->taker = taker;
-    entering->connection = taker->connection;
+    entering->lock_client = lock_client;
+    entering->connection = lock_client->connection;
     settings->timeout_ms =
         !world->healing && choose(&world->choices, 8) == 7
             ? LONG_MS
             : (uint32_t)choose_between(&world->choices, TIMEOUT_LEAST_MS, TIMEOUT_MOST_MS);
     settings->give_up_ns = UINT64_MAX;
     settings->binding = (struct session_binding){
-        .node = taker->node->id, .boot = 1, .counter = ++world->takers->streams};
+        .node = lock_client->node->id, .boot = 1, .counter = ++world->lock_clients->streams};
     bytes_put_u64(proof, settings->binding.counter);
     struct op op = {.type = OP_ENTER,
                     .kind = ZNODE_EPHEMERAL,
-                    .path = LINE,
-                    .path_length = sizeof LINE - 1,
+                    .path = LOCK_PATH,
+                    .path_length = sizeof LOCK_PATH - 1,
                     .session = {.timeout_ms = settings->timeout_ms,
                                 .binding = settings->binding,
                                 .proof = proof}};
     entering->submission.command = encode(&op, 0);
     entering->submission.complete = entered;
-    notifier_submit(taker->node, &entering->submission);
+    notifier_submit(lock_client->node, &entering->submission);
 }
 
-static void attach(struct taker *taker)
+static void attach(struct lock_client *lock_client)
 {
     static const struct route route = {.pattern = "/v1/locks/{path}", .needs = NEEDS_NOTHING};
-    struct world *world = taker->world;
+    struct world *world = lock_client->world;
     struct node *node = choose_node(world);
 
     if (!node->up || node->paused_until_ns > world->now_ns) {
-        later(taker, 10 * MILLISECOND_NS);
+        later(lock_client, 10 * MILLISECOND_NS);
         return;
     }
-    taker->node = node;
-    taker->request = (struct request){.service = notifier_service(node), .route = &route};
-    taker->leave_ns =
+    lock_client->node = node;
+    lock_client->request = (struct request){.service = notifier_service(node), .route = &route};
+    lock_client->leave_ns =
         world->now_ns + choose_between(&world->choices, 1, world->healing ? 5 : 15) * SECOND_NS;
-    look_at(taker, taker->leave_ns - world->now_ns);
-    enter(taker);
+    schedule_in(lock_client, lock_client->leave_ns - world->now_ns);
+    enter(lock_client);
 }
 
 // ---- Holding ------------------------------------------------------------------------------------
 
-static void told(struct taker *taker)
+static void on_granted(struct lock_client *lock_client)
 {
-    struct world *world = taker->world;
-    struct takers *takers = world->takers;
+    struct world *world = lock_client->world;
+    struct lock_clients *lock_clients = world->lock_clients;
 
-    if (takers->held_count == takers->held_capacity) {
-        takers->held_capacity = takers->held_capacity * 2 + 64;
-        takers->held = memory_realloc(takers->held, takers->held_capacity * sizeof *takers->held);
+    if (lock_clients->held_count == lock_clients->held_capacity) {
+        lock_clients->held_capacity = lock_clients->held_capacity * 2 + 64;
+        lock_clients->held = memory_realloc(lock_clients->held, lock_clients->held_capacity *
+                                                                    sizeof *lock_clients->held);
     }
-    takers->held[takers->held_count++] =
-        (struct held){.token = taker->token, .told_ns = world->now_ns};
-    taker->held = takers->held_count;
+    lock_clients->held[lock_clients->held_count++] =
+        (struct held){.token = lock_client->token, .granted_ns = world->now_ns};
+    lock_client->held = lock_clients->held_count;
     world_count(world, COUNT_HELD);
-    world_log(world, taker->node, "lock client %u holds %" PRIu64, taker->index, taker->token);
-    taker->done = world->healing;
+    world_log(world, lock_client->node, "lock client %u holds %" PRIu64, lock_client->index,
+              lock_client->token);
+    lock_client->done = world->healing;
     bool stays = !world->healing && choose(&world->choices, 3) == 2;
-    taker->leave_ns =
+    lock_client->leave_ns =
         world->now_ns + choose_delay(&world->choices, stays ? 2 * SECOND_NS : HOLD_NS);
-    look_at(taker, taker->leave_ns - world->now_ns);
+    schedule_in(lock_client, lock_client->leave_ns - world->now_ns);
 }
 
 static void forget(struct submission *submission, enum error error, struct blob *result)
@@ -238,124 +241,125 @@ static void forget(struct submission *submission, enum error error, struct blob 
 }
 
 // Writes with the current token, or with the previous one, whose entry the client has left.
-static void write(struct taker *taker)
+static void write(struct lock_client *lock_client)
 {
     struct submission *submission = memory_zalloc(sizeof *submission);
     struct op op = {.type = OP_PUT, .path = "/fenced", .path_length = 7, .version = -1};
 
-    if (taker->token % 8 == 0) // moves the queue's counter close to its end
+    if (lock_client->token % 8 == 0) // moves the queue's counter close to its end
         op = (struct op){.type = OP_SET,
                          .flags = OP_NUMBERED,
-                         .path = LINE,
-                         .path_length = sizeof LINE - 1,
+                         .path = LOCK_PATH,
+                         .path_length = sizeof LOCK_PATH - 1,
                          .version = -1,
                          .next_sequence = PLACE_NUMBER_MAX - 2};
-    bool late = taker->before != 0 && choose(&taker->world->choices, 2) == 1;
+    bool late = lock_client->before != 0 && choose(&lock_client->world->choices, 2) == 1;
 
-    submission->command = encode(&op, late ? taker->before : taker->token);
+    submission->command = encode(&op, late ? lock_client->before : lock_client->token);
     submission->complete = forget;
-    notifier_submit(taker->node, submission);
+    notifier_submit(lock_client->node, submission);
 }
 
-static void take_bytes(struct taker *taker, const char *bytes, size_t length)
+static void take_bytes(struct lock_client *lock_client, const char *bytes, size_t length)
 {
-    for (size_t i = 0; i < length && taker->held == 0; i++) {
+    for (size_t i = 0; i < length && lock_client->held == 0; i++) {
         if (bytes[i] == '\n')
-            told(taker);
+            on_granted(lock_client);
     }
 }
 
-static void read_some(struct taker *taker)
+static void read_some(struct lock_client *lock_client)
 {
     char piece[PIECE_BYTES];
 
-    ssize_t length = stream_read(taker->stream, piece, sizeof piece);
-    notifier_look(taker->node);
+    ssize_t length = stream_read(lock_client->stream, piece, sizeof piece);
+    notifier_wake(lock_client->node);
     if (length < 0) {
-        detach(taker);
+        detach(lock_client);
         return;
     }
-    take_bytes(taker, piece, (size_t)length);
-    if (choose(&taker->world->choices, 8) == 7)
-        write(taker);
-    if (length == 0 && stream_sleep(taker->stream))
-        taker->asleep = true;
+    take_bytes(lock_client, piece, (size_t)length);
+    if (choose(&lock_client->world->choices, 8) == 7)
+        write(lock_client);
+    if (length == 0 && stream_sleep(lock_client->stream))
+        lock_client->asleep = true;
     else
-        later(taker, READ_NS);
+        later(lock_client, READ_NS);
 }
 
 // Most clients close their connection, and the others vanish without notice. During healing all
 // close it. Otherwise the queue might never advance, because an abandoned entry blocks it for
 // almost as long as the others wait.
-static void leave(struct taker *taker)
+static void leave(struct lock_client *lock_client)
 {
-    if (taker->stream != NULL && (taker->world->healing || choose(&taker->world->choices, 4) != 3))
-        stream_hang_up(taker->stream, true);
-    detach(taker);
+    if (lock_client->stream != NULL &&
+        (lock_client->world->healing || choose(&lock_client->world->choices, 4) != 3))
+        stream_hang_up(lock_client->stream, true);
+    detach(lock_client);
 }
 
-void takers_on_event(struct world *world, struct event *event)
+void lock_clients_on_event(struct world *world, struct event *event)
 {
-    struct taker *taker = &world->takers->all[event->a];
+    struct lock_client *lock_client = &world->lock_clients->all[event->a];
 
-    if (event->b != taker->connection)
+    if (event->b != lock_client->connection)
         return;
-    if (taker->node == NULL)
-        attach(taker);
-    else if (taker->node->paused_until_ns > world->now_ns)
-        look_at(taker, taker->node->paused_until_ns - world->now_ns);
-    else if (world->now_ns >= taker->leave_ns ||
-             (world->healing && (world->core >> taker->node->index & 1) == 0))
-        leave(taker);
-    else if (taker->stream != NULL && !taker->asleep)
-        read_some(taker);
+    if (lock_client->node == NULL)
+        attach(lock_client);
+    else if (lock_client->node->paused_until_ns > world->now_ns)
+        schedule_in(lock_client, lock_client->node->paused_until_ns - world->now_ns);
+    else if (world->now_ns >= lock_client->leave_ns ||
+             (world->healing && (world->healed_nodes >> lock_client->node->index & 1) == 0))
+        leave(lock_client);
+    else if (lock_client->stream != NULL && !lock_client->asleep)
+        read_some(lock_client);
 }
 
 // ---- All lock clients ---------------------------------------------------------------------------
 
-void takers_make(struct world *world)
+void lock_clients_make(struct world *world)
 {
-    struct takers *takers = memory_zalloc(sizeof *takers);
+    struct lock_clients *lock_clients = memory_zalloc(sizeof *lock_clients);
 
-    world->takers = takers;
-    takers->count = world->swarm.takers;
-    takers->all = memory_zalloc((takers->count + 1) * sizeof *takers->all);
-    for (uint16_t i = 0; i < takers->count; i++) {
-        takers->all[i].world = world;
-        takers->all[i].index = i;
-        later(&takers->all[i], 20 * MILLISECOND_NS);
+    world->lock_clients = lock_clients;
+    lock_clients->count = world->swarm.lock_clients;
+    lock_clients->all = memory_zalloc((lock_clients->count + 1) * sizeof *lock_clients->all);
+    for (uint16_t i = 0; i < lock_clients->count; i++) {
+        lock_clients->all[i].world = world;
+        lock_clients->all[i].index = i;
+        later(&lock_clients->all[i], 20 * MILLISECOND_NS);
     }
 }
 
-void takers_free(struct world *world)
+void lock_clients_free(struct world *world)
 {
-    for (size_t i = 0; i < world->takers->count; i++)
-        ASSERT(world->takers->all[i].node == NULL);
-    free(world->takers->all);
-    free(world->takers->held);
-    free(world->takers);
+    for (size_t i = 0; i < world->lock_clients->count; i++)
+        ASSERT(world->lock_clients->all[i].node == NULL);
+    free(world->lock_clients->all);
+    free(world->lock_clients->held);
+    free(world->lock_clients);
 }
 
-void takers_node_down(struct node *node)
+void lock_clients_node_down(struct node *node)
 {
-    struct takers *takers = node->world->takers;
+    struct lock_clients *lock_clients = node->world->lock_clients;
 
-    for (size_t i = 0; i < takers->count; i++) {
-        if (takers->all[i].node == node)
-            detach(&takers->all[i]);
+    for (size_t i = 0; i < lock_clients->count; i++) {
+        if (lock_clients->all[i].node == node)
+            detach(&lock_clients->all[i]);
     }
 }
 
-void takers_heal(struct world *world)
+void lock_clients_heal(struct world *world)
 {
-    for (size_t i = 0; i < world->takers->count; i++)
-        look_at(&world->takers->all[i], MILLISECOND_NS);
+    for (size_t i = 0; i < world->lock_clients->count; i++)
+        schedule_in(&world->lock_clients->all[i], MILLISECOND_NS);
 }
 
-bool takers_settled(const struct world *world)
+bool lock_clients_settled(const struct world *world)
 {
-    for (size_t i = 0; i < world->takers->count; i++) {
-        if (!world->takers->all[i].done || world->takers->all[i].node != NULL)
+    for (size_t i = 0; i < world->lock_clients->count; i++) {
+        if (!world->lock_clients->all[i].done || world->lock_clients->all[i].node != NULL)
             return false;
     }
     return true;
@@ -363,49 +367,48 @@ bool takers_settled(const struct world *world)
 
 // ---- Checks -------------------------------------------------------------------------------------
 
-void takers_ended(struct world *world, uint64_t session, uint64_t at_ns, bool silent)
+void lock_clients_ended(struct world *world, uint64_t session, uint64_t at_ns, bool silent)
 {
-    struct takers *takers = world->takers;
+    struct lock_clients *lock_clients = world->lock_clients;
 
-    for (size_t i = 0; i < takers->held_count; i++) {
-        if (takers->held[i].token != session)
+    for (size_t i = 0; i < lock_clients->held_count; i++) {
+        if (lock_clients->held[i].token != session)
             continue;
-        takers->held[i].ended_ns = at_ns;
-        takers->held[i].silent = silent;
+        lock_clients->held[i].ended_ns = at_ns;
+        lock_clients->held[i].silent = silent;
     }
 }
 
 static void check_one(struct world *world, const struct held *held)
 {
-    if (held->ended_ns != 0 && held->told_ns >= held->ended_ns)
+    if (held->ended_ns != 0 && held->granted_ns >= held->ended_ns)
         world_fail(world, SIM_CORRECTNESS, "held",
                    "lock entry %" PRIu64 " was granted at %" PRIu64
                    " us, but had ended at %" PRIu64,
-                   held->token, held->told_ns / MICROSECOND_NS, held->ended_ns / MICROSECOND_NS);
-    if (held->silent && !held->stood_still &&
-        (held->over_ns == 0 || held->over_ns > held->ended_ns))
+                   held->token, held->granted_ns / MICROSECOND_NS, held->ended_ns / MICROSECOND_NS);
+    if (held->silent && !held->was_paused && (held->over_ns == 0 || held->over_ns > held->ended_ns))
         world_fail(world, SIM_CORRECTNESS, "cut",
                    "lock entry %" PRIu64 " ended at %" PRIu64
                    " us, and its connection only at %" PRIu64,
                    held->token, held->ended_ns / MICROSECOND_NS, held->over_ns / MICROSECOND_NS);
 }
 
-void takers_check(struct world *world)
+void lock_clients_check(struct world *world)
 {
-    const struct takers *takers = world->takers;
+    const struct lock_clients *lock_clients = world->lock_clients;
 
-    for (size_t i = 0; i < takers->held_count; i++) {
-        const struct held *held = &takers->held[i];
+    for (size_t i = 0; i < lock_clients->held_count; i++) {
+        const struct held *held = &lock_clients->held[i];
         check_one(world, held);
         if (i == 0)
             continue;
         if (held[-1].token >= held->token)
             world_fail(world, SIM_CORRECTNESS, "order", "token %" PRIu64 " comes after %" PRIu64,
                        held->token, held[-1].token);
-        if (held[-1].ended_ns == 0 || held[-1].ended_ns > held->told_ns)
+        if (held[-1].ended_ns == 0 || held[-1].ended_ns > held->granted_ns)
             world_fail(world, SIM_CORRECTNESS, "exclusion",
                        "lock entry %" PRIu64 " was granted at %" PRIu64 " us, while %" PRIu64
                        " existed",
-                       held->token, held->told_ns / MICROSECOND_NS, held[-1].token);
+                       held->token, held->granted_ns / MICROSECOND_NS, held[-1].token);
     }
 }

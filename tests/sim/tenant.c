@@ -46,7 +46,7 @@ void tenant_path(size_t place, char path[TENANT_PATH_BYTES])
 
 // ---- Operations ---------------------------------------------------------------------------------
 
-static struct op on_place(size_t place, enum op_type type, struct text *text)
+static struct op on_index(size_t place, enum op_type type, struct text *text)
 {
     tenant_path(place, text->path);
     return (struct op){.type = (uint8_t)type,
@@ -57,7 +57,7 @@ static struct op on_place(size_t place, enum op_type type, struct text *text)
 
 static struct op on_path(struct world *world, enum op_type type, struct text *text)
 {
-    return on_place(choose(&world->choices, TENANT_ZNODES), type, text);
+    return on_index(choose(&world->choices, TENANT_ZNODES), type, text);
 }
 
 // Uses the root of a subtree or its first child, so that operations on subtrees often collide.
@@ -65,7 +65,7 @@ static struct op on_subtree(struct world *world, enum op_type type, struct text 
 {
     size_t top = TENANT_SUBTREE * choose(&world->choices, TENANT_TOPS);
 
-    return on_place(top + choose(&world->choices, 2), type, text);
+    return on_index(top + choose(&world->choices, 2), type, text);
 }
 
 static void add_data(struct world *world, struct op *op, struct text *text)
@@ -228,20 +228,20 @@ static struct op make_reap(struct world *world, struct text *text)
     return op;
 }
 
-static struct op on_line(enum op_type type, struct text *text)
+static struct op on_queue(enum op_type type, struct text *text)
 {
-    static const char line[] = "/line";
+    static const char queue[] = "/line";
 
-    memcpy(text->path, line, sizeof line);
+    memcpy(text->path, queue, sizeof queue);
     return (struct op){
-        .type = (uint8_t)type, .path = text->path, .path_length = sizeof line - 1, .version = -1};
+        .type = (uint8_t)type, .path = text->path, .path_length = sizeof queue - 1, .version = -1};
 }
 
 // Creates a lock entry of a random kind. It is never renewed, so it ends with its session or its
 // TTL.
-static struct op make_place(struct world *world, struct text *text)
+static struct op make_lock_entry(struct world *world, struct text *text)
 {
-    struct op op = on_line(OP_ENTER, text);
+    struct op op = on_queue(OP_ENTER, text);
 
     bytes_put_u64(text->data, workload_number(world));
     op.kind = choose(&world->choices, 2) == 1 ? ZNODE_TTL : ZNODE_EPHEMERAL;
@@ -290,9 +290,9 @@ static struct op make_alone(struct world *world, struct text *text)
     if (kind < 32)
         return make_reap(world, text);
     if (kind < 38)
-        return make_place(world, text);
+        return make_lock_entry(world, text);
     if (kind < 39) {
-        op = on_line(OP_DELETE_TREE, text);
+        op = on_queue(OP_DELETE_TREE, text);
         op.limit = LIMIT_NONE;
         return op;
     }

@@ -34,7 +34,7 @@ struct lane {
 
 struct uplink {
     struct lane lanes[LANES];
-    size_t turn;      // index of the lane that is sending a piece
+    size_t current;   // index of the lane that is sending a piece
     size_t piece;     // length of that piece; 0 if its connection has ended
     bool busy;        // an event is scheduled for the end of that piece
     uint64_t free_ns; // when everything sent so far has left
@@ -84,30 +84,30 @@ void uplinks_free(struct uplinks *uplinks)
 }
 
 // Starts sending a piece from the next connection that has data.
-static void go_on(struct world *world, uint16_t from)
+static void keep_going(struct world *world, uint16_t from)
 {
     struct uplink *uplink = &network_uplinks(world)->of[from];
     size_t behind = 1;
 
-    while (behind <= LANES && uplink->lanes[(uplink->turn + behind) % LANES].queued == 0)
+    while (behind <= LANES && uplink->lanes[(uplink->current + behind) % LANES].queued == 0)
         behind++;
     uplink->busy = behind <= LANES;
     if (!uplink->busy)
         return;
-    uplink->turn = (uplink->turn + behind) % LANES;
-    size_t left = first_of(&uplink->lanes[uplink->turn])->left;
+    uplink->current = (uplink->current + behind) % LANES;
+    size_t left = first_of(&uplink->lanes[uplink->current])->left;
     uplink->piece = left < PIECE_BYTES ? left : PIECE_BYTES;
     uint64_t start_ns = uplink->free_ns > world->now_ns ? uplink->free_ns : world->now_ns;
     uplink->free_ns = start_ns + duration_ns(world, uplink->piece);
     world_schedule(world, uplink->free_ns - world->now_ns,
-                   (struct event){.kind = EVENT_UPLINK, .node = NOBODY, .a = from});
+                   (struct event){.kind = EVENT_UPLINK, .node = NODE_NONE, .a = from});
 }
 
 void uplink_on_free(struct world *world, struct event *event)
 {
     uint16_t from = (uint16_t)event->a;
     struct uplink *uplink = &network_uplinks(world)->of[from];
-    struct lane *lane = &uplink->lanes[uplink->turn];
+    struct lane *lane = &uplink->lanes[uplink->current];
 
     if (uplink->piece > 0) {
         struct parcel *parcel = first_of(lane);
@@ -119,7 +119,7 @@ void uplink_on_free(struct world *world, struct event *event)
             free(parcel);
         }
     }
-    go_on(world, from);
+    keep_going(world, from);
 }
 
 bool uplink_send(struct world *world, uint16_t from, uint16_t to, enum peer_channel channel,
@@ -144,7 +144,7 @@ bool uplink_send(struct world *world, uint16_t from, uint16_t to, enum peer_chan
     fifo_push(&lane->parcels, &parcel->link);
     lane->queued += length;
     if (!uplink->busy)
-        go_on(world, from);
+        keep_going(world, from);
     return true;
 }
 
@@ -159,7 +159,7 @@ void uplink_drop(struct world *world, uint16_t from, uint16_t to, enum peer_chan
     struct uplink *uplink = &network_uplinks(world)->of[from];
     struct lane *lane = lane_of(uplink, to, channel);
 
-    if (lane->queued > 0 && lane == &uplink->lanes[uplink->turn])
+    if (lane->queued > 0 && lane == &uplink->lanes[uplink->current])
         uplink->piece = 0;
     empty(lane);
 }

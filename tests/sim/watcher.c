@@ -34,7 +34,7 @@ struct watcher {
     struct request request; // the request that the stream answers
     uint64_t connection;    // number of the current connection
     uint64_t leave_ns;      // when it disconnects
-    bool greeted;           // it has received an event on this connection
+    bool has_event;         // it has received an event on this connection
     bool asleep;
     size_t unread;      // unread bytes of the piece that the node wrote last
     uint64_t as_of;     // zxid of the node's state when it wrote that piece
@@ -42,9 +42,9 @@ struct watcher {
     // The events received.
     bool has_id;
     uint64_t last_id;
-    struct told_event *events;
-    size_t count; // number of events, including those after the last id
-    size_t sure;  // number of events up to the last id
+    struct received_event *events;
+    size_t count;     // number of events, including those after the last id
+    size_t confirmed; // number of events up to the last id
     size_t capacity;
 };
 
@@ -53,17 +53,17 @@ struct watchers {
     size_t count;
 };
 
-static void look_at(struct watcher *watcher, uint64_t delay_ns)
+static void schedule_in(struct watcher *watcher, uint64_t delay_ns)
 {
     world_schedule(
         watcher->world, delay_ns,
         (struct event){
-            .kind = EVENT_WATCH, .node = NOBODY, .a = watcher->index, .b = watcher->connection});
+            .kind = EVENT_WATCH, .node = NODE_NONE, .a = watcher->index, .b = watcher->connection});
 }
 
 static void later(struct watcher *watcher, uint64_t mean_ns)
 {
-    look_at(watcher, choose_delay(&watcher->world->choices, mean_ns));
+    schedule_in(watcher, choose_delay(&watcher->world->choices, mean_ns));
 }
 
 // ---- Lines --------------------------------------------------------------------------------------
@@ -88,24 +88,24 @@ static uint64_t number_of(const char *line, const char *name)
     return at != NULL ? strtoull(at, NULL, 10) : 0;
 }
 
-static bool parse_kind(const char *line, enum told_kind *kind)
+static bool parse_kind(const char *line, enum received_kind *kind)
 {
-    static const char *const names[TOLD_COUNT] = {
-#define TOLD_NAME(NAME, name) "{\"event\":\"" #name "\"",
-        TOLD_KINDS(TOLD_NAME)
-#undef TOLD_NAME
+    static const char *const names[RECEIVED_COUNT] = {
+#define RECEIVED_NAME(NAME, name) "{\"event\":\"" #name "\"",
+        RECEIVED_KINDS(RECEIVED_NAME)
+#undef RECEIVED_NAME
     };
 
-    for (unsigned i = 0; i < TOLD_COUNT; i++) {
+    for (unsigned i = 0; i < RECEIVED_COUNT; i++) {
         if (strncmp(line, names[i], strlen(names[i])) == 0) {
-            *kind = (enum told_kind)i;
+            *kind = (enum received_kind)i;
             return true;
         }
     }
     return false;
 }
 
-static void parse_path(const char *line, struct told_event *event)
+static void parse_path(const char *line, struct received_event *event)
 {
     const char *path = value_of(line, "\"path\":\"");
     size_t length = path != NULL ? strcspn(path, "\"") : 0;
@@ -115,9 +115,9 @@ static void parse_path(const char *line, struct told_event *event)
         memcpy(event->path, path, length);
 }
 
-static struct told_event parse(const struct watcher *watcher, const char *line)
+static struct received_event parse(const struct watcher *watcher, const char *line)
 {
-    struct told_event event = {0};
+    struct received_event event = {0};
     const char *id = value_of(line, "\"id\":\"");
 
     if (!parse_kind(line, &event.kind))
@@ -137,24 +137,25 @@ static struct told_event parse(const struct watcher *watcher, const char *line)
     return event;
 }
 
-static void take(struct watcher *watcher, const struct told_event *event)
+static void take(struct watcher *watcher, const struct received_event *event)
 {
     if (watcher->count == watcher->capacity) {
         watcher->capacity = watcher->capacity * 2 + 256;
         watcher->events =
             memory_realloc(watcher->events, watcher->capacity * sizeof *watcher->events);
     }
-    watcher->greeted = true;
+    watcher->has_event = true;
     watcher->events[watcher->count++] = *event;
-    if (event->kind == TOLD_RESET)
-        world_count(watcher->world, COUNT_RESETS_TOLD);
-    if (event->kind <= TOLD_CHILDREN)
-        world_count(watcher->world, event->who.kind == WHO_USER ? COUNT_TOLD_USERS : COUNT_TOLD);
+    if (event->kind == RECEIVED_RESET)
+        world_count(watcher->world, COUNT_WATCH_RESETS);
+    if (event->kind <= RECEIVED_CHILDREN)
+        world_count(watcher->world,
+                    event->who.kind == WHO_USER ? COUNT_USER_WATCH_EVENTS : COUNT_WATCH_EVENTS);
     if (!event->has_id)
         return;
     watcher->has_id = true;
     watcher->last_id = event->zxid;
-    watcher->sure = watcher->count;
+    watcher->confirmed = watcher->count;
 }
 
 static void take_line(struct watcher *watcher, const char *line)
@@ -164,8 +165,8 @@ static void take_line(struct watcher *watcher, const char *line)
     world_note(watcher->world, line, strlen(line));
     if (strncmp(line, heartbeat, sizeof heartbeat - 1) == 0)
         return;
-    struct told_event event = parse(watcher, line);
-    if (event.kind == TOLD_PROBLEM && event.who.kind != WHO_USER)
+    struct received_event event = parse(watcher, line);
+    if (event.kind == RECEIVED_PROBLEM && event.who.kind != WHO_USER)
         malformed(watcher, line);
     world_log(watcher->world, watcher->node, "watcher %u: %.120s", watcher->index, line);
     take(watcher, &event);
@@ -204,7 +205,7 @@ static void detach(struct watcher *watcher)
     asker_deinit(&watcher->request.asker);
     buffer_clear(&watcher->line);
     watcher->unread = 0;
-    watcher->count = watcher->sure;
+    watcher->count = watcher->confirmed;
     later(watcher, 10 * MILLISECOND_NS);
 }
 
@@ -221,7 +222,7 @@ static struct node *choose_node(struct world *world)
     struct node *node = &world->nodes[choose(&world->choices, (uint32_t)world->swarm.nodes)];
 
     for (size_t i = 0; i < world->swarm.nodes && world->healing; i++) {
-        if ((world->core >> node->index & 1) != 0)
+        if ((world->healed_nodes >> node->index & 1) != 0)
             break;
         node = &world->nodes[(node->index + 1u) % world->swarm.nodes];
     }
@@ -229,7 +230,8 @@ static struct node *choose_node(struct world *world)
 }
 
 // Passes the last id in Last-Event-ID, as a browser does, or in the parameter `since`.
-static void say_where(const struct watcher *watcher, struct request *request, char id[EVENT_ID_MAX])
+static void set_resume_position(const struct watcher *watcher, struct request *request,
+                                char id[EVENT_ID_MAX])
 {
     uint32_t tag = request->service->cluster_tag;
 
@@ -246,7 +248,7 @@ static void say_where(const struct watcher *watcher, struct request *request, ch
 }
 
 // Looks up the requester and checks its permissions, as the API does.
-static bool is_let_in(struct request *request, const struct who *who)
+static bool authorize(struct request *request, const struct who *who)
 {
     struct asker *asker = &request->asker;
     struct live *live = request->service->live;
@@ -280,8 +282,8 @@ static void prepare(const struct watcher *watcher, struct request *request)
 // After the faults end, watchers no longer connect as users, so that the run can finish.
 static struct who choose_who(struct world *world)
 {
-    return world->swarm.guests == 0 || world->healing ? (struct who){.kind = WHO_OPEN}
-                                                      : workload_somebody(world);
+    return world->swarm.user_requests == 0 || world->healing ? (struct who){.kind = WHO_OPEN}
+                                                             : workload_any_requester(world);
 }
 
 static void attach(struct watcher *watcher)
@@ -298,25 +300,25 @@ static void attach(struct watcher *watcher)
     const struct who who = choose_who(world);
     prepare(watcher, request);
     request->service = notifier_service(node);
-    if (!is_let_in(request, &who)) {
+    if (!authorize(request, &who)) {
         buffer_deinit(&request->query.paths);
         asker_deinit(&request->asker);
         later(watcher, 10 * MILLISECOND_NS);
         return;
     }
-    say_where(watcher, request, id);
+    set_resume_position(watcher, request, id);
     watch_get(request);
     request->headers.value[HEADER_LAST_EVENT_ID] = NULL; // it points to the stack
     ASSERT(request->reply.status == 200);
     watcher->node = node;
     watcher->stream = request->reply.stream;
-    watcher->greeted = false;
+    watcher->has_event = false;
     watcher->leave_ns =
         world->now_ns + choose_delay(&world->choices, who.kind == WHO_USER ? STAY_NS / 4 : STAY_NS);
     stream_attach(watcher->stream, resume, watcher);
-    notifier_look(node);
+    notifier_wake(node);
     later(watcher, READ_NS);
-    look_at(watcher, watcher->leave_ns - world->now_ns);
+    schedule_in(watcher, watcher->leave_ns - world->now_ns);
 }
 
 // The node writes a new piece only after the previous one was read.
@@ -346,7 +348,7 @@ static void read_some(struct watcher *watcher)
     static char piece[PIECE_BYTES];
 
     ssize_t length = read_piece(watcher, piece, room);
-    notifier_look(watcher->node);
+    notifier_wake(watcher->node);
     if (length < 0) {
         detach(watcher);
         return;
@@ -358,12 +360,12 @@ static void read_some(struct watcher *watcher)
         later(watcher, READ_NS);
 }
 
-static bool has_enough(const struct watcher *watcher)
+static bool should_leave(const struct watcher *watcher)
 {
     const struct world *world = watcher->world;
 
     if (world->healing)
-        return (world->core >> watcher->node->index & 1) == 0;
+        return (world->healed_nodes >> watcher->node->index & 1) == 0;
     return world->now_ns >= watcher->leave_ns;
 }
 
@@ -378,10 +380,10 @@ void watchers_on_event(struct world *world, struct event *event)
         return;
     }
     if (watcher->node->paused_until_ns > world->now_ns) {
-        look_at(watcher, watcher->node->paused_until_ns - world->now_ns);
+        schedule_in(watcher, watcher->node->paused_until_ns - world->now_ns);
         return;
     }
-    if (has_enough(watcher))
+    if (should_leave(watcher))
         detach(watcher);
     else if (!watcher->asleep)
         read_some(watcher);
@@ -406,11 +408,11 @@ static void add_path(struct watcher *watcher, const char *prefix)
 static void make(struct world *world, struct watcher *watcher)
 {
     static const char *const prefixes[] = {"", "k", "e", "s", "m0", "k"};
-    static const char *const of_guests[] = {"", "g0", "g1", "", "g2", "k"};
+    static const char *const with_users[] = {"", "g0", "g1", "", "g2", "k"};
     static const char *const beside_tenants[] = {"s", "k", "e", "s", "m0", "k"};
-    const char *const *chosen = world->swarm.guests > 0    ? of_guests
-                                : world->swarm.tenants > 0 ? beside_tenants
-                                                           : prefixes;
+    const char *const *chosen = world->swarm.user_requests > 0 ? with_users
+                                : world->swarm.tenants > 0     ? beside_tenants
+                                                               : prefixes;
     uint32_t paths = 1 + choose(&world->choices, PATHS_MAX);
 
     watcher->world = world;
@@ -461,15 +463,15 @@ void watchers_node_down(struct node *node)
 void watchers_heal(struct world *world)
 {
     for (size_t i = 0; i < world->watchers->count; i++)
-        look_at(&world->watchers->all[i], MILLISECOND_NS);
+        schedule_in(&world->watchers->all[i], MILLISECOND_NS);
 }
 
 bool watchers_settled(const struct world *world)
 {
     for (size_t i = 0; i < world->watchers->count; i++) {
         const struct watcher *watcher = &world->watchers->all[i];
-        if (watcher->node == NULL || !watcher->asleep || !watcher->greeted ||
-            (world->core >> watcher->node->index & 1) == 0 || notifier_busy(watcher->node))
+        if (watcher->node == NULL || !watcher->asleep || !watcher->has_event ||
+            (world->healed_nodes >> watcher->node->index & 1) == 0 || notifier_busy(watcher->node))
             return false;
     }
     return true;
@@ -480,14 +482,14 @@ size_t watchers_count(const struct world *world)
     return world->watchers->count;
 }
 
-struct told watchers_told(const struct world *world, size_t index)
+struct received watchers_received(const struct world *world, size_t index)
 {
     const struct watcher *watcher = &world->watchers->all[index];
 
-    return (struct told){.paths = (const char *)watcher->paths.data,
-                         .path_count = watcher->path_count,
-                         .recursive = watcher->recursive,
-                         .snapshot = watcher->initial,
-                         .events = watcher->events,
-                         .count = watcher->sure};
+    return (struct received){.paths = (const char *)watcher->paths.data,
+                             .path_count = watcher->path_count,
+                             .recursive = watcher->recursive,
+                             .snapshot = watcher->initial,
+                             .events = watcher->events,
+                             .count = watcher->confirmed};
 }

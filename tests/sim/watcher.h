@@ -8,7 +8,7 @@
 #include "tests/sim/node.h"
 
 // C(NAME, name): the kinds of events in a stream.
-#define TOLD_KINDS(C)                                                                              \
+#define RECEIVED_KINDS(C)                                                                          \
     C(CREATED, created)                                                                            \
     C(CHANGED, changed)                                                                            \
     C(DELETED, deleted)                                                                            \
@@ -18,17 +18,17 @@
     C(RESET, reset)                                                                                \
     C(PROBLEM, problem)
 
-enum told_kind {
-#define TOLD_ENUM(NAME, name) TOLD_##NAME,
-    TOLD_KINDS(TOLD_ENUM)
-#undef TOLD_ENUM
-        TOLD_COUNT
+enum received_kind {
+#define RECEIVED_ENUM(NAME, name) RECEIVED_##NAME,
+    RECEIVED_KINDS(RECEIVED_ENUM)
+#undef RECEIVED_ENUM
+        RECEIVED_COUNT
 };
 
 enum { WATCHED_PATH_BYTES = 1100 };
 
-struct told_event {
-    enum told_kind kind;
+struct received_event {
+    enum received_kind kind;
     uint64_t zxid;
     uint64_t mzxid; // from the event's stat; 0 if it has none
     bool has_id;    // the stream is complete up to `zxid`
@@ -39,12 +39,12 @@ struct told_event {
 };
 
 // The events that a watcher received, up to the last one with an id.
-struct told {
+struct received {
     const char *paths; // the watched paths, each followed by a NUL
     size_t path_count;
     bool recursive;
     bool snapshot; // the watch began with a snapshot
-    const struct told_event *events;
+    const struct received_event *events;
     size_t count;
 };
 
@@ -57,5 +57,5 @@ void watchers_heal(struct world *world);
 // Returns whether every watcher is connected to a healed node and has nothing more to read.
 bool watchers_settled(const struct world *world);
 size_t watchers_count(const struct world *world);
-struct told watchers_told(const struct world *world, size_t index);
+struct received watchers_received(const struct world *world, size_t index);
 void watchers_on_event(struct world *world, struct event *event);

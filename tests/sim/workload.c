@@ -37,8 +37,8 @@ struct client {
     bool spare;
     size_t operation; // index of its operation, while it is busy
     struct node *at;  // the node for the request; NULL: a random one
-    struct holder holder;
-    struct guest guest;
+    struct session_client session_client;
+    struct user_client user_client;
 };
 
 struct workload {
@@ -67,7 +67,7 @@ static struct operation *operation_of(struct world *world, const struct client *
 static void client_later(struct world *world, const struct client *client, uint64_t mean_ns)
 {
     world_schedule(world, choose_delay(&world->choices, mean_ns),
-                   (struct event){.kind = EVENT_CLIENT, .node = NOBODY, .a = client->index});
+                   (struct event){.kind = EVENT_CLIENT, .node = NODE_NONE, .a = client->index});
 }
 
 uint64_t workload_number(struct world *world)
@@ -211,7 +211,7 @@ static struct blob *make_command(struct world *world, struct operation *operatio
 
 // ---- Replies -----------------------------------------------------------------------------------
 
-static void told(struct world *world, struct operation *operation)
+static void check_real_time(struct world *world, struct operation *operation)
 {
     struct history *history = &world->workload->history;
     uint64_t least = operation->floor_zxid + (operation->changed ? 1 : 0);
@@ -221,8 +221,8 @@ static void told(struct world *world, struct operation *operation)
                    "a %s was answered with zxid %" PRIu64
                    ", but a reply before it was sent already had %" PRIu64,
                    operation->read ? "read" : "write", operation->zxid, operation->floor_zxid);
-    if (operation->zxid > history->told_zxid)
-        history->told_zxid = operation->zxid;
+    if (operation->zxid > history->replied_zxid)
+        history->replied_zxid = operation->zxid;
 }
 
 static void finish(struct world *world, struct client *client, enum operation_status status,
@@ -240,11 +240,11 @@ static void finish(struct world *world, struct client *client, enum operation_st
     operation->error = error;
     client->busy = false;
     if (status == OPERATION_OK)
-        told(world, operation);
-    if (operation->asks == ASKS_GUEST)
-        guest_end(&client->guest, operation);
+        check_real_time(world, operation);
+    if (operation->asks == ASKS_USER)
+        user_client_end(&client->user_client, operation);
     else if (operation->asks != ASKS_READ && !client->spare)
-        holder_end(world, &client->holder, operation);
+        session_client_end(world, &client->session_client, operation);
     world_note(world, operation, offsetof(struct operation, command));
     if (!client->spare)
         client_later(world, client, world->swarm.think_ns);
@@ -333,7 +333,7 @@ static void on_complete(struct submission *submission, enum error error, struct 
         finish_refused(world, client, error);
 }
 
-uint64_t workload_look(struct view *view, uint32_t key, uint64_t *value)
+uint64_t workload_read(struct view *view, uint32_t key, uint64_t *value)
 {
     struct znode znode;
     struct text text;
@@ -349,7 +349,7 @@ uint64_t workload_look(struct view *view, uint32_t key, uint64_t *value)
     return hash64(znode.data, znode.stat.data_length, hash) | 1;
 }
 
-static void look(struct world *world, struct node *node, struct client *client)
+static void serve_read(struct world *world, struct node *node, struct client *client)
 {
     struct operation *operation = operation_of(world, client);
     struct view *view;
@@ -358,10 +358,10 @@ static void look(struct world *world, struct node *node, struct client *client)
     operation->zxid = view_position(view)->zxid;
     operation->slot = view_position(view)->applied;
     if (operation->asks == ASKS_RENEWAL) {
-        operation->content = holder_look(view, operation->session);
+        operation->content = session_client_hash(view, operation->session);
         operation->gone = operation->content == 0;
     } else {
-        operation->content = workload_look(view, operation->key, &operation->value);
+        operation->content = workload_read(view, operation->key, &operation->value);
     }
     view_close(view);
     world_count(world, COUNT_READS_OK);
@@ -377,7 +377,7 @@ static void on_read(struct read_wait *read, enum error error)
 
     free(request);
     if (error == ERROR_OK && !node->dying)
-        look(node->world, node, client);
+        serve_read(node->world, node, client);
     else
         finish_refused(node->world, client, error);
 }
@@ -397,7 +397,7 @@ static void renew(struct request *request)
                                           .renew = operation->session,
                                           .deadline_ns = request->read.deadline_ns,
                                           .complete = on_renewal};
-    attendance_renew(request->node, &request->renewal);
+    node_sessions_renew(request->node, &request->renewal);
 }
 
 // Continues a renewal of an unknown session after the barrier: the node now knows the session, or
@@ -435,7 +435,8 @@ static struct operation *add_operation(struct world *world, struct client *clien
     client->busy = true;
     client->operation = history->count++;
     struct operation *operation = operation_of(world, client);
-    *operation = (struct operation){.invoked_ns = world->now_ns, .floor_zxid = history->told_zxid};
+    *operation =
+        (struct operation){.invoked_ns = world->now_ns, .floor_zxid = history->replied_zxid};
     return operation;
 }
 
@@ -454,12 +455,12 @@ static void begin(struct world *world, struct client *client)
 {
     struct operation *operation = add_operation(world, client);
 
-    if (!world->only_reads && holder_begin(world, &client->holder, operation)) {
+    if (!world->only_reads && session_client_begin(world, &client->session_client, operation)) {
         if (!operation->read)
             note_command(operation);
         return;
     }
-    if (!world->only_reads && guest_begin(world, &client->guest, operation)) {
+    if (!world->only_reads && user_client_begin(world, &client->user_client, operation)) {
         note_command(operation);
         return;
     }
@@ -480,7 +481,7 @@ static void begin(struct world *world, struct client *client)
 static struct node *choose_node(struct world *world)
 {
     uint32_t all = ((1u << world->swarm.nodes) - 1) & ~world->away;
-    uint32_t from = world->healing && world->core != 0 ? world->core & all : all;
+    uint32_t from = world->healing && world->healed_nodes != 0 ? world->healed_nodes & all : all;
 
     for (uint32_t left = choose(&world->choices, (uint32_t)__builtin_popcount(from)); left > 0;
          left--)
@@ -495,7 +496,7 @@ static bool wait_for_node(struct world *world, struct client *client, struct nod
         return false;
     client->at = node;
     world_schedule(world, node->paused_until_ns - world->now_ns,
-                   (struct event){.kind = EVENT_CLIENT, .node = NOBODY, .a = client->index});
+                   (struct event){.kind = EVENT_CLIENT, .node = NODE_NONE, .a = client->index});
     return true;
 }
 
@@ -510,25 +511,25 @@ static void submit_read(struct request *request, bool renewal, bool known)
 }
 
 // After the faults end, the timeout is at least 2 seconds, so that even slow requests succeed.
-static uint64_t patience_ns(const struct world *world, bool read)
+static uint64_t request_timeout_ns(const struct world *world, bool read)
 {
-    uint64_t patience_ns = world->swarm.patience_ns;
+    uint64_t request_timeout_ns = world->swarm.request_timeout_ns;
 
-    if (world->healing && patience_ns < 2 * SECOND_NS)
-        patience_ns = 2 * SECOND_NS;
-    return patience_ns + (read ? world->swarm.read_strain_ns : world->swarm.strain_ns);
+    if (world->healing && request_timeout_ns < 2 * SECOND_NS)
+        request_timeout_ns = 2 * SECOND_NS;
+    return request_timeout_ns + (read ? world->swarm.read_strain_ns : world->swarm.strain_ns);
 }
 
 static void submit(struct node *node, struct client *client, const struct operation *operation)
 {
     struct replica_time now = node_time(node);
     struct request *request = memory_zalloc(sizeof *request);
-    bool known =
-        operation->session != 0 && attendance_touch(node, operation->session, client->holder.proof);
+    bool known = operation->session != 0 &&
+                 node_sessions_touch(node, operation->session, client->session_client.proof);
 
     request->node = node;
     request->client = client;
-    request->read.deadline_ns = now.monotonic_ns + patience_ns(node->world, operation->read);
+    request->read.deadline_ns = now.monotonic_ns + request_timeout_ns(node->world, operation->read);
     if (operation->read) {
         submit_read(request, operation->asks == ASKS_RENEWAL, known);
         return;
@@ -614,7 +615,7 @@ static void start_flood(struct world *world, struct event *event)
     event->b = choose(&world->choices, 4) != 0 ? PAXOS_WINDOW + 100 : 100;
     world_count(world, COUNT_FLOODS);
     if (choose(&world->choices, 4) != 0)
-        faults_isolate(world, node->index, NOBODY);
+        faults_isolate(world, node->index, NODE_NONE);
     if (choose(&world->choices, 4) == 3)
         node->stuck_until_ns = world->now_ns + choose_delay(&world->choices, SECOND_NS);
 }
@@ -635,7 +636,8 @@ void workload_on_flood(struct world *world, struct event *event)
     if (event->b > 1)
         world_schedule(
             world, FLOOD_NS,
-            (struct event){.kind = EVENT_FLOOD, .node = NOBODY, .a = event->a, .b = event->b - 1});
+            (struct event){
+                .kind = EVENT_FLOOD, .node = NODE_NONE, .a = event->a, .b = event->b - 1});
 }
 
 // ---- Start and stop ----------------------------------------------------------------------------
@@ -667,14 +669,15 @@ void workload_free(struct world *world)
     free(world->workload);
 }
 
-struct who workload_somebody(struct world *world)
+struct who workload_any_requester(struct world *world)
 {
     uint32_t index = choose(&world->choices, (uint32_t)world->swarm.clients);
-    const struct guest *guest = &world->workload->clients[index].guest;
+    const struct user_client *user_client = &world->workload->clients[index].user_client;
 
-    return guest->token != 0
-               ? (struct who){.kind = WHO_USER, .user = guest->user, .token = guest->token}
-               : (struct who){.kind = WHO_OPEN};
+    return user_client->token != 0 ? (struct who){.kind = WHO_USER,
+                                                  .user = user_client->user,
+                                                  .token = user_client->token}
+                                   : (struct who){.kind = WHO_OPEN};
 }
 
 void workload_finish(struct world *world)

@@ -15,7 +15,7 @@ enum operation_status {
 };
 
 // The kinds of requests.
-enum operation_asks {
+enum operation_kind {
     ASKS_WRITE,
     ASKS_READ,
     // Requests about sessions:
@@ -23,14 +23,14 @@ enum operation_asks {
     ASKS_RENEWAL, // reads the session after the leader has renewed it
     ASKS_BIND,
     ASKS_CLOSE,
-    ASKS_GUEST, // a request by or about a user
+    ASKS_USER, // a request by or about a user
 };
 
 enum { NO_KEY = UINT32_MAX };
 
 // A request and its outcome. One with an Idempotency-Key may have been submitted several times.
 struct operation {
-    enum operation_asks asks;
+    enum operation_kind asks;
     bool read;
     bool keyed;
     uint32_t key;          // number of the znode that is read or written, or NO_KEY
@@ -59,14 +59,14 @@ struct history {
     struct operation *operations;
     size_t count;
     size_t capacity;
-    uint64_t told_zxid; // highest zxid in any reply so far
-    uint64_t reads;     // number of reads answered so far
+    uint64_t replied_zxid; // highest zxid in any reply so far
+    uint64_t reads;        // number of reads answered so far
 };
 
 void workload_make(struct world *world);
 void workload_free(struct world *world);
 // Returns the current user and token of a random client, or WHO_OPEN if that client has no token.
-struct who workload_somebody(struct world *world);
+struct who workload_any_requester(struct world *world);
 // Stops new requests. Those with an Idempotency-Key are still retried until they finish.
 void workload_finish(struct world *world);
 // Returns whether any request is still in flight.
@@ -82,4 +82,4 @@ void workload_key(struct world *world, struct command *command, uint8_t key[8]);
 
 // Returns a hash of the znode's data and stat, or 0 if it does not exist. Stores the number in its
 // data in `*value`.
-uint64_t workload_look(struct view *view, uint32_t key, uint64_t *value);
+uint64_t workload_read(struct view *view, uint32_t key, uint64_t *value);

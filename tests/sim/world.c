@@ -23,9 +23,9 @@
 #include "tests/sim/watcher.h"
 #include "tests/sim/workload.h"
 
-#define CONVERGE_NS (60 * SECOND_NS)      // time limit for converging after the faults
-#define LOOK_NS     (20 * MILLISECOND_NS) // interval between checks for convergence
-#define LEVEL_NS    SECOND_NS             // a node that lags no more is caught up, on idle links
+#define CONVERGE_NS  (60 * SECOND_NS)      // time limit for converging after the faults
+#define LOOK_NS      (20 * MILLISECOND_NS) // interval between checks for convergence
+#define CAUGHT_UP_NS SECOND_NS             // a node that lags no more is caught up, on idle links
 
 enum {
     REGISTERS_EVERY = 8,     // check registers in one seed of so many: the search is slow
@@ -58,12 +58,12 @@ const char *sim_mode_name(enum sim_mode mode)
     return names[mode];
 }
 
-const char *ambush_name(enum ambush_action action)
+const char *trigger_name(enum trigger_action action)
 {
-    static const char *const names[AMBUSH_COUNT] = {
-#define AMBUSH_NAME(NAME, name) #name,
-        SIM_AMBUSHES(AMBUSH_NAME)
-#undef AMBUSH_NAME
+    static const char *const names[TRIGGER_COUNT] = {
+#define TRIGGER_NAME(NAME, name) #name,
+        SIM_TRIGGERS(TRIGGER_NAME)
+#undef TRIGGER_NAME
     };
 
     return names[action];
@@ -171,9 +171,9 @@ void world_schedule(struct world *world, uint64_t delay_ns, struct event event)
 
 // ---- Events ------------------------------------------------------------------------------------
 
-static bool belongs_to_the_dead(const struct world *world, const struct event *event)
+static bool is_of_ended_run(const struct world *world, const struct event *event)
 {
-    if (event->node == NOBODY || event->run == 0)
+    if (event->node == NODE_NONE || event->run == 0)
         return false;
     const struct node *node = &world->nodes[event->node];
     return !node->up || node->run != event->run;
@@ -184,8 +184,8 @@ static void happen(struct world *world, struct event *event)
     uint64_t what[] = {world->now_ns, (uint64_t)event->kind, event->node, event->a, event->b};
 
     world_note(world, what, sizeof what);
-    if (world->log && event->kind != EVENT_TICK && event->kind != EVENT_TURN)
-        world_log(world, event->node == NOBODY ? NULL : &world->nodes[event->node],
+    if (world->log && event->kind != EVENT_TICK && event->kind != EVENT_ITERATION)
+        world_log(world, event->node == NODE_NONE ? NULL : &world->nodes[event->node],
                   "%s a=%" PRIu64 " b=%" PRIu64, event_names[event->kind], event->a, event->b);
     world_count(world, COUNT_EVENTS);
     event_handlers[event->kind](world, event);
@@ -202,12 +202,12 @@ static void dispatch(struct world *world)
     world->now_ns = event.at_ns;
     if (world->instant_events > INSTANT_EVENTS || ++world->second_events > SECOND_EVENTS)
         world_fail(world, SIM_LIVENESS, "spins", "endless loop of events, including %s of node %d",
-                   event_names[event.kind], event.node == NOBODY ? 0 : event.node + 1);
-    if (belongs_to_the_dead(world, &event)) {
+                   event_names[event.kind], event.node == NODE_NONE ? 0 : event.node + 1);
+    if (is_of_ended_run(world, &event)) {
         free(event.data);
         return;
     }
-    if (event.node != NOBODY && event.run != 0 &&
+    if (event.node != NODE_NONE && event.run != 0 &&
         world->nodes[event.node].paused_until_ns > world->now_ns) {
         world_schedule(world, world->nodes[event.node].paused_until_ns - world->now_ns, event);
         return;
@@ -220,7 +220,7 @@ static void run_until(struct world *world, uint64_t until_ns)
 {
     while (world->queue.count > 0 && world->queue.heap[0].at_ns <= until_ns) {
         dispatch(world);
-        if (world->calm && !world->healing)
+        if (world->end_faults && !world->healing)
             return;
     }
     world->now_ns = until_ns;
@@ -250,7 +250,7 @@ static const char *pending(const struct world *world)
     for (size_t i = 0; i < world->swarm.nodes; i++) {
         const struct node *node = &world->nodes[i];
         served |= node->up && node->status.serving;
-        if ((world->core & 1u << i) == 0)
+        if ((world->healed_nodes & 1u << i) == 0)
             continue;
         if (!node->up)
             return "a healed node is down";
@@ -260,13 +260,13 @@ static const char *pending(const struct world *world)
         if (replica_outstanding(node->replica) > 0)
             return "a submission is not answered";
     }
-    if (world->core != 0 && !served)
+    if (world->healed_nodes != 0 && !served)
         return "there is no leader";
-    if (sessions && world->swarm.outlasts)
+    if (sessions && world->swarm.waits_for_expiry)
         return "an abandoned session has not expired";
     if (workload_busy(world))
         return "a client waits for a reply";
-    if (!takers_settled(world))
+    if (!lock_clients_settled(world))
         return "a client waits for a lock";
     return watchers_settled(world) ? NULL : "a watcher has not received all events";
 }
@@ -274,16 +274,16 @@ static const char *pending(const struct world *world)
 // A leader that reaches only some healed nodes may prevent the election of one that reaches all,
 // and the others then miss its decisions. So with partial healing the cluster must serve requests,
 // but need not converge. Afterwards everything is healed.
-static void serve_in_part(struct world *world)
+static void serve_partly_healed(struct world *world)
 {
     enum { TRIES = 6 }; // slow attempts until a client picks a node that reaches the leader
     uint64_t until_ns = world->now_ns + CONVERGE_NS + TRIES * world->swarm.strain_ns;
     const struct history *history = workload_history(world);
-    uint64_t zxid = history->told_zxid;
+    uint64_t zxid = history->replied_zxid;
     uint64_t reads =
         history->reads + world->swarm.clients; // replies from before the healing may still arrive
 
-    while (world->only_reads ? history->reads <= reads : history->told_zxid <= zxid) {
+    while (world->only_reads ? history->reads <= reads : history->replied_zxid <= zxid) {
         if (world->now_ns >= until_ns)
             world_fail(world, SIM_LIVENESS, "serves", "no %s",
                        world->only_reads ? "read is answered" : "write is acknowledged");
@@ -294,13 +294,13 @@ static void serve_in_part(struct world *world)
 
 // Returns the lag that counts as caught up. On a saturated link, decisions queue behind a few large
 // values.
-static uint64_t level_ns(const struct world *world)
+static uint64_t caught_up_ns(const struct world *world)
 {
     enum { VALUES = 3 };
     uint64_t bytes = VALUES * WORKLOAD_LARGE_MAX * (world->swarm.nodes - 1);
     uint64_t bytes_per_ms = world->swarm.uplink_bytes_per_ms;
 
-    return LEVEL_NS + (bytes_per_ms > 0 ? bytes / bytes_per_ms * MILLISECOND_NS : 0);
+    return CAUGHT_UP_NS + (bytes_per_ms > 0 ? bytes / bytes_per_ms * MILLISECOND_NS : 0);
 }
 
 // Returns the time to transfer a checkpoint. With large values it has many pieces, and each needs a
@@ -313,7 +313,7 @@ static uint64_t delivery_ns(const struct world *world)
 }
 
 // Waits until the node that started late has caught up while the clients continue: it must execute
-// a newly decided slot within level_ns.
+// a newly decided slot within caught_up_ns.
 static void catch_up(struct world *world)
 {
     const struct node *node = &world->nodes[world->swarm.nodes - 1];
@@ -321,12 +321,12 @@ static void catch_up(struct world *world)
 
     while (world->away != 0) {
         paxos_slot last = oracle_last(world);
-        uint64_t level_until_ns = world->now_ns + level_ns(world);
+        uint64_t caught_up_until_ns = world->now_ns + caught_up_ns(world);
         while (node->status.applied < last && world->now_ns < until_ns)
             run_until(world, world->now_ns + LOOK_NS);
         if (world->now_ns >= until_ns)
             world_fail(world, SIM_LIVENESS, "returns", "node %u has not caught up", node->id);
-        if (world->now_ns <= level_until_ns)
+        if (world->now_ns <= caught_up_until_ns)
             world->away = 0;
     }
 }
@@ -354,7 +354,7 @@ static void make(struct world *world, size_t nodes)
     nodes_make(world);
     workload_make(world);
     watchers_make(world);
-    takers_make(world);
+    lock_clients_make(world);
     faults_start(world);
 }
 
@@ -370,7 +370,7 @@ static void destroy(struct world *world)
     nodes_free(world);
     workload_free(world);
     watchers_free(world);
-    takers_free(world);
+    lock_clients_free(world);
     network_free(world);
     oracle_free(world);
     epochs_free(world);
@@ -399,8 +399,8 @@ uint64_t world_run(const struct world_options *options)
     faults_end(&world, world.mode == MODE_LIVENESS);
     catch_up(&world);
     run_until(&world, world.now_ns + world.swarm.work_ns);
-    if (!world.whole_core)
-        serve_in_part(&world);
+    if (!world.must_converge)
+        serve_partly_healed(&world);
     converge(&world);
     oracle_check_history(&world);
     if (world.seed % REGISTERS_EVERY == 0)

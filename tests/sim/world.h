@@ -13,7 +13,7 @@
 
 enum {
     NODES_MAX = PAXOS_VOTERS_MAX + 2,
-    NOBODY = UINT16_MAX, // the node of an event that belongs to no node
+    NODE_NONE = UINT16_MAX, // the node of an event that belongs to no node
 };
 
 #define MICROSECOND_NS ((uint64_t)1000)
@@ -53,9 +53,9 @@ const char *sim_mode_name(enum sim_mode mode);
     E(UPLINK, uplink, uplink_on_free)          /* a: index of the sending node */                  \
     E(PEER_DOWN, peer_down, node_on_peer_down) /* a: node id */                                    \
     E(PEER_UP, peer_up, node_on_peer_up)       /* a: node id */                                    \
-    E(TURN, turn, node_on_turn)                /* an iteration of the core loop */                 \
+    E(ITERATION, turn, node_on_iteration)      /* an iteration of the core loop */                 \
     E(TICK, tick, node_on_tick)                /* a: number of the timer */                        \
-    E(AFTER_TICK, after_tick, attendance_on_after_tick)                                            \
+    E(AFTER_TICK, after_tick, node_sessions_on_after_tick)                                         \
     E(NOTIFY, notify, notifier_on_run)          /* a: number of the round */                       \
     E(FLUSH_END, flush_end, flush_on_end)       /* the journal's write and flush have ended */     \
     E(PERSISTED, persisted, flush_on_persisted) /* a: persist sequence */                          \
@@ -68,15 +68,15 @@ const char *sim_mode_name(enum sim_mode mode);
     E(START, start, node_on_start)              /* the process starts */                           \
     E(CLIENT, client, workload_on_client)       /* a: client */                                    \
     E(CHANGE, change, epochs_on_change)         /* change the voters; a: tries left */             \
-    E(LOOK, look, steward_on_look)              /* leaders apply the voter rules */                \
+    E(VOTER_RULES, look, steward_on_look)       /* leaders apply the voter rules */                \
     E(FAULT, fault, faults_on_due)              /* the next fault */                               \
     E(POWER, power, faults_on_power)            /* power mode: the next power loss */              \
     E(HEAL, heal, faults_on_heal)               /* links heal, or the full disk of node id a */    \
-    E(AMBUSH, ambush, ambush_on_spring)         /* a: action, b: sender's index, receiver's id */  \
-    E(CALM, calm, ambush_on_calm)               /* the final trigger has fired */                  \
-    E(WATCH, watch, watchers_on_event)          /* a: watcher, b: its connection */                \
-    E(TAKE, take, takers_on_event)              /* a: lock client, b: its connection */            \
-    E(FLOOD, flood, workload_on_flood)          /* a: node index, b: commands left, 0: start */
+    E(TRIGGER, trigger, trigger_on_fire)        /* a: action, b: sender's index, receiver's id */  \
+    E(END_FAULTS, end_faults, trigger_on_end_faults) /* the final trigger has fired */             \
+    E(WATCH, watch, watchers_on_event)               /* a: watcher, b: its connection */           \
+    E(TAKE, take, lock_clients_on_event)             /* a: lock client, b: its connection */       \
+    E(FLOOD, flood, workload_on_flood)               /* a: node index, b: commands left, 0: start */
 
 enum event_kind {
 #define EVENT_ENUM(NAME, name, handler) EVENT_##NAME,
@@ -104,12 +104,12 @@ struct event_queue {
 };
 
 // A(NAME, name): the actions of a trigger when its message is about to be sent.
-#define SIM_AMBUSHES(A)                                                                            \
+#define SIM_TRIGGERS(A)                                                                            \
     A(LOSE, lose)                                                                                  \
     A(STALL, stall)                                                                                \
     A(HOLD, hold)                                                                                  \
     A(REPEAT, repeat)                                                                              \
-    A(LAST_WORDS, last_words)                                                                      \
+    A(KILL_AFTER, kill_after)                                                                      \
     A(KILL_BEFORE, kill_before)                                                                    \
     A(KILL_SENDER, kill_sender)                                                                    \
     A(KILL_RECEIVER, kill_receiver)                                                                \
@@ -125,22 +125,22 @@ struct event_queue {
     A(PAUSE_SENDER, pause_sender)                                                                  \
     A(PAUSE_RECEIVER, pause_receiver)                                                              \
     A(TRANSFER, transfer)                                                                          \
-    A(TEACH_SENDER, teach_sender)                                                                  \
-    A(TEACH_RECEIVER, teach_receiver)
+    A(CATCH_UP_SENDER, catch_up_sender)                                                            \
+    A(CATCH_UP_RECEIVER, catch_up_receiver)
 
-enum ambush_action {
-#define AMBUSH_ENUM(NAME, name) AMBUSH_##NAME,
-    SIM_AMBUSHES(AMBUSH_ENUM)
-#undef AMBUSH_ENUM
-        AMBUSH_COUNT
+enum trigger_action {
+#define TRIGGER_ENUM(NAME, name) TRIGGER_##NAME,
+    SIM_TRIGGERS(TRIGGER_ENUM)
+#undef TRIGGER_ENUM
+        TRIGGER_COUNT
 };
-const char *ambush_name(enum ambush_action action);
+const char *trigger_name(enum trigger_action action);
 
-enum { AMBUSHES_MAX = 8 };
+enum { TRIGGERS_MAX = 8 };
 
-struct ambush {
+struct trigger {
     uint8_t type;   // the message type; 0: not set
-    uint8_t action; // enum ambush_action
+    uint8_t action; // enum trigger_action
     uint32_t skip;  // matching messages to let pass first
 };
 
@@ -176,13 +176,13 @@ struct swarm {
     uint32_t retain;
     uint64_t heartbeat_us;
     uint64_t retransmit_us;
-    uint64_t round_us;    // see replica_run; 0: as many slots in flight as the window allows
-    uint32_t exchanges;   // probability that damage replaces the whole disk
-    uint64_t entries_max; // lag at which a peer gets a checkpoint; 0: no limit
+    uint64_t round_us;          // see replica_run; 0: as many slots in flight as the window allows
+    uint32_t disk_replacements; // probability that damage replaces the whole disk
+    uint64_t entries_max;       // lag at which a peer gets a checkpoint; 0: no limit
     uint32_t segment_bytes;
-    uint64_t think_ns;    // mean pause between a client's requests
-    uint64_t patience_ns; // timeout of a request
-    uint64_t delay_ns;    // mean delay of a message, added to delay_least_ns
+    uint64_t think_ns;           // mean pause between a client's requests
+    uint64_t request_timeout_ns; // timeout of a request
+    uint64_t delay_ns;           // mean delay of a message, added to delay_least_ns
     uint64_t delay_least_ns;
     uint64_t uplink_bytes_per_ms; // a node's bandwidth, without heartbeats; 0: no limit
     uint32_t loss;
@@ -196,40 +196,40 @@ struct swarm {
     uint64_t read_strain_ns; // the same for reads
     uint32_t slow_flush;
     uint64_t apply_ns;
-    uint64_t bulk_ns;      // mean delay before a task of the catch-up thread
-    uint32_t sessions;     // probability that a request is about the client's session
-    uint32_t timeout_ms;   // longest session timeout
-    uint32_t lapses;       // probability that the client then abandons its session
-    bool outlasts;         // the run ends only after all sessions have expired
-    uint32_t guests;       // probability that a request is by or about a user
-    uint32_t tenants;      // probability that a request is a tenant's
-    uint32_t past_changes; // maximum number of changes in a kept history
-    uint32_t quota_step;   // znodes that a quota counts in one step
+    uint64_t bulk_ns;       // mean delay before a task of the catch-up thread
+    uint32_t sessions;      // probability that a request is about the client's session
+    uint32_t timeout_ms;    // longest session timeout
+    uint32_t abandons;      // probability that the client then abandons its session
+    bool waits_for_expiry;  // the run ends only after all sessions have expired
+    uint32_t user_requests; // probability that a request is by or about a user
+    uint32_t tenants;       // probability that a request is a tenant's
+    uint32_t past_changes;  // maximum number of changes in a kept history
+    uint32_t quota_step;    // znodes that a quota counts in one step
     size_t watchers;
-    size_t takers;          // number of lock clients
+    size_t lock_clients;    // number of lock clients
     uint64_t history_zxids; // limits of the history: see storage/state/history.h
     uint64_t history_bytes;
     uint64_t history_data;
-    uint64_t notify_ns;         // mean time until the hub handles a change
-    uint32_t probes;            // probability that other clients read right after a write
-    uint32_t replays;           // probability of replaying old packets during an election
-    uint32_t teaching;          // probability of sending unrequested entries, per EVENT_BULK
-    uint32_t floods;            // number of bursts of commands at one node
-    uint32_t large;             // probability that a value is large
-    struct ambush last_blow;    // the trigger that ends the fault phase
-    uint64_t work_ns;           // how long clients continue after the fault phase
-    uint64_t reserve;           // a disk with fewer free bytes counts as full
-    uint32_t checkpoints;       // probability of a checkpoint, per EVENT_BULK
-    uint64_t fault_interval_ns; // mean time between faults; 0: no faults
-    uint32_t fault_weights[20]; // by enum fault_kind
-    uint64_t power_interval_ns; // mode power: mean time between power losses
+    uint64_t notify_ns;           // mean time until the hub handles a change
+    uint32_t probes;              // probability that other clients read right after a write
+    uint32_t replays;             // probability of replaying old packets during an election
+    uint32_t forced_catch_ups;    // probability of sending unrequested entries, per EVENT_BULK
+    uint32_t floods;              // number of bursts of commands at one node
+    uint32_t large;               // probability that a value is large
+    struct trigger final_trigger; // the trigger that ends the fault phase
+    uint64_t work_ns;             // how long clients continue after the fault phase
+    uint64_t reserve;             // a disk with fewer free bytes counts as full
+    uint32_t checkpoints;         // probability of a checkpoint, per EVENT_BULK
+    uint64_t fault_interval_ns;   // mean time between faults; 0: no faults
+    uint32_t fault_weights[20];   // by enum fault_kind
+    uint64_t power_interval_ns;   // mode power: mean time between power losses
 };
 
 struct node;
 struct network;
 struct workload;
 struct watchers;
-struct takers;
+struct lock_clients;
 struct oracle;
 struct epochs;
 
@@ -252,11 +252,11 @@ struct epochs;
     N(PARTITIONS, partitions)                                                                      \
     N(RESETS, connection_resets)                                                                   \
     N(STALLS, stalled_links)                                                                       \
-    N(AMBUSHES, ambushes)                                                                          \
-    N(SPRUNG, ambushes_sprung)                                                                     \
+    N(TRIGGERS, triggers)                                                                          \
+    N(FIRED, triggers_fired)                                                                       \
     N(FLOODS, floods)                                                                              \
     N(REPLAYS, replays)                                                                            \
-    N(TAUGHT, taught_unasked)                                                                      \
+    N(FORCED_CATCH_UPS, catch_ups_forced)                                                          \
     N(PROBES, probes)                                                                              \
     N(TRANSFERS, transfers)                                                                        \
     N(SLOW_FLUSHES, slow_flushes)                                                                  \
@@ -265,7 +265,7 @@ struct epochs;
     N(DISK_FULL, disk_full)                                                                        \
     N(DAMAGE, damaged_disks)                                                                       \
     N(REFUSED_STARTS, refused_starts)                                                              \
-    N(BLANKED, blanked_disks)                                                                      \
+    N(EMPTIED, emptied_disks)                                                                      \
     N(ROLLED_BACK, rolled_back_disks)                                                              \
     N(REFUSED_PEERS, refused_peers)                                                                \
     N(WIPED, wiped_disks)                                                                          \
@@ -290,14 +290,14 @@ struct epochs;
     N(BOUND, sessions_bound)                                                                       \
     N(CLOSED, sessions_closed)                                                                     \
     N(SILENT, sessions_silent)                                                                     \
-    N(TOLD_EXPIRED, ends_that_came_about)                                                          \
+    N(EXPIRIES_REPORTED, expiries_reported)                                                        \
     N(EXPIRED, sessions_expired)                                                                   \
     N(EPHEMERALS, ephemerals)                                                                      \
     N(TOUCH_FRAMES, touch_frames)                                                                  \
-    N(TOLD, watch_events)                                                                          \
-    N(TOLD_USERS, watch_events_of_users)                                                           \
+    N(WATCH_EVENTS, watch_events)                                                                  \
+    N(USER_WATCH_EVENTS, watch_events_of_users)                                                    \
     N(RESUMES, watch_resumes)                                                                      \
-    N(RESETS_TOLD, watch_resets)                                                                   \
+    N(WATCH_RESETS, watch_resets)                                                                  \
     N(HELD, locks_held)
 
 enum sim_counter {
@@ -321,24 +321,24 @@ struct world {
     struct network *network;
     struct workload *workload;
     struct watchers *watchers;
-    struct takers *takers;
+    struct lock_clients *lock_clients;
     struct oracle *oracle;
     struct epochs *epochs;
-    struct ambush ambushes[AMBUSHES_MAX];
-    bool calm;          // the final trigger has fired
-    bool healing;       // the fault phase has ended
-    bool switches;      // a leader has decided to switch the format
-    bool in_part;       // only the nodes in `core` are healed
-    bool whole_core;    // the healed nodes reach no broken node, so all must converge
-    bool only_reads;    // clients only read, which must also succeed
-    uint32_t core;      // bit set of the healed nodes, which must make progress
-    uint32_t away;      // bit set of nodes that clients avoid: not started or not caught up
-    uint64_t *counters; // COUNT_COUNT totals over all runs
-    uint64_t *effects;  // by operation type: how many had an effect, over all runs
-    uint64_t digest;    // hash of everything that happened
-    bool log;           // print every event
-    bool strain;        // see world_options
-    bool members;       // see world_options
+    struct trigger triggers[TRIGGERS_MAX];
+    bool end_faults;       // the final trigger has fired
+    bool healing;          // the fault phase has ended
+    bool switches;         // a leader has decided to switch the format
+    bool partial_healing;  // only the nodes in `healed_nodes` are healed
+    bool must_converge;    // the healed nodes reach no broken node, so all must converge
+    bool only_reads;       // clients only read, which must also succeed
+    uint32_t healed_nodes; // bit set of the healed nodes, which must make progress
+    uint32_t away;         // bit set of nodes that clients avoid: not started or not caught up
+    uint64_t *counters;    // COUNT_COUNT totals over all runs
+    uint64_t *effects;     // by operation type: how many had an effect, over all runs
+    uint64_t digest;       // hash of everything that happened
+    bool log;              // print every event
+    bool strain;           // see world_options
+    bool members;          // see world_options
     void (*made)(const struct choice_stream *choices); // see world_options
 };
 

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "edge/client_host.h"
 
-enum { PATIENCE_MS = 1500, LOOK_MS = PATIENCE_MS / PAUSING_READER_LOOKS, LONG_MS = 60000 };
+enum { PATIENCE_MS = 1500, LOOK_MS = PATIENCE_MS / PAUSING_READER_CHECKS, LONG_MS = 60000 };
 
 static const uint64_t ns_per_ms = 1000000;
 
@@ -41,7 +41,7 @@ static void open_pair(struct pair *pair)
     ASSERT(connect(pair->client, any, length) == 0);
     pair->server = accept(listening, NULL, NULL);
     close(listening);
-    client_host_set_patience(pair->server, PATIENCE_MS);
+    client_host_set_timeout(pair->server, PATIENCE_MS);
     while ((sent = send(pair->server, words, sizeof words, MSG_DONTWAIT)) > 0)
         pair->sent += (size_t)sent;
     ASSERT(errno == EAGAIN);
@@ -53,7 +53,7 @@ static void close_pair(const struct pair *pair)
     close(pair->client);
 }
 
-// Calls pausing_reader_look every LOOK_MS. Returns the milliseconds until the connection ended, or
+// Calls pausing_reader_check every LOOK_MS. Returns the milliseconds until the connection ended, or
 // `most_ms` if it is still open.
 static uint64_t wait_for_end(struct pair *pair, uint64_t most_ms, bool spared)
 {
@@ -61,7 +61,7 @@ static uint64_t wait_for_end(struct pair *pair, uint64_t most_ms, bool spared)
     struct pollfd end = {.fd = pair->server};
 
     while ((now_ns = clock_monotonic_ns()) < began_ns + most_ms * ns_per_ms) {
-        pausing_reader_look(&pair->reader, pair->server, now_ns, PATIENCE_MS, spared);
+        pausing_reader_check(&pair->reader, pair->server, now_ns, PATIENCE_MS, spared);
         if (poll(&end, 1, LOOK_MS) > 0)
             return (clock_monotonic_ns() - began_ns) / ns_per_ms;
     }

@@ -72,7 +72,7 @@ static void disconnect_is_reported_once_before_settle_returns(void **state)
         if (round % 4 == 3)
             assert_int_equal(send(ends[0], "x", 1, MSG_NOSIGNAL), -1);
         if (round % 8 >= 4)
-            hangups_look(hangups);
+            hangups_poll(hangups);
         hangups_settle(hangups, &hangup);
         assert_int_equal(atomic_load(&told.times), 1);
         assert_true(atomic_load(&told.left));

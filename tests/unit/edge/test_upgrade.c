@@ -8,8 +8,8 @@
 
 enum { HOUR_MS = 3600000 };
 
-static const struct format_wish wish = {.format = FORMAT_19};
-static const struct format_wish without_three = {
+static const struct format_request wish = {.format = FORMAT_19};
+static const struct format_request without_three = {
     .format = FORMAT_19, .without_count = 1, .without = {3}};
 
 // Returns the status of node 1 in a cluster of three that is ready to switch. Node 3 is a spare.
@@ -27,7 +27,7 @@ static struct node_status ready(void)
     return status;
 }
 
-static void expect_refusal(const struct node_status *status, const struct format_wish *asked,
+static void expect_refusal(const struct node_status *status, const struct format_request *asked,
                            const char *words)
 {
     char why[UPGRADE_DETAIL_MAX];

@@ -428,7 +428,7 @@ static void claim_to_lead(struct cluster *cluster, uint16_t node, struct ballot 
                                         .to = node,
                                         .ballot = claim,
                                         .leader = claim,
-                                        .happy = true,
+                                        .accepts_leader = true,
                                         .round = round};
         cluster_step(cluster, node,
                      (struct paxos_input){.type = PAXOS_MESSAGE, .message = &message});

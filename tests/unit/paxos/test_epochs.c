@@ -38,7 +38,7 @@ static uint16_t await_leader(struct cluster *cluster, uint64_t epoch)
         if (leader != 0) {
             struct paxos_status status = status_of(cluster, leader);
             if (status.members.epoch == epoch) {
-                assert_true(paxos_members_name(&status.members, leader));
+                assert_true(paxos_members_contain(&status.members, leader));
                 return leader;
             }
         }

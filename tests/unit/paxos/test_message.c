@@ -62,7 +62,7 @@ static int setup(void **state)
         .hash = {.low = 1, .high = 2},
         .last = 50,
         .decided = 40,
-        .happy = true,
+        .accepts_leader = true,
         .health = {.flush = {3, 4}, .execute = {5, 6}},
         .entry_count = ENTRIES,
     };
@@ -133,7 +133,7 @@ static void assert_fields(const struct paxos_message *m, const struct paxos_mess
     assert_field(f, F_HASH, hash128_equal(m->hash, e->hash), m->hash.low == 0);
     assert_field(f, F_LAST, m->last == e->last, m->last == 0);
     assert_field(f, F_DECIDED, m->decided == e->decided, m->decided == 0);
-    assert_field(f, F_HAPPY, m->happy, !m->happy);
+    assert_field(f, F_ACCEPTS_LEADER, m->accepts_leader, !m->accepts_leader);
     assert_field(f, F_HEALTH, memcmp(&m->health, &e->health, sizeof m->health) == 0,
                  m->health.flush.waiting_us == 0 && m->health.execute.waiting_us == 0);
     assert_field(f, F_ENTRIES, m->entry_count == e->entry_count, m->entry_count == 0);

@@ -59,7 +59,7 @@ static void a_spare_that_is_listed_again_keeps_its_state(void **state)
 
     spares(fixture, &(struct paxos_spares){.count = 1, .node = {8}});
     hear(fixture, &promise);
-    assert_int_equal(paxos_owed_bytes(fixture->paxos, 8), UINT64_MAX);
+    assert_int_equal(paxos_unacknowledged_bytes(fixture->paxos, 8), UINT64_MAX);
     spares(fixture, &(struct paxos_spares){.count = 2, .node = {4, 8}});
     // The spare's promise still counts, so it is still reported as lagging.
     fixture->now_us += 1000000;
@@ -82,7 +82,7 @@ static void messages_of_a_removed_spare_are_ignored(void **state)
     assert_int_equal(fixture->output->message_count, 0);
     step(fixture, (struct paxos_input){.type = PAXOS_PEER_UP, .node = 8});
     step(fixture, (struct paxos_input){.type = PAXOS_PEER_DOWN, .node = 8});
-    assert_int_equal(paxos_owed_bytes(fixture->paxos, 8), 0);
+    assert_int_equal(paxos_unacknowledged_bytes(fixture->paxos, 8), 0);
     assert_int_equal(propose(fixture, "a"), 2);
 }
 

@@ -16,7 +16,7 @@ struct table {
     char told[500]; // "watcher:event:path " for each event
 };
 
-static void note(void *context, struct zk_watcher *watcher, const struct zk_news *news)
+static void note(void *context, struct zk_watcher *watcher, const struct zk_notification *news)
 {
     struct table *table = context;
     size_t used = strlen(table->told);

@@ -50,14 +50,14 @@ static void complete_renewal(enum error error)
     wait->complete(wait, error);
 }
 
-static void set_patience(struct request *request, uint32_t milliseconds)
+static void set_ack_timeout(struct request *request, uint32_t milliseconds)
 {
     (void)request;
     (void)milliseconds;
 }
 
 // This stub and the next return false, so that heartbeats do nothing.
-static bool is_answered(struct request *request, uint32_t milliseconds)
+static bool is_acknowledged(struct request *request, uint32_t milliseconds)
 {
     (void)request;
     (void)milliseconds;
@@ -110,8 +110,8 @@ static int set_up(void **state)
     fixture.service = (struct service){.backend = fixture.backend.port,
                                        .lobby = &fixture.lobby,
                                        .live = fixture.backend.live,
-                                       .set_patience = set_patience,
-                                       .is_answered = is_answered,
+                                       .set_ack_timeout = set_ack_timeout,
+                                       .is_acknowledged = is_acknowledged,
                                        .has_room = has_room};
     fixture.service.backend.read = hold_renewal;
     fixture.request = (struct request){.service = &fixture.service, .route = &route};

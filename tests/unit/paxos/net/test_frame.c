@@ -150,17 +150,17 @@ static void misdirected_introductions_are_refused(void **state)
     char sentence[SENTENCE_MAX];
 
     (void)state;
-    assert_true(hello_suits(&own, &theirs, 2, sentence));
-    assert_false(hello_suits(&own, &theirs, 3, sentence));
+    assert_true(hello_check_nodes(&own, &theirs, 2, sentence));
+    assert_false(hello_check_nodes(&own, &theirs, 3, sentence));
     assert_non_null(strstr(sentence, "node 1 has node 2's address for node 3"));
     theirs.to = 3;
-    assert_false(hello_suits(&own, &theirs, 2, sentence));
+    assert_false(hello_check_nodes(&own, &theirs, 2, sentence));
     assert_non_null(strstr(sentence, "node 2 has node 1's address for node 3"));
     theirs.to = 1;
-    assert_false(hello_suits(&own, &theirs, 0, sentence));
+    assert_false(hello_check_nodes(&own, &theirs, 0, sentence));
     assert_non_null(strstr(sentence, "node 2 is not among"));
     theirs.node = 1;
-    assert_false(hello_suits(&own, &theirs, 2, sentence));
+    assert_false(hello_check_nodes(&own, &theirs, 2, sentence));
     assert_non_null(strstr(sentence, "both have the id 1"));
 }
 
@@ -171,27 +171,27 @@ static void peer_with_another_secret_format_or_protocol_is_refused(void **state)
     char sentence[SENTENCE_MAX];
 
     (void)state;
-    assert_false(hello_counts(&own, true, &theirs, sentence));
+    assert_false(hello_is_compatible(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "node 2 was started without --peer-secret, and node 1 with"));
     theirs.nonce[0] = 1;
-    assert_false(hello_counts(&own, false, &theirs, sentence));
+    assert_false(hello_is_compatible(&own, false, &theirs, sentence));
     assert_non_null(strstr(sentence, "node 1 was started without --peer-secret, and node 2 with"));
     own.node = 0;
-    assert_false(hello_counts(&own, true, &theirs, sentence));
+    assert_false(hello_is_compatible(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "a new node does not accept the secret that node 2 has"));
     theirs.proven = true;
     theirs.hello.newest_format = 7;
-    assert_true(hello_counts(&own, true, &theirs, sentence));
+    assert_true(hello_is_compatible(&own, true, &theirs, sentence));
     own.format = 8;
-    assert_false(hello_counts(&own, true, &theirs, sentence));
+    assert_false(hello_is_compatible(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "node 2 runs a release that does not know format 8"));
     theirs.hello.newest_format = 9; // it has not executed the switch yet
-    assert_true(hello_counts(&own, true, &theirs, sentence));
+    assert_true(hello_is_compatible(&own, true, &theirs, sentence));
     theirs.hello.format = 9;
-    assert_false(hello_counts(&own, true, &theirs, sentence));
+    assert_false(hello_is_compatible(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "a new node runs a release that does not know format 9"));
     theirs.hello.protocol = 0;
-    assert_false(hello_counts(&own, true, &theirs, sentence));
+    assert_false(hello_is_compatible(&own, true, &theirs, sentence));
     assert_non_null(strstr(sentence, "protocol 0"));
 }
 

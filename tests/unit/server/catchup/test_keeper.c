@@ -429,21 +429,21 @@ static void backup_that_takes_the_space_of_writes_is_refused(void **context)
     struct borrower borrower = {.wait = {.applied = 1, .complete = note_answer}, .error = -1};
     struct keeping keeping = cramped_begin(*context, 1 << 30);
 
-    keeper_lend(keeping.keeper, &borrower.wait);
+    keeper_request_download(keeping.keeper, &borrower.wait);
     write_beside(*context);
     while (atomic_load(&borrower.error) < 0)
         sched_yield();
     assert_int_equal(atomic_load(&borrower.error), ERROR_DISK_FULL);
     assert_false(atomic_load(&beside.refused));
     borrower.error = -1;
-    keeper_lend(keeping.keeper, &borrower.wait);
+    keeper_request_download(keeping.keeper, &borrower.wait);
     while (atomic_load(&borrower.error) < 0)
         sched_yield();
     assert_int_equal(atomic_load(&borrower.error), ERROR_OK);
     cramped_end(*context, &keeping);
 }
 
-static bool go_on(void *context, uint64_t bytes)
+static bool keep_going(void *context, uint64_t bytes)
 {
     (void)context;
     (void)bytes;
@@ -478,7 +478,8 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
     struct live_view view;
     assert_int_equal(live_acquire(ports.live, &view), ERROR_OK);
     atomic_store(&shrinking.noticed, true);
-    assert_int_equal(checkpoint_write(disk, &identity, view.view, go_on, NULL, &newest), ERROR_OK);
+    assert_int_equal(checkpoint_write(disk, &identity, view.view, keep_going, NULL, &newest),
+                     ERROR_OK);
     live_release(ports.live, &view);
     shrinking.left = LEFT;
     struct keeper *keeper = keeper_start(&settings, &ports, &newest, OLDER);
@@ -498,8 +499,8 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
 static void go_on_from(struct keeper *keeper, paxos_slot slot)
 {
     keeper_keep(keeper, slot);
-    assert_true(keeper_ask(keeper, slot));
-    keeper_answer(keeper, true);
+    assert_true(keeper_begin_install(keeper, slot));
+    keeper_end_install(keeper, true);
 }
 
 // While the core waits for its disk, another checkpoint is received, and the node writes one of its
@@ -511,9 +512,9 @@ static void checkpoint_that_the_core_resumes_from_is_kept(void **context)
 
     go_on_from(keeping.keeper, FIRST);
     keeper_keep(keeping.keeper, THIRD);
-    assert_false(keeper_ask(keeping.keeper, SECOND));
-    assert_true(keeper_ask(keeping.keeper, THIRD));
-    keeper_answer(keeping.keeper, false);
+    assert_false(keeper_begin_install(keeping.keeper, SECOND));
+    assert_true(keeper_begin_install(keeping.keeper, THIRD));
+    keeper_end_install(keeping.keeper, false);
     atomic_store(&is_writing, false);
     while (!atomic_load(&shrinking.ended))
         sched_yield();
@@ -576,8 +577,8 @@ static void core_does_not_wait_for_a_removal(void **context)
     keeper_keep(keeping.keeper, THIRD);
     while (!atomic_load(&removal.begun))
         sched_yield();
-    assert_true(keeper_ask(keeping.keeper, THIRD));
-    keeper_answer(keeping.keeper, true);
+    assert_true(keeper_begin_install(keeping.keeper, THIRD));
+    keeper_end_install(keeping.keeper, true);
     atomic_store(&removal.answered, true);
     keeper_stop(keeping.keeper);
     assert_false(atomic_load(&removal.in_vain));

@@ -94,12 +94,12 @@ static void genesis_has_the_departures_only_for_a_member_of_format_19(void **sta
     memcpy(one.members[3].incarnation, eight.incarnation, sizeof eight.incarnation);
     memcpy(rows.row[0].incarnation, eight.incarnation, sizeof eight.incarnation);
     genesis_of(&one, &genesis);
-    assert_true(genesis_date(&genesis, &one, &rows, 2)); // an initial member needs no row
-    assert_false(genesis_date(&genesis, &one, &rows, 8));
+    assert_true(genesis_set_departures(&genesis, &one, &rows, 2)); // an initial member needs no row
+    assert_false(genesis_set_departures(&genesis, &one, &rows, 8));
     rows.count = 1;
     for (uint64_t epoch = 0; epoch < 2; epoch++) {
         rows.row[0].epoch = epoch;
-        assert_true(genesis_date(&genesis, &one, &rows, 8));
+        assert_true(genesis_set_departures(&genesis, &one, &rows, 8));
         genesis_encode(&genesis, &frame);
         assert_int_equal(genesis_decode(frame.data, frame.length, &eight, &list, &taken, &failure),
                          ERROR_OK);

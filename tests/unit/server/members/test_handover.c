@@ -31,15 +31,15 @@ static void handover_requests_are_served_one_after_the_other(void **state)
     add(&waiters, 0, 2, 100);
     add(&waiters, 1, 3, 100);
     add(&waiters, 2, 2, 100);
-    waiters_look(&waiters, 1, FORMAT_FIRST, 50);
+    waiters_check(&waiters, 1, FORMAT_FIRST, 50);
     assert_int_equal(answers[0], ERROR_COUNT);
     assert_int_equal(waiters_wishes(&waiters).heir, 2);
-    waiters_look(&waiters, 2, FORMAT_FIRST, 60);
+    waiters_check(&waiters, 2, FORMAT_FIRST, 60);
     assert_int_equal(answers[0], ERROR_OK);
     assert_int_equal(answers[1], ERROR_COUNT);
     assert_int_equal(answers[2], ERROR_OK);
     assert_int_equal(waiters_wishes(&waiters).heir, 3);
-    waiters_look(&waiters, 3, FORMAT_FIRST, 100); // exactly at the deadline
+    waiters_check(&waiters, 3, FORMAT_FIRST, 100); // exactly at the deadline
     assert_int_equal(answers[1], ERROR_OK);
     assert_int_equal(waiters_wishes(&waiters).heir, 0);
     waiters_deinit(&waiters);
@@ -53,7 +53,7 @@ static void wait_fails_at_its_deadline_or_at_shutdown(void **state)
     waiters_init(&waiters);
     add(&waiters, 0, 2, 100);
     add(&waiters, 1, 3, 200);
-    waiters_look(&waiters, 0, FORMAT_FIRST, 100);
+    waiters_check(&waiters, 0, FORMAT_FIRST, 100);
     assert_int_equal(answers[0], ERROR_BEHIND);
     assert_int_equal(answers[1], ERROR_COUNT);
     waiters_deinit(&waiters);
@@ -75,12 +75,12 @@ static void each_kind_of_wait_ends_by_its_own_event(void **state)
     assert_int_equal(waiters_wishes(&waiters).heir, 3);
     assert_int_equal(waiters_wishes(&waiters).format.format, 7);
     waiters_advance(&waiters, 4);
-    waiters_look(&waiters, 1, 6, 50);
+    waiters_check(&waiters, 1, 6, 50);
     assert_int_equal(answers[0], ERROR_COUNT);
     waiters_advance(&waiters, 5);
     assert_int_equal(answers[0], ERROR_OK);
     assert_int_equal(answers[1], ERROR_COUNT);
-    waiters_look(&waiters, 1, 7, 50);
+    waiters_check(&waiters, 1, 7, 50);
     assert_int_equal(answers[1], ERROR_OK);
     assert_int_equal(answers[2], ERROR_COUNT);
     assert_int_equal(waiters_wishes(&waiters).format.format, 0);

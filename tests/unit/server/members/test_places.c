@@ -91,17 +91,17 @@ static void an_announced_address_counts_until_the_row_changes(void **state)
 
     (void)state;
     places_follow(&identity, &none, &rows);
-    assert_true(places_settle(&identity, 3, &place)); // node 3's directory was found again
-    assert_false(places_settle(&identity, 3, &place));
+    assert_true(places_assign(&identity, 3, &place)); // node 3's directory was found again
+    assert_false(places_assign(&identity, 3, &place));
     expect_at(&identity, 2, "");
-    assert_true(places_settle(&identity, 1, &moved));
+    assert_true(places_assign(&identity, 1, &moved));
     places_follow(&identity, &rows, &next);
     expect_at(&identity, 3, "c");
     expect_at(&identity, 1, "d");
     memcpy(next.row[0].address, "e:1", 4);
     places_follow(&identity, &rows, &next);
     expect_at(&identity, 1, "e");
-    assert_false(places_settle(&identity, 1, &(const struct host_port){0}));
+    assert_false(places_assign(&identity, 1, &(const struct host_port){0}));
 }
 
 // This holds for initial members only: a node that joined with another --peers can have a number
@@ -135,22 +135,23 @@ static void all_known_addresses_of_a_member_are_tried_in_turn(void **state)
 
     (void)state;
     places_follow(&identity, &none, &old);
-    assert_true(places_seek(&known, &identity, 3));
+    assert_true(places_try_next(&known, &identity, 3));
     expect_at(&identity, 3, "c");
-    assert_true(places_seek(&known, &identity, 3));
+    assert_true(places_try_next(&known, &identity, 3));
     expect_at(&identity, 3, "row");
-    assert_false(places_hear(&known, &identity, 3, &moved)); // the current address may still work
+    assert_false(
+        places_note_announced(&known, &identity, 3, &moved)); // the current address may still work
     for (int i = 0; i < 2; i++) {
         expect_at(&identity, 3, "row");
-        assert_true(places_seek(&known, &identity, 3));
+        assert_true(places_try_next(&known, &identity, 3));
         expect_at(&identity, 3, "c");
-        assert_true(places_seek(&known, &identity, 3));
+        assert_true(places_try_next(&known, &identity, 3));
         expect_at(&identity, 3, "moved");
-        assert_true(places_seek(&known, &identity, 3));
+        assert_true(places_try_next(&known, &identity, 3));
     }
-    assert_string_equal(places_said(&known, 3).host, "moved");
-    assert_int_equal(places_said(&known, 1).port, 0);
-    assert_false(places_seek(&known, &identity, 1));
+    assert_string_equal(places_announced(&known, 3).host, "moved");
+    assert_int_equal(places_announced(&known, 1).port, 0);
+    assert_false(places_try_next(&known, &identity, 1));
 }
 
 // The member is being dialled at an old address, and another node uses the one in its row.
@@ -167,7 +168,7 @@ static void a_member_without_a_usable_address_is_dialled_at_the_listed_one(void 
     places_follow(&identity, &none, &old);
     memcpy(now.row[1].address, "row:1", 6);
     expect_at(&identity, 3, "gone");
-    assert_true(places_seek(&known, &identity, 3));
+    assert_true(places_try_next(&known, &identity, 3));
     expect_at(&identity, 3, "c");
 }
 
@@ -179,8 +180,8 @@ static void a_member_without_an_address_gets_the_one_that_it_announces(void **st
 
     (void)state;
     places_follow(&identity, &none, &rows);
-    assert_false(places_seek(&known, &identity, 3)); // another node has that address
-    assert_true(places_hear(&known, &identity, 3, &place));
+    assert_false(places_try_next(&known, &identity, 3)); // another node has that address
+    assert_true(places_note_announced(&known, &identity, 3, &place));
     expect_at(&identity, 3, "c");
     expect_at(&identity, 2, "");
 }

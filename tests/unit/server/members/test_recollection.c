@@ -15,10 +15,10 @@ static struct recollection met_before(void)
     struct node_met met = {.node = NODE, .incarnation = {NODE}, .boot = BOOT};
 
     met.runs.of[BOOT % PAXOS_RUNS_KEPT] = RUN;
-    recollection_let_in(&recollection, &met);
-    recollection_hear(&recollection, NODE, EXECUTED);
-    recollection_hear(&recollection, NODE, EXECUTED - 1);
-    recollection_hear(&recollection, NODE + PAXOS_NODES_MAX, EXECUTED + 1);
+    recollection_note_accepted(&recollection, &met);
+    recollection_note_executed(&recollection, NODE, EXECUTED);
+    recollection_note_executed(&recollection, NODE, EXECUTED - 1);
+    recollection_note_executed(&recollection, NODE + PAXOS_NODES_MAX, EXECUTED + 1);
     return recollection;
 }
 

@@ -25,7 +25,7 @@ static struct steward_member read_member(const char *word)
 
     member.node = (uint16_t)strtoul(word, &flags, 10);
     member.votes = flags[0] == 'v';
-    member.level = flags[1] == '+';
+    member.caught_up = flags[1] == '+';
     member.coming = flags[1] == '~';
     member.lost_ns = flags[1] == 'x' ? LONG_S * S : 0;
     if (strchr(flags, '=') != NULL)
@@ -163,7 +163,7 @@ static void no_voter_is_replaced_if_replace_after_is_zero(void **state)
     (void)state;
     view.replace_after_ns = 0;
     steward_decide(&view, &step);
-    assert_int_equal(step.verdict, STEWARD_RESTS);
+    assert_int_equal(step.verdict, STEWARD_IDLE);
 }
 
 static struct steward_view make_view(uint32_t random)
@@ -176,9 +176,9 @@ static struct steward_view make_view(uint32_t random)
         struct steward_member *member = &view.member[i];
         member->node = (uint16_t)(i + 1);
         member->votes = (random >> 28 & 1) != 0 && voters < PAXOS_VOTERS_MAX;
-        member->level = (random >> 26 & 3) != 0;
+        member->caught_up = (random >> 26 & 3) != 0;
         member->wish = (random >> 20 & 7) < 4 ? (uint8_t)(random >> 20 & 3) : MEMBER_AS_NEEDED;
-        member->lost_ns = member->level ? 0 : (random >> 24 & 3) * S;
+        member->lost_ns = member->caught_up ? 0 : (random >> 24 & 3) * S;
         member->replaces = (random >> 16 & 3) == 0 ? (uint16_t)((random >> 8 & 255) % (i + 1)) : 0;
         voters += member->votes;
     }
@@ -192,17 +192,17 @@ static const struct steward_member *find(const struct steward_view *view, uint16
 
 static void check_change(const struct steward_view *view, const struct paxos_members *next)
 {
-    size_t level = 0;
+    size_t caught_up = 0;
 
     assert_in_range(next->count, 1, PAXOS_VOTERS_MAX);
     for (size_t i = 0; i < next->count; i++) {
         const struct steward_member *member = find(view, next->node[i]);
-        level += member->level;
-        assert_true(member->votes || member->level);
+        caught_up += member->caught_up;
+        assert_true(member->votes || member->caught_up);
         assert_true(member->votes || member->wish <= MEMBER_ALWAYS_VOTES);
         assert_true(i == 0 || next->node[i - 1] < next->node[i]);
     }
-    assert_true(2 * level > next->count);
+    assert_true(2 * caught_up > next->count);
 }
 
 // For random views: every step is safe, and the steps come to an end if nothing else changes.
@@ -220,7 +220,7 @@ static void every_sequence_of_steps_is_safe_and_ends(void **state)
              steward_decide(&view, &step)) {
             check_change(&view, &step.next);
             for (size_t i = 0; i < view.count; i++)
-                view.member[i].votes = paxos_members_name(&step.next, view.member[i].node);
+                view.member[i].votes = paxos_members_contain(&step.next, view.member[i].node);
             assert_in_range(++steps, 1, STEPS_MAX);
         }
         changes += steps;
@@ -232,14 +232,15 @@ static void every_sequence_of_steps_is_safe_and_ends(void **state)
 
 enum { LOOK_MS = 200 };
 
-// Observes two nodes for `seconds`. Node 1 is caught up, and node 9 is if `level` is set.
-static void look(struct steward_watch *watch, uint64_t *now_ns, uint64_t seconds, bool level)
+// Observes two nodes for `seconds`. Node 1 is caught up, and node 9 is if `caught_up` is set.
+static void look(struct steward_watch *watch, uint64_t *now_ns, uint64_t seconds, bool caught_up)
 {
-    const struct steward_sight sights[] = {{.node = 1, .level = true}, {.node = 9, .level = level}};
+    const struct steward_observation sights[] = {{.node = 1, .caught_up = true},
+                                                 {.node = 9, .caught_up = caught_up}};
 
     for (uint64_t ms = 0; ms < seconds * 1000; ms += LOOK_MS) {
         *now_ns += LOOK_MS * 1000000ull;
-        steward_see(watch, sights, 2, *now_ns);
+        steward_observe(watch, sights, 2, *now_ns);
     }
 }
 
@@ -251,17 +252,17 @@ static void node_counts_as_caught_up_after_five_seconds(void **state)
     (void)state;
     look(&watch, &now_ns, 5, true);
     // The first observation only starts the clock.
-    assert_false(steward_is_level(steward_seen(&watch, 1)));
+    assert_false(steward_is_caught_up(steward_seen(&watch, 1)));
     look(&watch, &now_ns, 1, false);
-    assert_true(steward_is_level(steward_seen(&watch, 1)));
+    assert_true(steward_is_caught_up(steward_seen(&watch, 1)));
     look(&watch, &now_ns, 4, true);
-    assert_false(steward_is_level(steward_seen(&watch, 9)));
+    assert_false(steward_is_caught_up(steward_seen(&watch, 9)));
     assert_int_equal(steward_seen(&watch, 9)->lost_ns, 10 * S - LOOK_MS * 1000000ull);
     look(&watch, &now_ns, 1, true);
-    assert_true(steward_is_level(steward_seen(&watch, 9)));
+    assert_true(steward_is_caught_up(steward_seen(&watch, 9)));
     assert_int_equal(steward_seen(&watch, 9)->lost_ns, 0);
     assert_null(steward_seen(&watch, 2));
-    assert_false(steward_is_level(NULL));
+    assert_false(steward_is_caught_up(NULL));
 }
 
 static void time_without_observations_does_not_count(void **state)
@@ -273,7 +274,7 @@ static void time_without_observations_does_not_count(void **state)
     look(&watch, &now_ns, 10, false);
     now_ns += LONG_S * S;
     look(&watch, &now_ns, 1, false);
-    assert_false(steward_is_level(steward_seen(&watch, 1)));
+    assert_false(steward_is_caught_up(steward_seen(&watch, 1)));
     assert_in_range(steward_seen(&watch, 9)->lost_ns, 1, S);
 }
 

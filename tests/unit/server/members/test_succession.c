@@ -135,7 +135,7 @@ static int tear_down(void **state)
 static void look(struct stage *stage, uint64_t seconds)
 {
     for (uint64_t ns = 0; ns < seconds * S; ns += LOOK_NS)
-        succession_look(stage->succession, stage->now_ns += LOOK_NS);
+        succession_tick(stage->succession, stage->now_ns += LOOK_NS);
 }
 
 static void next_voters_follow_from_the_newest_state(void **state)
@@ -160,10 +160,10 @@ static void writes_resume_if_a_voter_change_takes_too_long(void **state)
     stage->refusals = 1000;
     look(stage, 5);
     for (int i = 0; i < 2; i++)
-        succession_look(stage->succession, stage->now_ns += LOOK_NS);
+        succession_tick(stage->succession, stage->now_ns += LOOK_NS);
     size_t asked = stage->asked;
     assert_in_range(asked, 1, 100);
-    succession_look(stage->succession, stage->now_ns += LOOK_NS);
+    succession_tick(stage->succession, stage->now_ns += LOOK_NS);
     assert_int_equal(stage->asked, asked);
     stage->refusals = 0;
     look(stage, 1);
@@ -228,8 +228,8 @@ static void a_voter_that_is_lost_is_replaced(void **state)
     look(stage, 2);
     assert_int_equal(stage->asked, 1);
     assert_int_equal(stage->taken.members.count, 3);
-    assert_true(paxos_members_name(&stage->taken.members, 4));
-    assert_false(paxos_members_name(&stage->taken.members, 2));
+    assert_true(paxos_members_contain(&stage->taken.members, 4));
+    assert_false(paxos_members_contain(&stage->taken.members, 2));
 }
 
 static void a_leaving_member_is_removed_once_it_does_not_vote(void **state)
@@ -242,7 +242,7 @@ static void a_leaving_member_is_removed_once_it_does_not_vote(void **state)
     look(stage, 6);
     assert_int_equal(stage->asked, 1);
     assert_int_equal(stage->taken.members.count, 3);
-    assert_false(paxos_members_name(&stage->taken.members, 3));
+    assert_false(paxos_members_contain(&stage->taken.members, 3));
     assert_int_equal(stage->dismissed, 0);
     op.member.node = 5;
     assert_int_equal(run(stage->fixture, op), ERROR_OK);

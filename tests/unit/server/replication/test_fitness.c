@@ -70,12 +70,12 @@ static void stalled_loop_delays_flushes_and_execution(void **state)
     struct fitness fitness = {0};
 
     (void)state;
-    fitness_look(&fitness, 10 * MS);
+    fitness_tick(&fitness, 10 * MS);
     assert_int_equal(flush_waits_us(&fitness, 10 * MS), 0);
-    fitness_look(&fitness, 60 * MS);
+    fitness_tick(&fitness, 60 * MS);
     assert_int_equal(flush_waits_us(&fitness, 60 * MS), 50000);
     assert_int_equal(fitness_health(&fitness, 60 * MS).execute.waiting_us, 50000);
-    fitness_look(&fitness, 61 * MS);
+    fitness_tick(&fitness, 61 * MS);
     assert_int_equal(flush_waits_us(&fitness, 61 * MS), 1000);
 }
 

@@ -19,7 +19,7 @@ static uint64_t lost_after_ns(struct flying *flying, uint64_t heartbeats)
         now_ns += HEARTBEAT_NS / 10;
         if (heartbeats != 0 && now_ns % (heartbeats * HEARTBEAT_NS) == 0)
             decided++;
-        flying_look(flying, 0, decided, now_ns);
+        flying_update(flying, 0, decided, now_ns);
     }
     return now_ns;
 }
@@ -59,11 +59,11 @@ static void executed_batches_make_room_and_end_the_wait(void **state)
     (void)state;
     while (flying_has_room(&flying))
         flying_add(&flying, ++end, 1000000, 0);
-    flying_look(&flying, end - 1, 7, SECOND_NS);
+    flying_update(&flying, end - 1, 7, SECOND_NS);
     assert_true(flying_has_room(&flying));
     assert_int_equal(flying.count, 1);
     assert_true(!flying_is_lost(&flying, HEARTBEAT_NS, SECOND_NS + HEARTBEAT_NS));
-    flying_look(&flying, end, 8, 2 * SECOND_NS);
+    flying_update(&flying, end, 8, 2 * SECOND_NS);
     assert_true(!flying_is_lost(&flying, HEARTBEAT_NS, UINT64_MAX));
 }
 

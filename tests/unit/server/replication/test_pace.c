@@ -43,7 +43,7 @@ static void go_on(struct model *model)
     model->sample.given += given * LOOK_MS;
     model->sample.owed = model->missing > 100000000 ? UINT64_MAX : model->missing;
     model->sample.waiting = model->missing > 0;
-    pace_look(&model->pace, &model->sample, model->now_ns);
+    pace_update(&model->pace, &model->sample, model->now_ns);
 }
 
 static struct model begin(uint64_t own_per_ms)
@@ -88,16 +88,16 @@ static void member_with_a_slow_link_of_its_own_rarely_limits_writes(void **state
 {
     enum { MINUTES = 10 };
     struct model model = begin(LINK_PER_MS / 50);
-    unsigned limited = 0, looks = 0;
+    unsigned limited = 0, samples = 0;
 
     (void)state;
     while (model.now_ns < MINUTES * UINT64_C(60000000000)) {
         go_on(&model);
         limited += model.pace.bytes_per_ms != 0;
-        looks++;
+        samples++;
     }
     assert_true(limited > 0);
-    assert_true(limited * 10 < looks);
+    assert_true(limited * 10 < samples);
 }
 
 static void limit_leaves_the_clients_a_share(void **state)
@@ -115,15 +115,15 @@ static void member_that_receives_nothing_rarely_limits_writes(void **state)
 {
     enum { MINUTES = 10 };
     struct model model = begin(0);
-    unsigned limited = 0, looks = 0;
+    unsigned limited = 0, samples = 0;
 
     (void)state;
     while (model.now_ns < MINUTES * UINT64_C(60000000000)) {
         go_on(&model);
         limited += model.pace.bytes_per_ms != 0;
-        looks++;
+        samples++;
     }
-    assert_true(limited * 10 < looks);
+    assert_true(limited * 10 < samples);
 }
 
 // The clients' earlier write rate, zero here, must not determine their limit.
@@ -136,7 +136,7 @@ static void clients_that_were_idle_are_not_stopped(void **state)
     model.sample.waiting = true;
     for (int i = 0; i < 100; i++) {
         model.now_ns += LOOK_MS * UINT64_C(1000000);
-        pace_look(&model.pace, &model.sample, model.now_ns);
+        pace_update(&model.pace, &model.sample, model.now_ns);
         assert_true(model.pace.bytes_per_ms == 0 || model.pace.bytes_per_ms >= 250);
     }
 }
@@ -148,11 +148,11 @@ static void member_that_is_furthest_behind_counts(void **state)
     struct pace_sample sample = {0};
 
     (void)state;
-    pace_see(&sample, &near);
+    pace_add_link(&sample, &near);
     assert_int_equal(sample.given, 50);
     assert_true(sample.waiting);
-    pace_see(&sample, &far);
-    pace_see(&sample, &near);
+    pace_add_link(&sample, &far);
+    pace_add_link(&sample, &near);
     assert_int_equal(sample.node, 3);
     assert_int_equal(sample.given, 50);
     assert_false(sample.waiting);

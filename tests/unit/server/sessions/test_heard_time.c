@@ -18,7 +18,7 @@ static uint64_t pass(struct heard_time *time, uint64_t *now_ns, uint64_t duratio
     uint64_t before_ns = heard_time_passed_ns(time);
 
     for (uint64_t until_ns = *now_ns + duration_ns; *now_ns < until_ns; *now_ns += second_ns / 100)
-        heard_time_look(time, *now_ns + second_ns / 100, 0);
+        heard_time_advance(time, *now_ns + second_ns / 100, 0);
     return heard_time_passed_ns(time) - before_ns;
 }
 
@@ -28,7 +28,7 @@ static void time_counts_while_clients_are_heard(void **state)
     uint64_t now_ns = begin_ns;
 
     (void)state;
-    heard_time_look(&time, now_ns, 0);
+    heard_time_advance(&time, now_ns, 0);
     assert_int_equal(heard_time_passed_ns(&time), 0);
     assert_int_equal(pass(&time, &now_ns, second_ns), second_ns);
     assert_int_equal(heard_time_spared_ns(&time), 0);
@@ -39,8 +39,8 @@ static void a_late_clock_check_counts_as_one_step(void **state)
     struct heard_time time = {0};
 
     (void)state;
-    heard_time_look(&time, begin_ns, 0);
-    heard_time_look(&time, begin_ns + 3600 * second_ns, 0);
+    heard_time_advance(&time, begin_ns, 0);
+    heard_time_advance(&time, begin_ns + 3600 * second_ns, 0);
     assert_int_equal(heard_time_passed_ns(&time), SESSION_STEP_NS);
 }
 
@@ -62,7 +62,7 @@ static void look_at_turns(struct heard_time *time, uint64_t *now_ns, uint64_t le
     for (uint64_t i = 0; i < count; i++) {
         for (uint64_t age_ns = SESSION_STEP_NS; age_ns <= length_ns; age_ns += SESSION_STEP_NS) {
             *now_ns += SESSION_STEP_NS;
-            heard_time_look(time, *now_ns, heard_time_is_busy(age_ns) ? age_ns : 0);
+            heard_time_advance(time, *now_ns, heard_time_is_busy(age_ns) ? age_ns : 0);
         }
     }
 }
@@ -73,7 +73,7 @@ static void spared_time_depends_on_the_longest_iteration_since_last_heard(void *
     uint64_t now_ns = begin_ns, long_ns = 10 * second_ns, short_ns = second_ns / 5;
 
     (void)state;
-    heard_time_look(&time, now_ns, 0);
+    heard_time_advance(&time, now_ns, 0);
     uint64_t first = heard_time_spared_ns(&time);
     look_at_turns(&time, &now_ns, long_ns, 1);
     assert_int_equal(heard_time_spared_since(&time, first), long_ns - SESSION_STEP_NS);
@@ -95,7 +95,7 @@ static void no_long_iteration_is_forgotten(void **state)
     int count = 3 * HEARD_LONG_TURNS;
 
     (void)state;
-    heard_time_look(&time, now_ns, 0);
+    heard_time_advance(&time, now_ns, 0);
     for (int i = 0; i < count; i++) {
         heard[i] = heard_time_spared_ns(&time);
         look_at_turns(&time, &now_ns, (uint64_t)(2 + count - i) * SESSION_STEP_NS, 1);
@@ -111,7 +111,7 @@ static void no_long_iteration_is_forgotten(void **state)
 struct threads {
     uint64_t length_ms; // of each iteration
     bool elsewhere;     // on another node, which reports only "busy" or not
-    struct busy_word word;
+    struct busy_flag flag;
     uint64_t yes_ms; // since when it reports "busy"; 0: it does not
 };
 
@@ -134,11 +134,11 @@ static uint64_t longest_turn_ns(struct threads *threads, uint64_t now_ms)
     uint64_t turn_ns = (now_ms - first_ms) * ms;
     if (!threads->elsewhere)
         return heard_time_is_busy(turn_ns) ? turn_ns : 0;
-    if (!busy_word_say(&threads->word, now_ms * ms, turn_ns))
+    if (!busy_flag_update(&threads->flag, now_ms * ms, turn_ns))
         threads->yes_ms = 0;
     else if (threads->yes_ms == 0)
         threads->yes_ms = now_ms;
-    return threads->yes_ms != 0 ? busy_word_turn_ns((now_ms - threads->yes_ms) * ms) : 0;
+    return threads->yes_ms != 0 ? busy_flag_turn_ns((now_ms - threads->yes_ms) * ms) : 0;
 }
 
 // Returns when a request that arrives at `now_ms` is read at the latest: at the end of the next
@@ -174,7 +174,7 @@ static uint64_t keep_busy(struct threads *threads, uint64_t duration_ms)
         }
         if (now_ms % STEP_MS != 0)
             continue;
-        heard_time_look(&time, now_ms * ms, longest_turn_ns(threads, now_ms));
+        heard_time_advance(&time, now_ms * ms, longest_turn_ns(threads, now_ms));
         session_clock_advance(clock, SESSION_STEP_NS, note_end, ended);
         if (ended[2] > 0 && died_ms == 0)
             died_ms = now_ms - start_ms;

@@ -172,16 +172,16 @@ static void many_silent_sessions_end_in_several_steps(void **state)
 {
     size_t ended = 0;
 
-    for (uint64_t id = 1; id <= 2 * SESSIONS_LOOKED_AT + 1; id++)
+    for (uint64_t id = 1; id <= 2 * SESSIONS_CHECKED_PER_STEP + 1; id++)
         add(*state, id, 500, 0);
     session_clock_restart(*state);
     for (int i = 0; i < 11; i++)
         session_clock_advance(*state, SESSION_STEP_NS, count_ended, &ended);
-    assert_int_equal(ended, SESSIONS_LOOKED_AT);
-    session_clock_remove(*state, 2 * SESSIONS_LOOKED_AT);
+    assert_int_equal(ended, SESSIONS_CHECKED_PER_STEP);
+    session_clock_remove(*state, 2 * SESSIONS_CHECKED_PER_STEP);
     session_clock_advance(*state, SESSION_STEP_NS, count_ended, &ended);
     session_clock_advance(*state, SESSION_STEP_NS, count_ended, &ended);
-    assert_int_equal(ended, 2 * SESSIONS_LOOKED_AT);
+    assert_int_equal(ended, 2 * SESSIONS_CHECKED_PER_STEP);
 }
 
 static void rebound_session_gets_its_full_timeout(void **state)
