@@ -68,13 +68,13 @@ api_libapi_a_SOURCES = \
 	api/resources/group.c \
 	api/resources/lock.c \
 	api/resources/locks.c \
-	api/resources/line.c api/resources/line.h \
+	api/resources/queue.c api/resources/queue.h \
 	api/resources/login.c \
 	api/resources/members.c \
 	api/resources/multi.c \
 	api/resources/multi_parse.c api/resources/multi_parse.h \
 	api/resources/multi_read.c api/resources/multi_read.h \
-	api/resources/place_stream.c api/resources/place_stream.h \
+	api/resources/entry_stream.c api/resources/entry_stream.h \
 	api/resources/quota.c \
 	api/resources/revision.c api/resources/revision.h \
 	api/resources/root.c \

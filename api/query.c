@@ -73,7 +73,7 @@ static const struct parameter parameters[QUERY_COUNT] = {
     [QUERY_MATCH] = {.name = "match", .kind = PATTERN},
     [QUERY_SAMPLE] = {.name = "sample", .kind = NUMBER, .least = 1, .most = 1000},
     [QUERY_SHARED] = {.name = "shared", .kind = FLAG},
-    [QUERY_SLOTS] = {.name = "slots", .kind = NUMBER, .least = 1, .most = PLACE_SLOTS_MAX},
+    [QUERY_SLOTS] = {.name = "slots", .kind = NUMBER, .least = 1, .most = LOCK_ENTRY_SLOTS_MAX},
     [QUERY_TIMEOUT] = {.name = "timeout",
                        .kind = DURATION,
                        .least = SESSION_TIMEOUT_MIN_MS,

@@ -95,7 +95,7 @@ static void write_exported_data(struct json_writer *json, const struct znode *no
 
 void reply_write_origin(struct json_writer *json, const struct znode *node)
 {
-    if (node->kind == ZNODE_EPHEMERAL || node->place || node->kind == ZNODE_CONTAINER) {
+    if (node->kind == ZNODE_EPHEMERAL || node->lock_entry || node->kind == ZNODE_CONTAINER) {
         json_member_boolean(json, node->kind == ZNODE_CONTAINER ? "container" : "ephemeral", true);
     }
     if (node->kind == ZNODE_TTL)
@@ -223,12 +223,12 @@ static void explain_no_leader(const struct request *request, struct problem *pro
 static bool is_read_by_shell(const struct request *request)
 {
     const struct target *parts = &request->parts;
-    static const char *const places[] = {"/v1/locks/", "/v1/groups/"};
+    static const char *const entries[] = {"/v1/locks/", "/v1/groups/"};
 
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        size_t length = strlen(places[i]);
+    for (size_t i = 0; i < sizeof entries / sizeof entries[0]; i++) {
+        size_t length = strlen(entries[i]);
         if (request->method == METHOD_POST && parts->path_length >= length &&
-            memcmp(parts->path, places[i], length) == 0)
+            memcmp(parts->path, entries[i], length) == 0)
             return true;
     }
     return false;

@@ -32,7 +32,7 @@
 #define QUERIES_LOCK                                                                               \
     (QUERY_BIT(SHARED) | QUERY_BIT(SLOTS) | QUERY_BIT(WAIT) | QUERY_BIT(TIMEOUT) |                 \
      QUERY_BIT(GRACE) | QUERY_BIT(TTL))
-#define QUERIES_LINE                                                                               \
+#define QUERIES_QUEUE                                                                              \
     (QUERY_BIT(RAW) | QUERY_BIT(TOKEN) | QUERY_BIT(WAIT) | QUERY_BIT(SINCE) |                      \
      QUERY_BIT(CONSISTENCY) | QUERY_BIT(MIN_ZXID))
 
@@ -60,13 +60,13 @@
     X(GET, "/v1/watch/{path}", "watch_get", watch_get, QUERIES_WATCH, false, READ, WATCH)          \
     X(GET, "/v1/watch", "watch_paths_get", watch_get, QUERIES_WATCH | QUERY_BIT(PATH), false,      \
       READ, WATCH)                                                                                 \
-    X(GET, "/v1/locks/{path}", "lock_get", lock_get, QUERIES_LINE, false, READ, READ)              \
+    X(GET, "/v1/locks/{path}", "lock_get", lock_get, QUERIES_QUEUE, false, READ, READ)             \
     X(POST, "/v1/locks/{path}", "lock_post", lock_post, QUERIES_LOCK, true, WRITE, WATCH)          \
     X(PUT, "/v1/locks/{path}", "lock_put", lock_put, QUERY_BIT(TOKEN), true, WRITE, WRITE)         \
     X(DELETE, "/v1/locks/{path}", "lock_delete", lock_delete, QUERY_BIT(TOKEN), false, WRITE,      \
       DELETE)                                                                                      \
     X(GET, "/v1/locks", "locks_get", locks_get, QUERIES_LIST, false, USER, READ)                   \
-    X(GET, "/v1/groups/{path}", "group_get", group_get, QUERIES_LINE | QUERY_BIT(GROUP_VIEW),      \
+    X(GET, "/v1/groups/{path}", "group_get", group_get, QUERIES_QUEUE | QUERY_BIT(GROUP_VIEW),     \
       false, READ, READ)                                                                           \
     X(POST, "/v1/groups/{path}", "group_post", lock_post,                                          \
       QUERY_BIT(TIMEOUT) | QUERY_BIT(GRACE) | QUERY_BIT(TTL), true, WRITE, WATCH)                  \

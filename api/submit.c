@@ -188,8 +188,8 @@ void submit_op(struct request *request, const struct op *op, bool shrinks,
 }
 
 // Encodes into the reply's buffer, which is empty until the reply is made.
-void submit_op_within(struct request *request, const struct op *op, uint64_t place, bool shrinks,
-                      void (*finish)(struct request *request))
+void submit_op_within(struct request *request, const struct op *op, uint64_t lock_entry,
+                      bool shrinks, void (*finish)(struct request *request))
 {
     struct buffer *encoded = &request->reply.body;
     struct command command = {.op_count = 1};
@@ -199,8 +199,8 @@ void submit_op_within(struct request *request, const struct op *op, uint64_t pla
         reply_problem(request, &problem);
         return;
     }
-    if (place != 0)
-        command.fence[command.fence_count++] = place;
+    if (lock_entry != 0)
+        command.fence[command.fence_count++] = lock_entry;
     command_encode_begin(encoded, &command);
     command_encode_op(encoded, op);
     submit_command(request, encoded, shrinks, finish);

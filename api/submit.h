@@ -18,9 +18,9 @@ void submit_command(struct request *request, struct buffer *encoded, bool shrink
 void submit_op(struct request *request, const struct op *op, bool shrinks,
                void (*finish)(struct request *request));
 // Like submit_op, but the command fails with LOCK_LOST and does nothing if the lock entry with the
-// token `place` has ended. 0 means no such condition.
-void submit_op_within(struct request *request, const struct op *op, uint64_t place, bool shrinks,
-                      void (*finish)(struct request *request));
+// token `lock_entry` has ended. 0 means no such condition.
+void submit_op_within(struct request *request, const struct op *op, uint64_t lock_entry,
+                      bool shrinks, void (*finish)(struct request *request));
 // These return the command that the request submitted last, and its first operation. Both borrow
 // from the submission.
 struct command submit_last_command(const struct request *request);

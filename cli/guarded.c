@@ -4,7 +4,7 @@
 // processes lives.
 //
 // This process is the first guard. The second guard is a separate process in its own session. It
-// kills the command when the last proof of the lock (see cli/place.h) is too old, even if this
+// kills the command when the last proof of the lock (see cli/lock_entry.h) is too old, even if this
 // program is stopped, busy or dead. The command starts only when both guards run.
 #include "cli/guarded.h"
 
@@ -41,7 +41,7 @@ enum {
 static const int awaited[] = {SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2, SIGTSTP};
 
 struct run {
-    const struct place *place;
+    const struct lock_entry *entry;
     uint64_t timeout_ns;
     struct family family;
     atomic_bool *cut;          // the second guard has killed the command; in shared memory
@@ -72,7 +72,7 @@ void guarded_block(sigset_t *waited, sigset_t *before)
     signal(SIGCHLD, SIG_DFL); // if it is ignored, the command's exit status is lost
     sigemptyset(waited);
     sigaddset(waited, SIGCHLD);
-    sigaddset(waited, PLACE_SIGNAL);
+    sigaddset(waited, LOCK_ENTRY_SIGNAL);
     for (size_t i = 0; i < sizeof awaited / sizeof awaited[0]; i++) {
         if (!is_ignored(awaited[i]))
             sigaddset(waited, awaited[i]);
@@ -103,7 +103,7 @@ void guarded_die(int number)
 // Builds CURLEW_FENCE: the tokens of the enclosing locks, then ours. The service limits their
 // number. Tokens of another cluster are dropped, because this cluster would treat them as lost
 // locks.
-static void make_fence(const struct place *place, const char *lock, struct buffer *into)
+static void make_fence(const struct lock_entry *entry, const char *lock, struct buffer *into)
 {
     const char *outer = getenv("CURLEW_FENCE"), *outer_lock = getenv("CURLEW_LOCK");
     bool same = outer_lock != NULL && strncmp(outer_lock, lock, CLUSTER_ID_LENGTH) == 0;
@@ -111,7 +111,7 @@ static void make_fence(const struct place *place, const char *lock, struct buffe
     buffer_text(into, "CURLEW_FENCE=");
     if (same && outer != NULL && outer[0] != '\0')
         buffer_printf(into, "%s,", outer);
-    buffer_printf(into, "%" PRIu64, place_token(place));
+    buffer_printf(into, "%" PRIu64, lock_entry_token(entry));
     buffer_u8(into, '\0');
 }
 
@@ -152,7 +152,7 @@ static uint64_t kill_age_ns(const struct run *run)
 // Returns how long a guard may sleep before its next check.
 static struct timespec until_next_check(const struct run *run)
 {
-    uint64_t age = place_proof_age_ns(run->place), left = CHECK_INTERVAL_MS * MS_NS;
+    uint64_t age = lock_entry_proof_age_ns(run->entry), left = CHECK_INTERVAL_MS * MS_NS;
     const uint64_t deadlines[] = {run->timeout_ns / 4 * 3, kill_age_ns(run)};
 
     for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++) {
@@ -176,7 +176,7 @@ void guarded_exec(char *const *command, char *const *environment, const sigset_t
 static _Noreturn void exec_child(const struct guarded *guarded, const struct run *run, pid_t parent,
                                  char **environment, const sigset_t *mask)
 {
-    int socket = place_socket(run->place);
+    int socket = lock_entry_socket(run->entry);
     char opened;
 
     setpgid(0, 0);
@@ -189,7 +189,7 @@ static _Noreturn void exec_child(const struct guarded *guarded, const struct run
     // Wait for both guards, then check the lock again: this program may have been stopped or killed
     // since the fork. Only tests/cluster/test_lock_command.py hits that, by chance.
     if (read(run->gate[0], &opened, sizeof opened) != sizeof opened ||
-        place_proof_age_ns(run->place) >= kill_age_ns(run))
+        lock_entry_proof_age_ns(run->entry) >= kill_age_ns(run))
         raise(SIGKILL);
     guarded_exec(guarded->command, environment, mask);
 }
@@ -200,7 +200,7 @@ static pid_t start(const struct guarded *guarded, struct run *run, const sigset_
 
     buffer_printf(&run->lock, "CURLEW_LOCK=%s", guarded->lock);
     buffer_u8(&run->lock, '\0');
-    make_fence(run->place, guarded->lock, &run->fence);
+    make_fence(run->entry, guarded->lock, &run->fence);
     char **environment = guarded->free
                              ? make_environment(NULL, NULL)
                              : make_environment((char *)run->lock.data, (char *)run->fence.data);
@@ -249,7 +249,7 @@ static _Noreturn void run_second_guard(struct run *run, pid_t first)
             alone_ns = now;
             take_over(run);
         }
-        if (place_proof_age_ns(run->place) >= kill_age_ns(run) ||
+        if (lock_entry_proof_age_ns(run->entry) >= kill_age_ns(run) ||
             (alone_ns != 0 && now - alone_ns >= kill_delay_ns)) {
             atomic_store(run->cut, true);
             family_signal(&run->family, SIGKILL);
@@ -337,8 +337,8 @@ static void end_rest(struct run *run)
 // quarters of the timeout, and SIGKILL before the service can give the lock to another client.
 static void guard(struct run *run)
 {
-    uint64_t age = place_proof_age_ns(run->place);
-    bool lost = place_state(run->place) != PLACE_HELD;
+    uint64_t age = lock_entry_proof_age_ns(run->entry);
+    bool lost = lock_entry_state(run->entry) != LOCK_ENTRY_HELD;
 
     if (run->warned_ns != 0 || lost || age >= run->timeout_ns / 4 * 3)
         terminate_command(run, lost);
@@ -442,7 +442,7 @@ static void wait_for_end(struct run *run, const sigset_t *waited)
     for (;;) {
         const struct timespec look = until_next_check(run);
         int received = sigtimedwait(waited, NULL, &look);
-        if (received > 0 && received != SIGCHLD && received != PLACE_SIGNAL)
+        if (received > 0 && received != SIGCHLD && received != LOCK_ENTRY_SIGNAL)
             pass_on(run, received);
         collect(run);
         if (is_over(run))
@@ -470,10 +470,10 @@ static int final_status(const struct run *run)
     return WIFSIGNALED(run->status) ? SIGNALLED + WTERMSIG(run->status) : WEXITSTATUS(run->status);
 }
 
-int guarded_run(const struct guarded *guarded, struct place *place, int64_t timeout_ms,
+int guarded_run(const struct guarded *guarded, struct lock_entry *entry, int64_t timeout_ms,
                 const sigset_t *waited, const sigset_t *before)
 {
-    struct run run = {.place = place, .timeout_ns = (uint64_t)timeout_ms * MS_NS};
+    struct run run = {.entry = entry, .timeout_ns = (uint64_t)timeout_ms * MS_NS};
 
     foreground_init(&run.foreground);
     run.cut =

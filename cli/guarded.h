@@ -3,7 +3,7 @@
 // lock.
 #pragma once
 
-#include "cli/place.h"
+#include "cli/lock_entry.h"
 
 enum {
     GUARDED_LOST = 123,        // the lock was lost, and the command was ended
@@ -18,7 +18,7 @@ struct guarded {
     bool free;            // the command gets neither token nor connection, so it may start daemons
 };
 
-// Sets `waited` to the signals that guarded_run waits for, including PLACE_SIGNAL but no ignored
+// Sets `waited` to the signals that guarded_run waits for, including LOCK_ENTRY_SIGNAL but no ignored
 // ones. Blocks them, and also SIGTTIN and SIGTTOU. Stores the previous mask, which the command will
 // get, in `before`.
 void guarded_block(sigset_t *waited, sigset_t *before);
@@ -28,5 +28,5 @@ _Noreturn void guarded_die(int number);
 _Noreturn void guarded_exec(char *const *command, char *const *environment, const sigset_t *mask);
 // Runs the command; the lock must be held. Returns the command's exit status as a shell reports it,
 // or a GUARDED_* value.
-int guarded_run(const struct guarded *guarded, struct place *place, int64_t timeout_ms,
+int guarded_run(const struct guarded *guarded, struct lock_entry *entry, int64_t timeout_ms,
                 const sigset_t *waited, const sigset_t *before);

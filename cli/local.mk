@@ -27,7 +27,7 @@ curlew_SOURCES = \
 	cli/outage.c cli/outage.h \
 	cli/output.c cli/output.h \
 	cli/pages.c cli/pages.h \
-	cli/place.c cli/place.h \
+	cli/lock_entry.c cli/lock_entry.h \
 	cli/plan.c cli/plan.h \
 	cli/problem.c cli/problem.h \
 	cli/process.c cli/process.h \

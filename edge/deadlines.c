@@ -10,7 +10,7 @@
 static void put(struct deadlines *heap, size_t index, struct deadline *item)
 {
     heap->items[index] = item;
-    item->place = index + 1;
+    item->heap_index = index + 1;
 }
 
 static void sift(struct deadlines *heap, size_t index, struct deadline *item)
@@ -33,7 +33,7 @@ static void sift(struct deadlines *heap, size_t index, struct deadline *item)
 
 void deadlines_add(struct deadlines *heap, struct deadline *item)
 {
-    ASSERT(item->place == 0);
+    ASSERT(item->heap_index == 0);
     if (heap->count == heap->capacity) {
         heap->capacity = heap->capacity * 2 + 16;
         heap->items = memory_realloc(heap->items, heap->capacity * sizeof *heap->items);
@@ -45,11 +45,11 @@ void deadlines_add(struct deadlines *heap, struct deadline *item)
 
 void deadlines_remove(struct deadlines *heap, struct deadline *item)
 {
-    if (item->place == 0)
+    if (item->heap_index == 0)
         return;
-    size_t index = item->place - 1;
+    size_t index = item->heap_index - 1;
     struct deadline *last = heap->items[--heap->count];
-    item->place = 0;
+    item->heap_index = 0;
     if (last != item)
         sift(heap, index, last);
 }

@@ -9,7 +9,7 @@
 
 struct deadline {
     uint64_t at_ns;
-    size_t place; // position in the heap, counted from 1; 0: in no heap
+    size_t heap_index; // position in the heap, counted from 1; 0: in no heap
 };
 
 // A zeroed struct deadlines is empty.

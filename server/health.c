@@ -17,7 +17,7 @@
 enum { TIMEOUT_S = 2, REPLY_MAX = 8192, JSON_VALUES = 100 };
 
 struct health_check {
-    struct listen_address place;
+    struct listen_address endpoint;
     char reply[REPLY_MAX]; // NUL-terminated
     size_t length;
 };
@@ -35,15 +35,15 @@ static void on_timeout(int received)
 static enum error find_place(const char *listen, struct health_check *health_check,
                              struct failure *failure)
 {
-    struct listen_address *place = &health_check->place;
+    struct listen_address *endpoint = &health_check->endpoint;
 
-    if (!listen_address_parse(listen, place) || strtoul(place->port, NULL, 10) == 0)
+    if (!listen_address_parse(listen, endpoint) || strtoul(endpoint->port, NULL, 10) == 0)
         return failure_set(failure, ERROR_USAGE, "--listen is \"%.300s\", which names no port",
                            listen);
-    if (strcmp(place->host, "0.0.0.0") == 0)
-        snprintf(place->host, sizeof place->host, "127.0.0.1");
-    else if (place->host[0] == '\0' || strcmp(place->host, "::") == 0)
-        snprintf(place->host, sizeof place->host, "localhost");
+    if (strcmp(endpoint->host, "0.0.0.0") == 0)
+        snprintf(endpoint->host, sizeof endpoint->host, "127.0.0.1");
+    else if (endpoint->host[0] == '\0' || strcmp(endpoint->host, "::") == 0)
+        snprintf(endpoint->host, sizeof endpoint->host, "localhost");
     return ERROR_OK;
 }
 
@@ -62,13 +62,13 @@ static int connect_to(const struct addrinfo *info)
 // Connects to the node, trying every address of the host name.
 static enum error reach(const struct health_check *health_check, int *fd, struct failure *failure)
 {
-    const struct listen_address *place = &health_check->place;
+    const struct listen_address *endpoint = &health_check->endpoint;
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
     struct addrinfo *info = NULL;
 
-    int wrong = getaddrinfo(place->host, place->port, &hints, &info);
+    int wrong = getaddrinfo(endpoint->host, endpoint->port, &hints, &info);
     if (wrong != 0)
-        return failure_set(failure, ERROR_IO, "%s: %s", place->host, gai_strerror(wrong));
+        return failure_set(failure, ERROR_IO, "%s: %s", endpoint->host, gai_strerror(wrong));
     *fd = -1;
     for (struct addrinfo *at = info; at != NULL && *fd < 0; at = at->ai_next)
         *fd = connect_to(at);
@@ -76,8 +76,8 @@ static enum error reach(const struct health_check *health_check, int *fd, struct
     freeaddrinfo(info);
     if (*fd >= 0)
         return ERROR_OK;
-    return failure_set(failure, ERROR_IO, "nothing answers at %s port %s: %s", place->host,
-                       place->port, strerror(saved));
+    return failure_set(failure, ERROR_IO, "nothing answers at %s port %s: %s", endpoint->host,
+                       endpoint->port, strerror(saved));
 }
 
 static enum error exchange_request(int fd, struct health_check *health_check,
@@ -116,7 +116,7 @@ static void explain(const struct health_check *health_check, struct failure *fai
     struct problem problem = {0};
 
     failure_set(failure, ERROR_STARTING, "the server at %s port %s is not a Curlew node",
-                health_check->place.host, health_check->place.port);
+                health_check->endpoint.host, health_check->endpoint.port);
     if (body == NULL ||
         json_parse(body + 4, strlen(body + 4), &limits, &document, &problem) != ERROR_OK)
         return;

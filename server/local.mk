@@ -60,7 +60,7 @@ server_libserver_a_SOURCES = \
 	server/members/network.c server/members/network.h \
 	server/members/node_status.c server/members/node_status.h \
 	server/members/peer_list.c server/members/peer_list.h \
-	server/members/places.c server/members/places.h \
+	server/members/addresses.c server/members/addresses.h \
 	server/members/recollection.c server/members/recollection.h \
 	server/members/registrar.c server/members/registrar.h \
 	server/members/report.c server/members/report.h \

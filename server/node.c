@@ -19,7 +19,7 @@
 #include "server/fatal.h"
 #include "server/members/founding.h"
 #include "server/members/genesis.h"
-#include "server/members/places.h"
+#include "server/members/addresses.h"
 #include "server/node_parts.h"
 #include "server/prefault.h"
 #include "server/catchup/recovery.h"
@@ -208,7 +208,7 @@ static void start_succession(struct node *node)
 
 // A node that has peers needs a peer address. Otherwise it would serve without them, and they
 // without it.
-static enum error require_place(const struct node *node, struct failure *failure)
+static enum error require_address(const struct node *node, struct failure *failure)
 {
     struct members members;
 
@@ -234,7 +234,7 @@ static enum error prepare_loop(struct node *node, struct paxos *paxos, struct fa
     node->replica = replica_new(paxos, &node->identity, &settings, &ports);
     node_loop_init(node);
     start_registrar(node);
-    enum error error = require_place(node, failure);
+    enum error error = require_address(node, failure);
     if (error != ERROR_OK || node->self.port == 0)
         return error;
     network.log_end = replica_status(node->replica)->last;
@@ -285,11 +285,11 @@ static void log_address(const struct node *node, const char *message)
 
 static bool is_every_address(const char *listen)
 {
-    struct listen_address place;
+    struct listen_address endpoint;
 
-    return listen_address_parse(listen, &place) &&
-           (place.host[0] == '\0' || strcmp(place.host, "0.0.0.0") == 0 ||
-            strcmp(place.host, "::") == 0);
+    return listen_address_parse(listen, &endpoint) &&
+           (endpoint.host[0] == '\0' || strcmp(endpoint.host, "0.0.0.0") == 0 ||
+            strcmp(endpoint.host, "::") == 0);
 }
 
 // Sets the URL for clients. It stays empty if the node listens on all addresses.
@@ -395,15 +395,15 @@ static void find_place(struct node *node)
     const struct options *options = node->options;
     char host[HOST_MAX] = "", address[HOST_PORT_MAX], quoted[LOG_QUOTED_MAX];
     const char *source;
-    struct own_place own = {.id = (uint16_t)options->id,
-                            .host = host,
-                            .list = &node->list,
-                            .identity = &node->identity};
+    struct own_address own = {.id = (uint16_t)options->id,
+                              .host = host,
+                              .list = &node->list,
+                              .identity = &node->identity};
 
     gethostname(host, sizeof host - 1);
     host_port_parse(options->peer_address, strlen(options->peer_address), PEER_PORT_DEFAULT,
                     &own.given);
-    node->self = places_own(&own, &source);
+    node->self = addresses_own(&own, &source);
     host_port_text(node->self.host, node->self.port, address);
     if (node->self.port != 0)
         log_write(LOG_INFO, "address for other nodes", "address=%s source=%s", address,

@@ -117,7 +117,7 @@ static void write_peers(struct buffer *text, const struct node *node,
     for (size_t i = 0; i < status->peer_count; i++) {
         peer_labels(labels, &status->peers[i]);
         exposition_histogram(text, "curlew_peer_rtt_seconds", labels,
-                             &node->metrics.round_trip[status->peers[i].place]);
+                             &node->metrics.round_trip[status->peers[i].index]);
     }
 }
 

@@ -14,7 +14,7 @@ struct node;
 struct node_metrics {
     struct histogram flush;                       // one sample per journal group
     struct histogram apply;                       // transactions of the apply thread
-    struct histogram round_trip[PAXOS_NODES_MAX]; // indexed by the peer's `place`
+    struct histogram round_trip[PAXOS_NODES_MAX]; // indexed by the peer's `index`
     struct counter elections;                     // leaders seen, this node included
     struct counter expirations;                   // sessions that this node expired as leader
     // See struct figures.

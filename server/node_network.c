@@ -16,7 +16,7 @@
 #include "server/replication/forward.h"
 #include "server/members/genesis.h"
 #include "server/members/joining.h"
-#include "server/members/places.h"
+#include "server/members/addresses.h"
 #include "server/members/recollection.h"
 #include "server/node_parts.h"
 #include "storage/durable/identity.h"
@@ -42,7 +42,7 @@ struct network {
     struct network_settings settings;
     struct members members; // from the member rows; if empty, only the initial members exist
     struct members noted;   // the rows that the identity reflects
-    struct places_known places;
+    struct addresses_known addresses;
     struct identity *identity;
     bool closed;
     bool is_writing; // `work` is running for the first of `identity_updates`
@@ -122,8 +122,8 @@ static void accept_peer(struct network *network, const struct identity_update *i
 {
     recollection_note_accepted(recollection_of(network, identity_update->met.node),
                                &identity_update->met);
-    if (places_note_announced(&network->places, network->identity, identity_update->met.node,
-                              &identity_update->address))
+    if (addresses_note_announced(&network->addresses, network->identity, identity_update->met.node,
+                                 &identity_update->address))
         dial_members(network);
     peers_accept(network->node->peers, identity_update->token);
 }
@@ -167,9 +167,9 @@ static bool prepare(struct network *network, struct identity_update *change)
 {
     change->next = memory_alloc(sizeof *change->next);
     *change->next = *network->identity;
-    places_follow(change->next, &network->noted, &network->members);
+    addresses_follow(change->next, &network->noted, &network->members);
     if (network->noted.count == 0)
-        places_take_list(change->next, network->settings.list);
+        addresses_take_list(change->next, network->settings.list);
     network->noted = network->members;
     // Padding bytes may differ between equal members. That only causes an unnecessary write.
     return change->next->member_count != network->identity->member_count ||
@@ -222,15 +222,15 @@ static uint16_t *find_new_node(struct network *network, uint16_t node)
 
 static void mark_new_node(struct network *network, uint16_t node, bool blank)
 {
-    uint16_t *place = find_new_node(network, node);
+    uint16_t *element = find_new_node(network, node);
 
-    if (place != NULL && !blank)
-        *place = 0;
-    if (place != NULL || !blank)
+    if (element != NULL && !blank)
+        *element = 0;
+    if (element != NULL || !blank)
         return;
-    place = find_new_node(network, 0);
+    element = find_new_node(network, 0);
     // If full, overwrite: entries of former members may remain.
-    *(place != NULL ? place : network->blank) = node;
+    *(element != NULL ? element : network->blank) = node;
 }
 
 static void on_hello(void *context, uint64_t token, const struct hello *hello)
@@ -432,7 +432,7 @@ bool network_find_moved(const struct network *network, struct joiner *moved,
     for (size_t i = 0; i < identity->member_count; i++) {
         const struct cluster_member *member = &identity->members[i];
         const struct member *row = members_of(&network->members, member->incarnation);
-        const struct host_port said = places_announced(&network->places, member->node);
+        const struct host_port said = addresses_announced(&network->addresses, member->node);
         if (row == NULL || said.port == 0 || is_disconnected_for(network, member->node, 0))
             continue;
         host_port_text(said.host, said.port, address);
@@ -453,7 +453,7 @@ static void on_seek(uv_timer_t *seek)
     for (size_t i = 0; i < identity->member_count && !network->is_writing; i++) {
         uint16_t node = identity->members[i].node;
         if (node != identity->node && is_disconnected_for(network, node, SEEK_MS))
-            moved |= places_try_next(&network->places, identity, node);
+            moved |= addresses_try_next(&network->addresses, identity, node);
     }
     if (moved)
         dial_members(network);
@@ -477,14 +477,15 @@ enum error network_open(struct node *node, const struct network_settings *settin
     *network =
         (struct network){.node = node, .loop = loop, .settings = *settings, .identity = identity};
     struct network_addresses addresses;
-    places_take_list(identity, settings->list);
+    addresses_take_list(identity, settings->list);
     struct peers_settings peers_settings = network_peers(settings, identity, &addresses);
     enum error error = peers_open(loop, &peers_settings, &peers_ports, &node->peers, failure);
     if (error != ERROR_OK) {
         free(network);
         return error;
     }
-    network->places = (struct places_known){.rows = &network->members, .list = settings->list};
+    network->addresses =
+        (struct addresses_known){.rows = &network->members, .list = settings->list};
     uv_timer_init(loop, &network->seek);
     network->seek.data = network;
     uv_timer_start(&network->seek, on_seek, SEEK_MS, SEEK_MS);

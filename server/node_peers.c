@@ -26,12 +26,12 @@ static struct core_loop_peer *peer_of(struct roster *roster, uint16_t node)
     return NULL;
 }
 
-static size_t free_place(const struct core_loop_peer *peers, size_t count)
+static size_t free_index(const struct core_loop_peer *peers, size_t count)
 {
     uint32_t taken = 0;
 
     for (size_t i = 0; i < count; i++)
-        taken |= 1u << peers[i].place;
+        taken |= 1u << peers[i].index;
     return (size_t)__builtin_ctz(~taken);
 }
 
@@ -52,7 +52,7 @@ void node_peers_follow(struct node *node)
         uint16_t id = identity->members[i].node;
         if (id != identity->node && peer_of(roster, id) == NULL) {
             next[kept + count] = (struct core_loop_peer){.node = id};
-            next[kept + count].place = free_place(next, kept + count);
+            next[kept + count].index = free_index(next, kept + count);
             count++;
         }
     }
@@ -110,7 +110,7 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
     uint64_t round_trip_us = report_round_trip_us(report, peer->heard_ns / 1000);
     if (round_trip_us > 0) {
         peer->round_trip_us = round_trip_us;
-        histogram_observe(&node->metrics.round_trip[peer->place], round_trip_us * 1000);
+        histogram_observe(&node->metrics.round_trip[peer->index], round_trip_us * 1000);
     }
     if (report->role == PAXOS_LEADER)
         freshness_note(&node->core.freshness, report, peer->heard_ns / 1000);

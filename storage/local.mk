@@ -37,7 +37,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/grants.c storage/state/grants.h \
 	storage/state/history.c storage/state/history.h \
 	storage/state/keys.c storage/state/keys.h \
-	storage/state/line.c storage/state/line.h \
+	storage/state/lock_queue.c storage/state/lock_queue.h \
 	storage/state/live.c storage/state/live.h \
 	storage/state/member_rows.h \
 	storage/state/names.c storage/state/names.h \
@@ -46,7 +46,7 @@ storage_libstorage_a_SOURCES = \
 	storage/state/operations.c storage/state/operations.h \
 	storage/state/past.c storage/state/past.h \
 	storage/state/path.c storage/state/path.h \
-	storage/state/places.c storage/state/places.h \
+	storage/state/lock_entries.c storage/state/lock_entries.h \
 	storage/state/position.c storage/state/position.h \
 	storage/state/principal.c \
 	storage/state/quota.c storage/state/quota.h storage/state/quota_rows.h \

@@ -31,7 +31,7 @@ REPLAYS = $(filter tests/fuzz/%,$(check_PROGRAMS))
 UNIT_TESTS = $(filter tests/unit/%,$(check_PROGRAMS))
 THREADED_TESTS = \
 	tests/unit/api/http/test_http \
-	tests/unit/api/resources/test_place_stream \
+	tests/unit/api/resources/test_entry_stream \
 	tests/unit/api/test_read \
 	tests/unit/base/test_log_queue \
 	tests/unit/edge/test_door \

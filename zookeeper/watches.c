@@ -51,7 +51,7 @@ void zk_watches_deinit(struct zk_watches *watches)
 {
     ASSERT(watches->count == 0);
     map_deinit(&watches->payers);
-    map_deinit(&watches->places);
+    map_deinit(&watches->watched_paths);
     map_deinit(&watches->watches);
 }
 
@@ -121,7 +121,8 @@ bool zk_watches_have_room(const struct zk_watches *watches, const struct zk_watc
 static struct zk_watched_path *find_hash(const struct zk_watches *watches, const char *path,
                                          size_t length, uint64_t hash)
 {
-    for (struct map_link *at = map_chain(&watches->places, hash); at != NULL; at = at->next) {
+    for (struct map_link *at = map_chain(&watches->watched_paths, hash); at != NULL;
+         at = at->next) {
         struct zk_watched_path *watched = CONTAINER_OF(at, struct zk_watched_path, link);
         if (watched->length == length && memcmp(watched->path, path, length) == 0)
             return watched;
@@ -142,14 +143,14 @@ static struct zk_watched_path *add_path(struct zk_watches *watches, const char *
     watched->hash = path_hash(path, length, watches->seed);
     watched->length = length;
     memcpy(watched->path, path, length);
-    map_link(&watches->places, watched->hash, &watched->link);
+    map_link(&watches->watched_paths, watched->hash, &watched->link);
     watches->bytes += path_bytes(watched);
     return watched;
 }
 
 static void remove_path(struct zk_watches *watches, struct zk_watched_path *watched)
 {
-    map_unlink(&watches->places, watched->hash, &watched->link);
+    map_unlink(&watches->watched_paths, watched->hash, &watched->link);
     watches->bytes -= path_bytes(watched);
     free(watched);
 }

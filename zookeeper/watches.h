@@ -31,10 +31,10 @@ struct zk_watcher {
 };
 
 struct zk_watches {
-    struct map places;  // chains of struct zk_watched_path, by the hash of a path
-    struct map watches; // chains of struct zk_watch, by the hash of a path and a watcher
-    struct map payers;  // id of a user -> struct zk_payer
-    uint64_t seed;      // so that clients cannot choose paths with the same hash
+    struct map watched_paths; // chains of struct zk_watched_path, by the hash of a path
+    struct map watches;       // chains of struct zk_watch, by the hash of a path and a watcher
+    struct map payers;        // id of a user -> struct zk_payer
+    uint64_t seed;            // so that clients cannot choose paths with the same hash
     size_t count;
     size_t recursive;        // number of recursive watches
     size_t recursive_length; // longest path of a recursive watch since there were none

@@ -8,7 +8,7 @@
 #include "api/json_reader.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
-#include "api/resources/line.h"
+#include "api/resources/queue.h"
 
 enum { VALUE_DEPTH = 8, VALUE_CONTAINERS = 100, VALUE_SCALARS = 200 };
 enum { OTHERS_MAX = 100000 }; // the limit on children that are skipped
@@ -125,7 +125,7 @@ static bool write_member(void *context, const struct znode *child)
     struct reply *reply = &group->request->reply;
     struct znode node;
 
-    if ((child->kind != ZNODE_EPHEMERAL && !child->place) || child->denied)
+    if ((child->kind != ZNODE_EPHEMERAL && !child->lock_entry) || child->denied)
         return skip_child(group);
     if (reply->body.length >= group->request->service->limits.page_bytes)
         return false;
@@ -145,7 +145,7 @@ static bool write_member(void *context, const struct znode *child)
     } else if (group->prometheus) {
         write_service(group, &node);
     } else {
-        line_write_place(group->json, &node, path, group->path.length, 0);
+        queue_write_entry(group->json, &node, path, group->path.length, 0);
     }
     return true;
 }
@@ -212,5 +212,5 @@ static void answer(struct request *request, struct view *view)
 
 void group_get(struct request *request)
 {
-    line_get(request, answer);
+    queue_get(request, answer);
 }

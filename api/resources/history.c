@@ -14,7 +14,7 @@
 #include "base/clock.h"
 #include "storage/state/history.h"
 #include "storage/state/path.h"
-#include "storage/state/places.h"
+#include "storage/state/lock_entries.h"
 
 enum {
     ITEMS_DEFAULT = 100,
@@ -41,9 +41,9 @@ struct history_page {
     bool complete; // the history covers the whole requested range
 };
 
-static bool is_before(const struct history_position *place, uint64_t zxid, uint32_t index)
+static bool is_before(const struct history_position *position, uint64_t zxid, uint32_t index)
 {
-    return zxid < place->zxid || (zxid == place->zxid && index < place->index);
+    return zxid < position->zxid || (zxid == position->zxid && index < position->index);
 }
 
 bool history_is_shown(const struct request *request, const char *path, size_t length)
@@ -77,11 +77,11 @@ bool history_names_entry(const struct change *change)
 {
     const char *name = (const char *)memrchr(change->path, '/', change->path_length) + 1;
     size_t length = change->path_length - (size_t)(name - change->path);
-    char ours[PLACE_NAME_MAX];
-    struct place_name place;
+    char ours[LOCK_ENTRY_NAME_MAX];
+    struct lock_entry_name parsed;
 
-    return place_name_read(name, length, &place) && place_name_write(ours, &place) == length &&
-           memcmp(ours, name, length) == 0;
+    return lock_entry_name_read(name, length, &parsed) &&
+           lock_entry_name_write(ours, &parsed) == length && memcmp(ours, name, length) == 0;
 }
 
 // An entry with a TTL has no owner. Once it is deleted, only its name identifies it as an entry.
@@ -92,7 +92,7 @@ bool history_is_ephemeral(struct view *view, const struct change *change)
     return change->stat.owner != 0 ||
            (history_names_entry(change) &&
             (view_get(view, change->path, change->path_length, false, &now) != ERROR_OK ||
-             now.place));
+             now.lock_entry));
 }
 
 // A page is assembled from windows of zxids. Each window is read twice, oldest first: once to count
@@ -225,7 +225,7 @@ static enum error take_windows(struct history_page *page, struct view *view)
 // those that fit into the page.
 struct collection {
     const struct history_page *page;
-    struct buffer places;
+    struct buffer positions;
     bool reaches_back; // the history has a change from before the requested time
 };
 
@@ -240,8 +240,8 @@ static bool collect(void *context, const struct past_change *change)
     if (change->hidden || change->time_ms < page->since_ms ||
         !history_is_shown(page->request, change->path, change->path_length))
         return true;
-    buffer_u64(&collection->places, change->zxid);
-    buffer_u32(&collection->places, change->index);
+    buffer_u64(&collection->positions, change->zxid);
+    buffer_u32(&collection->positions, change->index);
     return true;
 }
 
@@ -288,18 +288,18 @@ static enum error take_kept(struct history_page *page, struct view *view,
     struct past_change change;
 
     enum error error = view_past_changes(view, history->id, page->first, collect, &collection);
-    size_t at = collection.places.length;
+    size_t at = collection.positions.length;
     while (error == ERROR_OK && at > 0 && !is_full(page)) {
-        const uint8_t *place = collection.places.data + (at -= POSITION_BYTES);
-        page->before = (struct history_position){.zxid = bytes_get_u64(place),
-                                                 .index = bytes_get_u32(place + 8)};
+        const uint8_t *position = collection.positions.data + (at -= POSITION_BYTES);
+        page->before = (struct history_position){.zxid = bytes_get_u64(position),
+                                                 .index = bytes_get_u32(position + 8)};
         error = view_past_change(view, history->id, page->before.zxid, page->before.index, &change);
         if (error == ERROR_OK)
             write_kept(page, &change);
     }
     page->list.more = at > 0;
     page->complete |= collection.reaches_back;
-    buffer_deinit(&collection.places);
+    buffer_deinit(&collection.positions);
     return error;
 }
 

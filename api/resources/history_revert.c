@@ -104,7 +104,7 @@ static struct action *parent_of(const struct plan *plan, const struct trail_step
 
 static bool is_held(const struct znode *node)
 {
-    return node->kind == ZNODE_EPHEMERAL || node->place;
+    return node->kind == ZNODE_EPHEMERAL || node->lock_entry;
 }
 
 static bool keeps_children(const struct plan *plan, const struct trail_step *step,

@@ -14,14 +14,14 @@
 #include "api/read.h"
 #include "api/reply.h"
 #include "api/resources/handlers.h"
-#include "api/resources/line.h"
-#include "api/resources/place_stream.h"
+#include "api/resources/queue.h"
+#include "api/resources/entry_stream.h"
 #include "api/resources/session.h"
 #include "api/result.h"
 #include "api/submit.h"
 #include "base/clock.h"
 #include "base/random.h"
-#include "storage/state/places.h"
+#include "storage/state/lock_entries.h"
 
 enum {
     TIMEOUT_MS = 10000,
@@ -36,7 +36,7 @@ static enum error find_locally(struct request *request, uint64_t token,
                                struct session_info *session, struct problem *problem)
 {
     struct live *live = request->service->live;
-    struct place_info info;
+    struct lock_entry_info info;
     struct live_view view;
 
     enum error error = live_acquire(live, &view);
@@ -44,7 +44,7 @@ static enum error find_locally(struct request *request, uint64_t token,
         return error;
     error = access_renew(request, view.view, problem);
     if (error == ERROR_OK)
-        error = line_find(request, view.view, token, &info, problem);
+        error = queue_find(request, view.view, token, &info, problem);
     if (error == ERROR_OK && info.node.kind == ZNODE_EPHEMERAL)
         error = view_session(view.view, token, session);
     live_release(live, &view);
@@ -70,10 +70,10 @@ static enum error check_value(const struct request *request, struct problem *pro
 {
     const struct buffer *body = &request->body;
 
-    if (body->length > PLACE_VALUE_MAX)
+    if (body->length > LOCK_ENTRY_VALUE_MAX)
         return problem_set(problem, ERROR_BODY_TOO_LARGE,
                            "the value of an entry can have at most %d bytes; this one has %zu",
-                           PLACE_VALUE_MAX, body->length);
+                           LOCK_ENTRY_VALUE_MAX, body->length);
     for (size_t i = 0; i < body->length; i++) {
         if (body->data[i] < ' ' || body->data[i] == 0x7f)
             return problem_set(
@@ -119,19 +119,19 @@ static uint32_t asked_grace_ms(const struct request *request)
     return request->headers.value[HEADER_IDEMPOTENCY_KEY] != NULL ? GRACE_MS : 0;
 }
 
-static void fill_place(const struct request *request, struct op *op)
+static void fill_entry(const struct request *request, struct op *op)
 {
     const struct query *query = &request->query;
     bool ttl = query_has(query, QUERY_TTL);
     bool waits = !query_has(query, QUERY_WAIT) || query->value[QUERY_WAIT] > 0;
 
-    op->place.sort = is_group(request)                 ? PLACE_MEMBER
-                     : query_has(query, QUERY_SLOTS)   ? PLACE_SLOT
-                     : query->value[QUERY_SHARED] != 0 ? PLACE_READER
-                                                       : PLACE_WRITER;
-    op->place.slots = (uint16_t)query->value[QUERY_SLOTS];
-    op->place.at_once = ttl || !waits;
-    op->place.retention_ms = request->service->limits.container_retention_ms;
+    op->lock_entry.sort = is_group(request)                 ? LOCK_ENTRY_MEMBER
+                          : query_has(query, QUERY_SLOTS)   ? LOCK_ENTRY_SLOT
+                          : query->value[QUERY_SHARED] != 0 ? LOCK_ENTRY_READER
+                                                            : LOCK_ENTRY_WRITER;
+    op->lock_entry.slots = (uint16_t)query->value[QUERY_SLOTS];
+    op->lock_entry.at_once = ttl || !waits;
+    op->lock_entry.retention_ms = request->service->limits.container_retention_ms;
     op->kind = ttl ? ZNODE_TTL : ZNODE_EPHEMERAL;
     op->ttl_ms = (uint64_t)query->value[QUERY_TTL];
     op->session.timeout_ms = asked_timeout_ms(request);
@@ -146,14 +146,14 @@ static void open_stream(struct request *request, uint64_t token)
     uint64_t wait_ns = (uint64_t)query->value[QUERY_WAIT] * 1000000;
 
     reply_set_zxid(request, token);
-    const struct place_settings settings = {
+    const struct entry_settings settings = {
         .token = token,
         .binding = op.session.binding,
         .timeout_ms = asked_timeout_ms(request),
         .grace_ms = op.session.grace_ms,
         .give_up_ns = query_has(query, QUERY_WAIT) ? clock_monotonic_ns() + wait_ns : UINT64_MAX,
         .reconnected = request->reply.replayed};
-    place_stream_open(request, &settings);
+    entry_stream_open(request, &settings);
 }
 
 static void finish_bind(struct request *request)
@@ -172,8 +172,8 @@ static void finish_bind(struct request *request)
 }
 
 // Submits `op` without the request's Idempotency-Key, which is reserved for the request's main
-// command. `place` is as in submit_op_within.
-static void submit_keyless(struct request *request, const struct op *op, uint64_t place,
+// command. `entry` is as in submit_op_within.
+static void submit_keyless(struct request *request, const struct op *op, uint64_t entry,
                            bool shrinks, void (*finish)(struct request *request))
 {
     struct command command = {.op_count = 1};
@@ -185,8 +185,8 @@ static void submit_keyless(struct request *request, const struct op *op, uint64_
         return;
     }
     command.key = NULL;
-    if (place != 0)
-        command.fence[command.fence_count++] = place;
+    if (entry != 0)
+        command.fence[command.fence_count++] = entry;
     command_encode_begin(&encoded, &command);
     command_encode_op(&encoded, op);
     submit_command(request, &encoded, shrinks, finish);
@@ -245,7 +245,7 @@ static void explain(struct problem *problem, const struct request *request)
             problem, problem->error,
             "%.300s has more than %d children that are not lock entries: use another path, such as "
             "one below it. Or its queue has used up all ten digits: try again when it is empty",
-            request_path(request), PLACE_FOREIGN_MAX);
+            request_path(request), LOCK_ENTRY_FOREIGN_MAX);
 }
 
 static void finish_enter(struct request *request)
@@ -286,14 +286,14 @@ void lock_post(struct request *request)
                     .data_length = request->body.length,
                     .session = {.proof = proof, .address = address}};
 
-    if (line_check_path(request, &problem) != ERROR_OK ||
+    if (queue_check_path(request, &problem) != ERROR_OK ||
         precondition_refuse(&request->headers, &problem) != ERROR_OK ||
         check_query(&request->query, &problem) != ERROR_OK ||
         check_value(request, &problem) != ERROR_OK) {
         reply_problem(request, &problem);
         return;
     }
-    fill_place(request, &op);
+    fill_entry(request, &op);
     client_address_write(request->client, address);
     op.session.address_length = strlen(address);
     random_bytes(proof, sizeof proof);
@@ -303,7 +303,7 @@ void lock_post(struct request *request)
 
 // ---- Renewing an entry --------------------------------------------------------------------------
 
-static void put_place(struct request *request, struct view *view);
+static void put_entry(struct request *request, struct view *view);
 
 // If another request has set the value since this one read it, keep that value and read again.
 static void finish_put(struct request *request)
@@ -315,7 +315,7 @@ static void finish_put(struct request *request)
     bool repeated = result.error == ERROR_OK && result.replayed;
     if (repeated) // the first attempt set the value, but the TTL has kept running
         buffer_clear(&request->body);
-    read_again(request, repeated || result.error != ERROR_OK ? put_place : line_show);
+    read_again(request, repeated || result.error != ERROR_OK ? put_entry : queue_show);
 }
 
 // Even if the session has expired, the next read shows whether the entry exists.
@@ -324,7 +324,7 @@ static void finish_release(struct request *request)
     struct result result;
 
     if (open_result(request, &result, ERROR_SESSION_EXPIRED))
-        read_again(request, put_place);
+        read_again(request, put_entry);
 }
 
 // Returns whether a closed connection could end the entry before the time that this renewal
@@ -351,7 +351,7 @@ static void release(struct request *request, const struct session_info *session)
 // Without a body, sets the entry's current value again, which restarts its TTL. That command has no
 // Idempotency-Key: a stored success would renew nothing, and a stored conflict would be replayed
 // for ever.
-static void set_value(struct request *request, const struct place_info *info)
+static void set_value(struct request *request, const struct lock_entry_info *info)
 {
     struct op op = {
         .type = OP_SET, .path = info->path, .path_length = info->path_length, .version = -1};
@@ -359,54 +359,54 @@ static void set_value(struct request *request, const struct place_info *info)
     if (request->body.length > 0) {
         op.data = request->body.data;
         op.data_length = request->body.length;
-        submit_op_within(request, &op, line_token(request), false, finish_put);
+        submit_op_within(request, &op, queue_token(request), false, finish_put);
         return;
     }
     op.data_length = info->node.stat.data_length;
     op.data = op.data_length > 0 ? info->node.data : NULL;
     op.match[op.match_count++] = info->node.stat.mzxid;
-    submit_keyless(request, &op, line_token(request), false, finish_put);
+    submit_keyless(request, &op, queue_token(request), false, finish_put);
 }
 
 // Performs the next step of a renewal. After each step it is called again with a newer view.
-static void put_place(struct request *request, struct view *view)
+static void put_entry(struct request *request, struct view *view)
 {
-    uint64_t token = line_token(request);
+    uint64_t token = queue_token(request);
     struct session_info session;
-    struct place_info info;
+    struct lock_entry_info info;
 
-    if (!line_find_readable(request, view, &info))
+    if (!queue_find_readable(request, view, &info))
         return;
     bool has_session = info.node.kind == ZNODE_EPHEMERAL;
     if (has_session && request->read.renew == 0)
-        read_after_renewal(request, token, put_place);
+        read_after_renewal(request, token, put_entry);
     else if (has_session && may_end_early(view, token, &session))
         release(request, &session);
     else if (request->body.length > 0 || info.node.kind == ZNODE_TTL)
         set_value(request, &info);
     else
-        line_reply_place(request, &info);
+        queue_reply_entry(request, &info);
 }
 
 // The session is renewed first only if this node knows that the entry is in this queue. Otherwise a
 // barrier comes first, so that a user cannot keep a lock at another path alive.
 void lock_put(struct request *request)
 {
-    uint64_t token = line_token(request);
+    uint64_t token = queue_token(request);
     struct session_info session;
     struct problem problem = {0};
 
     if (token == 0)
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"token\" is missing: send the token that the POST returned");
-    else if (line_check_path(request, &problem) == ERROR_OK &&
+    else if (queue_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK &&
              check_value(request, &problem) == ERROR_OK)
         problem.error = find_locally(request, token, &session, &problem);
     if (problem.error == ERROR_OK)
-        read_after_renewal(request, token, put_place);
+        read_after_renewal(request, token, put_entry);
     else if (problem.error == ERROR_LOCK_LOST)
-        read_after_renewal(request, 0, put_place);
+        read_after_renewal(request, 0, put_entry);
     else
         reply_problem(request, &problem);
 }
@@ -418,7 +418,7 @@ void lock_put(struct request *request)
 static void leave_session(const struct request *request)
 {
     const struct backend *backend = &request->service->backend;
-    uint64_t token = line_token(request);
+    uint64_t token = queue_token(request);
     struct session_info session;
 
     if (session_find(request, token, &session) == ERROR_OK && session.binding.counter == 0)
@@ -439,26 +439,26 @@ static void finish_delete(struct request *request)
 // reply.
 static bool may_repeat(const struct request *request, struct view *view)
 {
-    struct place_info info;
+    struct lock_entry_info info;
 
     return request->headers.value[HEADER_IDEMPOTENCY_KEY] != NULL &&
-           view_place(view, line_token(request), &info) == ERROR_LOCK_LOST;
+           view_lock_entry(view, queue_token(request), &info) == ERROR_LOCK_LOST;
 }
 
 // Deletes the entry's znode; its stream then ends the session. The token fences the command, so a
 // second delete gets LOCK_LOST. For a possible retry whose entry is gone, it submits a check
 // instead, which changes nothing and finds the stored outcome of the Idempotency-Key.
-static void free_place(struct request *request, struct view *view)
+static void free_entry(struct request *request, struct view *view)
 {
-    uint64_t token = line_token(request);
+    uint64_t token = queue_token(request);
     struct op op = {.type = OP_CHECK,
                     .path = request_path(request),
                     .path_length = request->path_length,
                     .version = -1};
     struct problem problem = {0};
-    struct place_info info;
+    struct lock_entry_info info;
 
-    if (line_find(request, view, token, &info, &problem) == ERROR_OK) {
+    if (queue_find(request, view, token, &info, &problem) == ERROR_OK) {
         op.type = OP_DELETE;
         op.path = info.path;
         op.path_length = info.path_length;
@@ -476,9 +476,9 @@ void lock_delete(struct request *request)
     if (!query_has(&request->query, QUERY_TOKEN))
         problem_set(&problem, ERROR_BAD_QUERY,
                     "\"token\" is missing: it names the entry to remove; GET lists the tokens");
-    else if (line_check_path(request, &problem) == ERROR_OK &&
+    else if (queue_check_path(request, &problem) == ERROR_OK &&
              precondition_refuse(&request->headers, &problem) == ERROR_OK)
-        read_then(request, free_place);
+        read_then(request, free_entry);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
 }

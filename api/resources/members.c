@@ -20,11 +20,11 @@ enum { BODY_VALUES_MAX = 20, SHOWN_BYTES = 300 };
 
 static bool is_at(const struct member_status *member, const char *name)
 {
-    struct host_port place;
+    struct host_port endpoint;
 
     return strcmp(member->peer, name) == 0 ||
-           (host_port_parse(member->peer, strlen(member->peer), 0, &place) &&
-            host_is_same(place.host, name));
+           (host_port_parse(member->peer, strlen(member->peer), 0, &endpoint) &&
+            host_is_same(endpoint.host, name));
 }
 
 // Returns the member at this address or host, or NULL if none or several match.
@@ -340,15 +340,15 @@ static enum error read_peer(const struct request *request, char peer[MEMBER_ADDR
 {
     struct json_document *document = NULL;
     struct json_string_value text;
-    struct host_port place;
+    struct host_port endpoint;
 
     enum error error = read_text(request, "peer", &document, &text, problem);
-    if (error == ERROR_OK && !host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &place))
+    if (error == ERROR_OK && !host_port_parse(text.text, text.length, PEER_PORT_DEFAULT, &endpoint))
         error = problem_set(problem, ERROR_BAD_JSON,
                             "\"peer\" in the body must be the address of the new node, as HOST, "
                             "HOST:PORT or [V6]:PORT");
     else if (error == ERROR_OK)
-        host_port_text(place.host, place.port, peer);
+        host_port_text(endpoint.host, endpoint.port, peer);
     json_free(document);
     return error;
 }

@@ -24,16 +24,16 @@ enum {
 #define MS_NS 1000000l
 
 struct join {
-    struct place_spec spec;
+    struct lock_entry_spec spec;
     struct outage outage;
-    struct place *place; // NULL after leaving
-    bool abandoned;      // a thread is still trying to leave
+    struct lock_entry *entry; // NULL after leaving
+    bool abandoned;           // a thread is still trying to leave
     sigset_t waited, before;
 };
 
-static void *leave_place(void *place)
+static void *leave_entry(void *entry)
 {
-    place_leave(place, true);
+    lock_entry_leave(entry, true);
     return NULL;
 }
 
@@ -42,19 +42,19 @@ static void leave(struct join *join)
     struct timespec until;
     pthread_t thread;
 
-    if (join->place == NULL)
+    if (join->entry == NULL)
         return;
     clock_gettime(CLOCK_REALTIME, &until);
     until.tv_nsec += LEAVE_MS * MS_NS;
     until.tv_sec += until.tv_nsec / (1000 * MS_NS);
     until.tv_nsec %= 1000 * MS_NS;
-    if (pthread_create(&thread, NULL, leave_place, join->place) != 0) {
-        place_leave(join->place, false);
+    if (pthread_create(&thread, NULL, leave_entry, join->entry) != 0) {
+        lock_entry_leave(join->entry, false);
     } else if (pthread_timedjoin_np(thread, NULL, &until) != 0) {
         pthread_detach(thread);
         join->abandoned = true;
     }
-    join->place = NULL;
+    join->entry = NULL;
 }
 
 // Waits until the command may start or joining fails; without a command, only until joining fails.
@@ -64,12 +64,13 @@ static void wait_without_command(struct join *join, uint64_t until_ns)
     const struct timespec look = {.tv_nsec = CHECK_INTERVAL_MS * MS_NS};
 
     for (;;) {
-        enum place_state state = place_state(join->place);
-        if (state == PLACE_FAILED ||
-            (join->spec.always_retry && (state == PLACE_HELD || clock_monotonic_ns() >= until_ns)))
+        enum lock_entry_state state = lock_entry_state(join->entry);
+        if (state == LOCK_ENTRY_FAILED ||
+            (join->spec.always_retry &&
+             (state == LOCK_ENTRY_HELD || clock_monotonic_ns() >= until_ns)))
             return;
         int received = sigtimedwait(&join->waited, NULL, join->spec.always_retry ? &look : NULL);
-        if (received > 0 && received != SIGCHLD && received != PLACE_SIGNAL) {
+        if (received > 0 && received != SIGCHLD && received != LOCK_ENTRY_SIGNAL) {
             leave(join);
             guarded_die(received);
         }
@@ -99,7 +100,7 @@ static void pass_on(struct join *join, pid_t child, const siginfo_t *received)
 
     if (number == SIGTERM || number == SIGINT)
         leave(join);
-    if (!typed && number != SIGCHLD && number != PLACE_SIGNAL)
+    if (!typed && number != SIGCHLD && number != LOCK_ENTRY_SIGNAL)
         kill(child, number);
 }
 
@@ -146,13 +147,13 @@ static enum status run(struct call *call, struct join *join, char *const *comman
     sigset_t blocked;
     sigorset(&blocked, &join->waited, &join->before);
     sigprocmask(SIG_SETMASK, &blocked, NULL);
-    join->place = place_take(call, &join->spec);
+    join->entry = lock_entry_take(call, &join->spec);
     wait_without_command(join, clock_monotonic_ns() + (uint64_t)start_ms * MS_NS);
-    enum place_state state = place_state(join->place);
-    if (state == PLACE_WAITS)
+    enum lock_entry_state state = lock_entry_state(join->entry);
+    if (state == LOCK_ENTRY_WAITS)
         notify("not a member of %s yet; starting the command anyway", join->spec.path);
-    int status =
-        state == PLACE_FAILED ? (int)place_failure(join->place) : run_command(join, command);
+    int status = state == LOCK_ENTRY_FAILED ? (int)lock_entry_failure(join->entry)
+                                            : run_command(join, command);
     leave(join);
     if (join->abandoned)
         _exit(status); // the thread still uses the call
@@ -161,7 +162,7 @@ static enum status run(struct call *call, struct join *join, char *const *comman
 
 // Returns what is wrong with the arguments, or NULL. The service checks them too, but the command
 // starts even if no node answers.
-static const char *check(const struct place_spec *spec)
+static const char *check(const struct lock_entry_spec *spec)
 {
     size_t length = 0;
 
@@ -171,16 +172,17 @@ static const char *check(const struct place_spec *spec)
         return "VALUE must be one line of 1 to 4096 bytes, such as 10.0.0.7:8080";
     if (spec->path[strspn(spec->path, "/")] == '\0')
         return "GROUP must be a path below /, such as /web";
-    if (spec->timeout_ms < PLACE_TIMEOUT_LEAST_MS || spec->timeout_ms > PLACE_TIMEOUT_MOST_MS)
+    if (spec->timeout_ms < LOCK_ENTRY_TIMEOUT_LEAST_MS ||
+        spec->timeout_ms > LOCK_ENTRY_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     return NULL;
 }
 
 enum status word_join(struct call *call)
 {
-    struct join join = {.spec = {.timeout_ms = PLACE_TIMEOUT_MS,
+    struct join join = {.spec = {.timeout_ms = LOCK_ENTRY_TIMEOUT_MS,
                                  .wait_ms = -1,
-                                 .slots = PLACE_ALONE,
+                                 .slots = LOCK_ENTRY_ALONE,
                                  .member = true,
                                  .outage = &join.outage}};
     const struct argument rows[] = {

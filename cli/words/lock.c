@@ -34,7 +34,7 @@ enum {
 
 struct lock {
     struct call *call;
-    struct place_spec spec;
+    struct lock_entry_spec spec;
     struct guarded guarded;
     int64_t taken_status; // exit status if other clients hold the lock
     bool nonblock;
@@ -104,11 +104,11 @@ static bool reach_cluster(struct lock *lock)
 }
 
 // A backup may have been restored since the election began, which gives the cluster another id.
-static void rename_lock(struct lock *lock, struct place *place)
+static void rename_lock(struct lock *lock, struct lock_entry *entry)
 {
     struct reply reply = {0};
 
-    name_lock(lock, place_client(place), &reply);
+    name_lock(lock, lock_entry_client(entry), &reply);
     reply_deinit(&reply);
 }
 
@@ -136,7 +136,8 @@ static bool take_signal(struct lock *lock, uint64_t within_ns)
 
     if (received == SIGTSTP)
         move_to_background();
-    if (received <= 0 || received == PLACE_SIGNAL || received == SIGCHLD || received == SIGTSTP)
+    if (received <= 0 || received == LOCK_ENTRY_SIGNAL || received == SIGCHLD ||
+        received == SIGTSTP)
         return received > 0;
     if (lock->ending == 0) {
         lock->ending = received;
@@ -158,24 +159,24 @@ static bool is_overdue(const struct lock *lock)
 
 // Waits until the lock is held, the attempt has failed, or a signal ends the wait. Nothing may
 // block between the return and the start of the command.
-static enum place_state wait_for_lock(struct lock *lock, struct place *place)
+static enum lock_entry_state wait_for_lock(struct lock *lock, struct lock_entry *entry)
 {
-    while (place_state(place) == PLACE_WAITS && lock->ending == 0 && !is_overdue(lock))
+    while (lock_entry_state(entry) == LOCK_ENTRY_WAITS && lock->ending == 0 && !is_overdue(lock))
         take_signal(lock, CHECK_INTERVAL_MS * MS_NS);
-    if (place_state(place) == PLACE_WAITS)
-        return PLACE_WAITS;
-    if (lock->again && lock->ending == 0 && place_state(place) == PLACE_HELD)
-        rename_lock(lock, place);
+    if (lock_entry_state(entry) == LOCK_ENTRY_WAITS)
+        return LOCK_ENTRY_WAITS;
+    if (lock->again && lock->ending == 0 && lock_entry_state(entry) == LOCK_ENTRY_HELD)
+        rename_lock(lock, entry);
     while (take_signal(lock, 0))
         continue;
-    return place_state(place);
+    return lock_entry_state(entry);
 }
 
 // ---- Releasing the lock -------------------------------------------------------------------------
 
 // The release of an entry. It runs in its own thread, because the cluster may not answer.
 struct release {
-    struct place *place;
+    struct lock_entry *entry;
     bool reached;
     pthread_t waits;
     atomic_bool done;
@@ -185,19 +186,19 @@ static void *leave(void *context)
 {
     struct release *release = context;
 
-    place_leave(release->place, release->reached);
+    lock_entry_leave(release->entry, release->reached);
     atomic_store(&release->done, true);
-    pthread_kill(release->waits, PLACE_SIGNAL);
+    pthread_kill(release->waits, LOCK_ENTRY_SIGNAL);
     return NULL;
 }
 
-static void leave_in_time(struct lock *lock, struct place *place, bool reached)
+static void leave_in_time(struct lock *lock, struct lock_entry *entry, bool reached)
 {
-    struct release release = {.place = place, .reached = reached, .waits = pthread_self()};
+    struct release release = {.entry = entry, .reached = reached, .waits = pthread_self()};
     pthread_t thread;
 
     if (pthread_create(&thread, NULL, leave, &release) != 0) {
-        place_leave(place, reached);
+        lock_entry_leave(entry, reached);
         return;
     }
     while (!atomic_load(&release.done)) {
@@ -219,9 +220,9 @@ static bool update_wait(struct lock *lock)
     return now < lock->until_ns;
 }
 
-static void warn_if_kept(const struct lock *lock, const struct place *place)
+static void warn_if_kept(const struct lock *lock, const struct lock_entry *entry)
 {
-    if (place_may_be_kept(place))
+    if (lock_entry_may_be_kept(entry))
         notify(
             "the job did not run, but %s may be taken, so other machines may skip it too; `curlew "
             "unlock` frees the lock",
@@ -233,44 +234,45 @@ static void explain_skip(struct lock *lock)
 {
     if (lock->spec.keep_ms == 0 || isatty(STDERR_FILENO) != 1)
         return;
-    sigdelset(&lock->waited, PLACE_SIGNAL);
+    sigdelset(&lock->waited, LOCK_ENTRY_SIGNAL);
     sigprocmask(SIG_UNBLOCK, &lock->waited, NULL);
     who_report_holder(lock->call, lock->spec.path);
 }
 
 static int run_once(struct lock *lock)
 {
-    struct place *place = place_take(lock->call, &lock->spec);
+    struct lock_entry *entry = lock_entry_take(lock->call, &lock->spec);
     int status = GUARDED_FAILED;
 
-    enum place_state state = wait_for_lock(lock, place);
+    enum lock_entry_state state = wait_for_lock(lock, entry);
     if (lock->ending != 0) {
-        warn_if_kept(lock, place);
-        leave_in_time(lock, place, true);
+        warn_if_kept(lock, entry);
+        leave_in_time(lock, entry, true);
         guarded_die(lock->ending);
     }
     switch (state) {
-    case PLACE_HELD:
+    case LOCK_ENTRY_HELD:
         status =
-            guarded_run(&lock->guarded, place, lock->spec.timeout_ms, &lock->waited, &lock->before);
+            guarded_run(&lock->guarded, entry, lock->spec.timeout_ms, &lock->waited, &lock->before);
         break;
-    case PLACE_TAKEN:
+    case LOCK_ENTRY_TAKEN:
         status = NOT_HELD;
         break;
-    case PLACE_LOST:
+    case LOCK_ENTRY_LOST:
         fputs("curlew: the lock was lost before the command could start\n", stderr);
         status = GUARDED_LOST;
         break;
-    case PLACE_WAITS:
+    case LOCK_ENTRY_WAITS:
         fputs("curlew: the cluster did not report in time whether the lock is free\n", stderr);
         break;
-    case PLACE_FAILED:
+    case LOCK_ENTRY_FAILED:
         break;
     }
-    if (state != PLACE_HELD)
-        warn_if_kept(lock, place);
-    leave_in_time(lock, place,
-                  state != PLACE_WAITS && status != GUARDED_LOST && status != GUARDED_DISMISSED);
+    if (state != LOCK_ENTRY_HELD)
+        warn_if_kept(lock, entry);
+    leave_in_time(lock, entry,
+                  state != LOCK_ENTRY_WAITS && status != GUARDED_LOST &&
+                      status != GUARDED_DISMISSED);
     return status;
 }
 
@@ -326,16 +328,16 @@ static enum status run(struct lock *lock)
 // than the lock is kept could run the job a second time.
 static const char *check_keep(const struct lock *lock)
 {
-    const struct place_spec *spec = &lock->spec;
+    const struct lock_entry_spec *spec = &lock->spec;
 
-    if (spec->keep_ms < 2 * PLACE_TIMEOUT_LEAST_MS || spec->keep_ms > YEAR_MS)
+    if (spec->keep_ms < 2 * LOCK_ENTRY_TIMEOUT_LEAST_MS || spec->keep_ms > YEAR_MS)
         return "--keep must be from 1s to 365d";
     if (spec->wait_ms > 0 || spec->shared)
         return "--keep excludes -w and -s, because other machines would run the job too";
     if (spec->timeout_ms > spec->keep_ms / 2 || lock->call->common.wait_ms > spec->keep_ms / 2)
         return "-t and --wait must be at most half of --keep";
-    if ((spec->timeout_ms >= 0 && spec->timeout_ms < PLACE_TIMEOUT_LEAST_MS) ||
-        spec->timeout_ms > PLACE_TIMEOUT_MOST_MS)
+    if ((spec->timeout_ms >= 0 && spec->timeout_ms < LOCK_ENTRY_TIMEOUT_LEAST_MS) ||
+        spec->timeout_ms > LOCK_ENTRY_TIMEOUT_MOST_MS)
         return "-t must be from 500ms to 24h";
     if (lock->call->after_dashes == lock->call->operands.count)
         return "PATH is missing before `--`: is a variable not set?";
@@ -344,13 +346,13 @@ static const char *check_keep(const struct lock *lock)
 
 static void set_defaults(struct lock *lock)
 {
-    struct place_spec *spec = &lock->spec;
+    struct lock_entry_spec *spec = &lock->spec;
     unsigned *request_timeout_ms = &lock->call->client.options.wait_ms;
     bool kept = spec->keep_ms > 0;
     int64_t most_ms = kept ? spec->keep_ms / 2 : INT64_MAX;
 
     if (spec->timeout_ms < 0)
-        spec->timeout_ms = PLACE_TIMEOUT_MS < most_ms ? PLACE_TIMEOUT_MS : most_ms;
+        spec->timeout_ms = LOCK_ENTRY_TIMEOUT_MS < most_ms ? LOCK_ENTRY_TIMEOUT_MS : most_ms;
     if (*request_timeout_ms > most_ms)
         *request_timeout_ms = (unsigned)most_ms;
     if (!kept)
@@ -366,7 +368,7 @@ static bool options_are_valid(const struct lock *lock)
 {
     const char *wrong = NULL;
 
-    if (lock->spec.slots < 1 && lock->spec.slots != PLACE_ALONE)
+    if (lock->spec.slots < 1 && lock->spec.slots != LOCK_ENTRY_ALONE)
         wrong = "--slots must be at least 1";
     else if (lock->taken_status < 0 || lock->taken_status > UINT8_MAX)
         wrong = "--conflict-exit-code must be from 0 to 255";
@@ -381,7 +383,7 @@ static bool options_are_valid(const struct lock *lock)
 
 static enum status take_arguments(struct lock *lock)
 {
-    struct place_spec *spec = &lock->spec;
+    struct lock_entry_spec *spec = &lock->spec;
     const struct argument rows[] = {
         {0, "keep", ARGUMENT_DURATION, &spec->keep_ms, "TIME",
          "keep the lock for this long, even if CMD ends sooner; implies -n"},
@@ -420,7 +422,7 @@ static enum status lock_or_elect(struct call *call, bool again)
 {
     struct lock lock = {
         .call = call,
-        .spec = {.timeout_ms = -1, .wait_ms = -1, .keep_ms = -1, .slots = PLACE_ALONE},
+        .spec = {.timeout_ms = -1, .wait_ms = -1, .keep_ms = -1, .slots = LOCK_ENTRY_ALONE},
         .taken_status = STATUS_NO,
         .until_ns = UINT64_MAX,
         .again = again};

@@ -13,26 +13,26 @@
 
 enum { WHO_MAX = 512, GATHERED_MAX = 10000 };
 
-static const char *const line_headings[] = {"who", "", "since", "token", "command", NULL};
+static const char *const queue_headings[] = {"who", "", "since", "token", "command", NULL};
 static const char *const lock_headings[] = {"lock", "who", "since", "token", "waiting", NULL};
 
 // Formats a value written by `curlew lock` like "etl-7 (pid 4711, maria)". Returns other values
 // unchanged.
-static const char *name_holder(struct json_object *place, struct json_object *value,
+static const char *name_holder(struct json_object *entry, struct json_object *value,
                                char text[WHO_MAX])
 {
     const char *host = json_text(value, "host"), *user = json_text(value, "user");
 
     if (value == NULL)
-        return json_text(place, "value");
+        return json_text(entry, "value");
     snprintf(text, WHO_MAX, "%s (pid %" PRId64 "%s%s)", host, json_number(value, "pid"),
              user[0] != '\0' ? ", " : "", user);
     return text;
 }
 
-static struct json_object *read_value(struct json_object *place)
+static struct json_object *read_value(struct json_object *entry)
 {
-    struct json_object *text = json_member(place, "value");
+    struct json_object *text = json_member(entry, "value");
     struct json_object *value =
         json_read(json_object_get_string(text), (size_t)json_object_get_string_len(text));
 
@@ -43,13 +43,13 @@ static struct json_object *read_value(struct json_object *place)
 }
 
 // gather_holder adds the JSON member `others`.
-static void add_holder(struct table *table, struct json_object *place, struct json_object *value)
+static void add_holder(struct table *table, struct json_object *entry, struct json_object *value)
 {
-    int64_t others = json_number(place, "others");
+    int64_t others = json_number(entry, "others");
     struct buffer cell = {0};
     char text[WHO_MAX];
 
-    buffer_text(&cell, name_holder(place, value, text));
+    buffer_text(&cell, name_holder(entry, value, text));
     if (others > 0 && cell.length > 0)
         buffer_printf(&cell, " and %" PRId64 " more", others);
     else if (others > 0)
@@ -58,9 +58,9 @@ static void add_holder(struct table *table, struct json_object *place, struct js
     buffer_deinit(&cell);
 }
 
-static void add_token(struct table *table, struct json_object *place)
+static void add_token(struct table *table, struct json_object *entry)
 {
-    int64_t token = json_number(place, "token");
+    int64_t token = json_number(entry, "token");
 
     if (token != 0)
         table_number(table, token);
@@ -69,15 +69,15 @@ static void add_token(struct table *table, struct json_object *place)
 }
 
 // A group member's value is shown unchanged, even if it is JSON with a `host`.
-static void add_places(struct table *table, struct json_object *places, const char *state)
+static void add_entries(struct table *table, struct json_object *entries, const char *state)
 {
-    for (size_t i = 0; i < json_length(places); i++) {
-        struct json_object *place = json_object_array_get_idx(places, i),
-                           *value = strcmp(state, "member") != 0 ? read_value(place) : NULL;
-        add_holder(table, place, value);
+    for (size_t i = 0; i < json_length(entries); i++) {
+        struct json_object *entry = json_object_array_get_idx(entries, i),
+                           *value = strcmp(state, "member") != 0 ? read_value(entry) : NULL;
+        add_holder(table, entry, value);
         table_text(table, state);
-        table_moment(table, json_number(place, "ctime"));
-        add_token(table, place);
+        table_moment(table, json_number(entry, "ctime"));
+        add_token(table, entry);
         table_text(table, json_text(value, "command"));
         json_object_put(value);
     }
@@ -91,10 +91,10 @@ void who_print(const struct call *call, struct json_object *list)
         json_print(list);
         return;
     }
-    table_init(&table, &call->output, line_headings);
-    add_places(&table, json_member(list, "held"), "holds");
-    add_places(&table, json_member(list, "waiting"), "waits");
-    add_places(&table, json_member(list, "members"), "member");
+    table_init(&table, &call->output, queue_headings);
+    add_entries(&table, json_member(list, "held"), "holds");
+    add_entries(&table, json_member(list, "waiting"), "waits");
+    add_entries(&table, json_member(list, "members"), "member");
     table_flush(&table);
     table_deinit(&table);
 }

@@ -66,7 +66,7 @@ enum error installer_room(const struct installer *installer, uint64_t *bytes)
 
 // Opens a database in one of the other directories, and retries while they are locked. They may
 // still have readers: requests briefly, and in one of them a checkpoint writer for longer.
-static enum error open_other(const struct installer *installer, unsigned *place,
+static enum error open_other(const struct installer *installer, unsigned *index,
                              struct state **state, struct failure *failure)
 {
     const struct timespec pause = {.tv_nsec = LOCKED_PAUSE_NS};
@@ -75,8 +75,8 @@ static enum error open_other(const struct installer *installer, unsigned *place,
     for (unsigned i = 0; error == ERROR_LOCKED && i < LOCKED_TRIES; i++) {
         if (i >= INSTALLER_TREES)
             nanosleep(&pause, NULL);
-        *place = (installer->current + 1 + i % (INSTALLER_TREES - 1)) % INSTALLER_TREES;
-        error = state_open(installer->directories[*place], installer->map_bytes, state, failure);
+        *index = (installer->current + 1 + i % (INSTALLER_TREES - 1)) % INSTALLER_TREES;
+        error = state_open(installer->directories[*index], installer->map_bytes, state, failure);
     }
     return error;
 }
@@ -84,8 +84,8 @@ static enum error open_other(const struct installer *installer, unsigned *place,
 enum error installer_load(struct installer *installer, paxos_slot slot, struct state **state,
                           struct checkpoint_info *info, struct failure *failure)
 {
-    unsigned place;
-    enum error error = open_other(installer, &place, state, failure);
+    unsigned index;
+    enum error error = open_other(installer, &index, state, failure);
 
     if (error != ERROR_OK)
         return error;
@@ -94,6 +94,6 @@ enum error installer_load(struct installer *installer, paxos_slot slot, struct s
         state_close(*state);
         return error;
     }
-    installer->current = place;
+    installer->current = index;
     return ERROR_OK;
 }

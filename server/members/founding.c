@@ -345,7 +345,7 @@ static bool show_refusal(const struct founding *founding)
 // Lists the unconnected nodes, as in "node 2 (b.example:2190), node 3 (c.example:2190)".
 static void list_missing(const struct founding *founding, struct buffer *into)
 {
-    char place[PEER_TEXT_MAX];
+    char endpoint[PEER_TEXT_MAX];
 
     for (size_t i = 0; i < founding->other_count; i++) {
         const struct other *other = &founding->others[i];
@@ -353,9 +353,9 @@ static void list_missing(const struct founding *founding, struct buffer *into)
             peer_list_find(founding->settings->network.list, other->node);
         if (entry == NULL || is_connected(founding, other))
             continue;
-        peer_entry_text(entry, place);
+        peer_entry_text(entry, endpoint);
         buffer_printf(into, "%snode %u (%s)", into->length > 0 ? ", " : "", (unsigned)other->node,
-                      place);
+                      endpoint);
     }
     buffer_u8(into, 0);
 }
@@ -365,24 +365,24 @@ static void list_missing(const struct founding *founding, struct buffer *into)
 static bool explain_unlisted_cluster(const struct founding *founding, struct buffer *into)
 {
     const struct hello *existing_member = &founding->existing_member;
-    char place[HOST_PORT_MAX];
+    char endpoint[HOST_PORT_MAX];
 
     if (!founding->cluster_unlisted || founding->known)
         return false;
-    bool has_address = joining_address(existing_member, place);
+    bool has_address = joining_address(existing_member, endpoint);
     buffer_printf(
         into,
         "node %u, at %s, expects the data directory that was here, but no node in --peers "
         "answers for its cluster: see \"A data directory is lost\" in "
         "docs/troubleshooting.md",
-        (unsigned)existing_member->node, has_address ? place : "an invalid address");
+        (unsigned)existing_member->node, has_address ? endpoint : "an invalid address");
     return true;
 }
 
 static void update_start_status(const struct founding *founding)
 {
     struct buffer missing = {0};
-    char place[HOST_PORT_MAX];
+    char endpoint[HOST_PORT_MAX];
 
     if (show_refusal(founding))
         return;
@@ -402,14 +402,14 @@ static void update_start_status(const struct founding *founding)
     list_missing(founding, &missing);
     if (joins(founding)) {
         const struct host_port *self = &founding->settings->network.self;
-        host_port_text(self->host, self->port, place);
+        host_port_text(self->host, self->port, endpoint);
         start_status_set(founding->settings->start,
                          founding->identity->node == 0
                              ? "this node, %s, is not in --peers (if it is, set its number with "
                                "--id): waiting to be admitted to the cluster by %s"
                              : "this node, %s, has an empty data directory: waiting to be admitted "
                                "to the cluster by %s",
-                         place, missing.length > 1 ? (const char *)missing.data : "its leader");
+                         endpoint, missing.length > 1 ? (const char *)missing.data : "its leader");
         buffer_deinit(&missing);
         return;
     }

@@ -56,23 +56,23 @@ bool joining_is_listed(const struct peer_list *list, const struct hello *hello)
 // Returns whether the member was just admitted and has not connected yet. Each admission uses up a
 // number. Without this wait, two new nodes that announce the same unreachable address would replace
 // each other for ever.
-static bool is_awaited(const struct joining_view *view, size_t place)
+static bool is_awaited(const struct joining_view *view, size_t index)
 {
-    return view->members->row[place].role == MEMBER_SPARE && view->awaited[place] &&
-           view->silent_ms[place] < AWAITED_MS;
+    return view->members->row[index].role == MEMBER_SPARE && view->awaited[index] &&
+           view->silent_ms[index] < AWAITED_MS;
 }
 
 // Refuses a node that has the address or the data directory of a connected member.
-static enum error require_place(const struct joining_view *view, const struct hello *hello,
-                                const char *address, struct failure *failure)
+static enum error require_address(const struct joining_view *view, const struct hello *hello,
+                                  const char *address, struct failure *failure)
 {
     for (size_t i = 0; i < view->members->count; i++) {
         const struct member *row = &view->members->row[i];
-        bool same_place = strcmp(row->address, address) == 0;
+        bool same_address = strcmp(row->address, address) == 0;
         bool same_disk = memcmp(row->incarnation, hello->incarnation, sizeof row->incarnation) == 0;
-        if (same_place == same_disk)
+        if (same_address == same_disk)
             continue;
-        if (same_place && view->silent_ms[i] != 0 && is_awaited(view, i))
+        if (same_address && view->silent_ms[i] != 0 && is_awaited(view, i))
             return failure_set(failure, ERROR_FOREIGN,
                                "node %u, which is also new, is expected at %s for up to a minute: "
                                "each node needs its own address at which the others can reach it",
@@ -154,7 +154,7 @@ static enum error judge_new_node(const struct joining_view *view, const struct h
                            "the node at %s is not invited: invite it with POST /v1/cluster/members "
                            "on a member, or give all nodes the same --peer-secret",
                            address);
-    if (require_place(view, hello, address, failure) != ERROR_OK)
+    if (require_address(view, hello, address, failure) != ERROR_OK)
         return ERROR_FOREIGN;
     bool is_new = members_of(view->members, hello->incarnation) == NULL;
     if (is_new && require_number(view, address, failure) != ERROR_OK)

@@ -42,7 +42,7 @@ static enum error parse_item(struct peer_list *list, const char *item, const cha
                              bool *numbered, struct failure *failure)
 {
     struct peer_entry entry = {.node = (uint16_t)(list->count + 1)};
-    struct host_port place;
+    struct host_port endpoint;
     const char *address;
     bool first = list->count == 0;
 
@@ -58,12 +58,12 @@ static enum error parse_item(struct peer_list *list, const char *item, const cha
     if (entry.node == 0)
         return failure_set(failure, ERROR_USAGE, "--peers: \"%.*s\" has no id from 1 to 65535",
                            (int)(end - item > 300 ? 300 : end - item), item);
-    if (!host_port_parse(address, (size_t)(end - address), PEER_PORT_DEFAULT, &place))
+    if (!host_port_parse(address, (size_t)(end - address), PEER_PORT_DEFAULT, &endpoint))
         return failure_set(failure, ERROR_USAGE,
                            "--peers: \"%.*s\" is not an address; give HOST, HOST:PORT or [V6]:PORT",
                            (int)(end - address > 300 ? 300 : end - address), address);
-    memcpy(entry.host, place.host, sizeof entry.host);
-    entry.port = place.port;
+    memcpy(entry.host, endpoint.host, sizeof entry.host);
+    entry.port = endpoint.port;
     return insert(list, &entry, failure);
 }
 

@@ -69,9 +69,9 @@ void steward_compare(const struct steward_watch *watch, const struct members *me
 
 // ---- Sets of members ----------------------------------------------------------------------------
 
-static uint32_t bit(size_t place)
+static uint32_t bit(size_t index)
 {
-    return 1u << place;
+    return 1u << index;
 }
 
 static size_t size_of(uint32_t set)

@@ -43,7 +43,7 @@ void core_loop_stop(struct core_loop *loop);
 // The loop's knowledge of this node and its peers, as of the end of its last iteration.
 struct core_loop_peer {
     uint16_t node;
-    size_t place; // index below PAXOS_NODES_MAX; fixed while the peer is a member
+    size_t index; // index below PAXOS_NODES_MAX; fixed while the peer is a member
     struct peer_state connection;
     struct report report;
     struct comparison comparison;

@@ -8,7 +8,7 @@
 //   path, data, [u64 TTL: CREATE of a TTL znode or container], [u32 next sequence: OP_NUMBERED],
 //   [access list: SET_ACL or OP_LISTED], [u64 max znodes, u64 max bytes: QUOTA_PUT].
 // - op on a session: u8 type, then see write_session.
-// - ENTER: u8 type, then see write_place.
+// - ENTER: u8 type, then see write_entry.
 // - op on a member: u8 type, u16 node, u8 `wish`, u32 departures, incarnation, address.
 // - op on a user or token: u8 type, u16 flags, u8 match count, u64 each, u8 ACCESS_* flags, name,
 //   u64 user, u64 token, [hash], grants, u32 requests per second, subject, label, u64 TTL.
@@ -206,13 +206,13 @@ static bool session_plausible(const struct session_op *session)
 
 // ---- Entering a lock queue ---------------------------------------------------------------------
 
-static void write_place(struct buffer *into, const struct op *op)
+static void write_entry(struct buffer *into, const struct op *op)
 {
     buffer_u8(into, op->kind);
-    buffer_u8(into, op->place.sort);
-    buffer_u8(into, op->place.at_once);
-    buffer_u16(into, op->place.slots);
-    buffer_u64(into, op->place.retention_ms);
+    buffer_u8(into, op->lock_entry.sort);
+    buffer_u8(into, op->lock_entry.at_once);
+    buffer_u16(into, op->lock_entry.slots);
+    buffer_u64(into, op->lock_entry.retention_ms);
     buffer_string(into, op->path, op->path_length);
     buffer_string(into, op->data, op->data_length);
     if (op->kind == ZNODE_TTL) {
@@ -226,18 +226,18 @@ static void write_place(struct buffer *into, const struct op *op)
     buffer_string(into, op->session.address, op->session.address_length);
 }
 
-static void read_place(struct reader *reader, struct op *op)
+static void read_entry(struct reader *reader, struct op *op)
 {
     op->kind = reader_u8(reader);
-    op->place.sort = reader_u8(reader);
+    op->lock_entry.sort = reader_u8(reader);
     uint8_t at_once = reader_u8(reader);
-    op->place.at_once = at_once != 0;
+    op->lock_entry.at_once = at_once != 0;
     if (at_once > 1)
         reader_fail(reader);
-    op->place.slots = reader_u16(reader);
-    op->place.retention_ms = reader_u64(reader);
+    op->lock_entry.slots = reader_u16(reader);
+    op->lock_entry.retention_ms = reader_u64(reader);
     op->path = (const char *)reader_string(reader, ZNODE_PATH_MAX, &op->path_length);
-    op->data = reader_string(reader, PLACE_VALUE_MAX, &op->data_length);
+    op->data = reader_string(reader, LOCK_ENTRY_VALUE_MAX, &op->data_length);
     if (op->data_length == 0)
         op->data = NULL;
     if (op->kind == ZNODE_TTL) {
@@ -252,14 +252,15 @@ static void read_place(struct reader *reader, struct op *op)
         (const char *)reader_string(reader, SESSION_ADDRESS_MAX, &op->session.address_length);
 }
 
-static bool place_plausible(const struct op *op)
+static bool entry_plausible(const struct op *op)
 {
-    const struct place_op *place = &op->place;
-    bool slots = place->sort == PLACE_SLOT;
+    const struct entry_op *lock_entry = &op->lock_entry;
+    bool slots = lock_entry->sort == LOCK_ENTRY_SLOT;
 
-    return session_plausible(&op->session) && place->sort <= PLACE_MEMBER &&
-           place->retention_ms <= TTL_MAX_MS &&
-           (slots ? place->slots >= 1 && place->slots <= PLACE_SLOTS_MAX : place->slots == 0) &&
+    return session_plausible(&op->session) && lock_entry->sort <= LOCK_ENTRY_MEMBER &&
+           lock_entry->retention_ms <= TTL_MAX_MS &&
+           (slots ? lock_entry->slots >= 1 && lock_entry->slots <= LOCK_ENTRY_SLOTS_MAX
+                  : lock_entry->slots == 0) &&
            (op->kind == ZNODE_EPHEMERAL ||
             (op->kind == ZNODE_TTL && op->ttl_ms >= 1 && op->ttl_ms <= TTL_MAX_MS));
 }
@@ -428,8 +429,8 @@ void command_encode_op(struct buffer *into, const struct op *op)
     case ON_MEMBER:
         write_member(into, &op->member);
         break;
-    case ON_PLACE:
-        write_place(into, op);
+    case ON_LOCK_ENTRY:
+        write_entry(into, op);
         break;
     case ON_ACCESS:
         write_access(into, op);
@@ -482,8 +483,8 @@ static bool op_plausible(const struct op *op, bool multi)
         return session_plausible(&op->session);
     case ON_MEMBER:
         return member_plausible(op);
-    case ON_PLACE:
-        return place_plausible(op);
+    case ON_LOCK_ENTRY:
+        return entry_plausible(op);
     case ON_ACCESS:
         return access_plausible(op);
     default:
@@ -539,8 +540,8 @@ static void read_op(struct reader *reader, struct op *op)
     case ON_MEMBER:
         read_member(reader, &op->member);
         break;
-    case ON_PLACE:
-        read_place(reader, op);
+    case ON_LOCK_ENTRY:
+        read_entry(reader, op);
         break;
     case ON_ACCESS:
         read_access(reader, op);

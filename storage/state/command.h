@@ -25,8 +25,8 @@ enum {
     COMMAND_KEY_MAX = 255,       // bytes of an Idempotency-Key
     COMMAND_MATCH_MAX = 8,       // entity tags in one If-Match
     COMMAND_FENCE_MAX = 9,       // lock tokens in one command: 8 from Curlew-Lock, plus one
-    PLACE_VALUE_MAX = 4096,      // bytes of a lock entry's value
-    PLACE_SLOTS_MAX = 1000,
+    LOCK_ENTRY_VALUE_MAX = 4096, // bytes of a lock entry's value
+    LOCK_ENTRY_SLOTS_MAX = 1000,
     DATA_MAX = 2 << 20,       // bytes of one znode's data that the format allows
     MEMBER_ADDRESS_MAX = 272, // bytes of a member's address, with NUL
     TOKEN_HASH_BYTES = 32,    // SHA-256 of a token's text
@@ -110,20 +110,20 @@ struct session_op {
     size_t address_length;
 };
 
-// How an entry shares a lock with the other entries in its queue: places.h.
-enum place_sort {
-    PLACE_WRITER, // holds the lock alone
-    PLACE_READER, // shares the lock with other readers
-    PLACE_SLOT,   // a semaphore: up to `slots` entries hold it together
-    PLACE_MEMBER, // a member of a group: never waits
+// How an entry shares a lock with the other entries in its queue: lock_entries.h.
+enum lock_entry_kind {
+    LOCK_ENTRY_WRITER, // holds the lock alone
+    LOCK_ENTRY_READER, // shares the lock with other readers
+    LOCK_ENTRY_SLOT,   // a semaphore: up to `slots` entries hold it together
+    LOCK_ENTRY_MEMBER, // a member of a group: never waits
 };
 
 // The arguments of ENTER besides path, value, kind, time to live and session. An EPHEMERAL entry
 // has a session of its own; a TTL entry has none.
-struct place_op {
-    uint8_t sort;          // enum place_sort
+struct entry_op {
+    uint8_t sort;          // enum lock_entry_kind
     bool at_once;          // fail with LOCK_HELD instead of waiting
-    uint16_t slots;        // SLOT: 1 to PLACE_SLOTS_MAX; else 0
+    uint16_t slots;        // SLOT: 1 to LOCK_ENTRY_SLOTS_MAX; else 0
     uint64_t retention_ms; // if ENTER creates the queue's container: its time to live
 };
 
@@ -183,11 +183,11 @@ struct op {
     uint64_t ttl_ms;
     int32_t next_sequence; // NUMBERED: raise the znode's child counter to at least this
     struct acl acl;        // SET_ACL; CREATE: for the znode only, not for ancestors created with it
-    struct session_op session; // SESSION operations, which use no other field; ENTER
-    struct place_op place;     // ENTER
-    struct member_op member;   // MEMBER operations, which use no other field
-    struct access_op access;   // USER and TOKEN operations; USER also uses `flags` and `match`
-    struct quota_op quota;     // QUOTA_PUT
+    struct session_op session;  // SESSION operations, which use no other field; ENTER
+    struct entry_op lock_entry; // ENTER
+    struct member_op member;    // MEMBER operations, which use no other field
+    struct access_op access;    // USER and TOKEN operations; USER also uses `flags` and `match`
+    struct quota_op quota;      // QUOTA_PUT
 };
 
 // The kind of requester. Its permissions are looked up when the command is executed.

@@ -9,7 +9,7 @@
 #include "storage/state/erase.h"
 #include "storage/state/keys.h"
 #include "storage/state/view_internal.h"
-#include "storage/state/line.h"
+#include "storage/state/lock_queue.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/operations.h"
 #include "storage/state/quota_rows.h"
@@ -271,7 +271,7 @@ static enum error check_fence(struct state *state, const struct command *command
     struct spot spot;
 
     for (unsigned i = 0; i < command->fence_count && error == ERROR_OK; i++)
-        error = place_find(&state->writer, command->fence[i], &spot, &row);
+        error = lock_entry_find(&state->writer, command->fence[i], &spot, &row);
     return error;
 }
 

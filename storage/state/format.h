@@ -21,7 +21,7 @@ enum {
     //   erased.
     // - The default history keeps the value that each change replaces (history.h).
     // - A name has up to 8,192 bytes instead of 500 (names.h).
-    // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (places.h).
+    // - Numbers of lock entries and sequential znodes continue after 2^31 - 1 (lock_entries.h).
     // - After member number 65535 come unused numbers, then those of former spares (members.h).
     FORMAT_19 = 19,
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "storage/state/line.h"
+#include "storage/state/lock_queue.h"
 
 static const uint64_t place_kept_us =
     600000000; // extension of an outcome whose lock entry still exists
@@ -118,7 +118,7 @@ static enum error is_needed(struct transaction *writer, struct bytes encoded, bo
     result_next_op(&result, &entered);
     if (entered.type != OP_ENTER)
         return ERROR_OK;
-    enum error error = place_find(writer, result.zxid, &spot, &row);
+    enum error error = lock_entry_find(writer, result.zxid, &spot, &row);
     *needed = error == ERROR_OK;
     return error == ERROR_LOCK_LOST ? ERROR_OK : error;
 }

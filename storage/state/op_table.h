@@ -17,9 +17,9 @@ enum op_subject {
     ON_HISTORY, // of a subtree: history.h
     ON_QUOTA,   // of a subtree: quota.h
     ON_SESSION,
-    ON_PLACE,  // an entry in the queue of a lock, or a member of a group: places.h
-    ON_MEMBER, // of the cluster: members.h
-    ON_ACCESS, // users and tokens: access.h
+    ON_LOCK_ENTRY, // an entry in the queue of a lock, or a member of a group: lock_entries.h
+    ON_MEMBER,     // of the cluster: members.h
+    ON_ACCESS,     // users and tokens: access.h
 };
 
 // Which users may ask for an operation.
@@ -62,7 +62,7 @@ enum { OP_ALONE = 0 }; // never part of a multi
     /* Sets another timeout if the session still has that binding. */                              \
     X(13, SESSION_EXTEND, SESSION, NODE, 18, OP_ALONE, false)                                      \
     /* Enters a queue. The entry's token and its session's id are the zxid of the result. */       \
-    X(14, ENTER, PLACE, GRANT, 18, OP_ALONE, false)                                                \
+    X(14, ENTER, LOCK_ENTRY, GRANT, 18, OP_ALONE, false)                                                \
     /* Adds an initial member under its number. One multi has all of them. */                      \
     X(15, MEMBER_FOUND, MEMBER, NODE, 18, 18, false)                                               \
     /* Adds a directory as a spare, or records its new address. It is safe to repeat. */           \

@@ -12,7 +12,7 @@
 #include "storage/state/acl_rows.h"
 #include "storage/state/due.h"
 #include "storage/state/erase.h"
-#include "storage/state/line.h"
+#include "storage/state/lock_queue.h"
 #include "storage/state/member_rows.h"
 #include "storage/state/past.h"
 #include "storage/state/quota_rows.h"
@@ -178,7 +178,7 @@ static enum error check_new(const struct step *step, const struct node *ancestor
         return ERROR_NO_NODE;
     if (has_match(op))
         return ERROR_PRECONDITION_FAILED;
-    if (ancestor->kind == ZNODE_EPHEMERAL || (ancestor->flags & NODE_PLACE) != 0)
+    if (ancestor->kind == ZNODE_EPHEMERAL || (ancestor->flags & NODE_LOCK_ENTRY) != 0)
         return ERROR_NO_CHILDREN_FOR_EPHEMERALS;
     return ERROR_OK;
 }
@@ -232,7 +232,7 @@ static enum error try_number(struct step *step, const struct spot *parent, int64
     return error == ERROR_NO_NODE ? ERROR_OK : error;
 }
 
-// Any parent may be the queue of a lock: see places.h. The search counts as work, which bounds a
+// Any parent may be the queue of a lock: see lock_entries.h. The search counts as work, which bounds a
 // multi.
 static enum error pass_highest(struct step *step, const struct spot *parent)
 {
@@ -242,9 +242,10 @@ static enum error pass_highest(struct step *step, const struct spot *parent)
 
     step->tree->work += parent->node.num_children / CHILDREN_PER_WORK;
     const char *name = last_name(step->result->path, step->result->path_length, &length);
-    enum error error = line_next_number(step->tree->transaction, parent->node.id, &number);
+    enum error error = lock_queue_next_number(step->tree->transaction, parent->node.id, &number);
     if (error == ERROR_OK)
-        error = line_pass_marked(step->tree->transaction, parent->node.id, name, length, &number);
+        error =
+            lock_queue_pass_marked(step->tree->transaction, parent->node.id, name, length, &number);
     return error != ERROR_OK ? error : make_final_path(step, (int64_t)number);
 }
 
@@ -274,7 +275,7 @@ static enum error skip_taken(struct step *step, struct spot *parent)
             number = middle;
     }
     parent->node.creates = (int32_t)number;
-    if (error == ERROR_OK && line_is_past_counter(step->tree, &parent->node))
+    if (error == ERROR_OK && lock_queue_is_past_counter(step->tree, &parent->node))
         return pass_highest(step, parent);
     return error != ERROR_OK ? error : make_final_path(step, number);
 }
@@ -503,7 +504,7 @@ static enum error remove_node(struct step *step, struct spot *parent, const stru
 
     if (spot->node.kind == ZNODE_EPHEMERAL)
         error = session_disown(step->tree->transaction, &spot->node, path, length);
-    else if ((spot->node.flags & NODE_PLACE) != 0)
+    else if ((spot->node.flags & NODE_LOCK_ENTRY) != 0)
         error = owned_remove(step->tree->transaction, spot->node.czxid, spot->node.id);
     return error != ERROR_OK ? error
                              : tree_remove(step->tree, parent, spot, path, length, step->stamp);
@@ -774,8 +775,8 @@ static enum error execute(struct step *step)
         return quota_execute(step->tree, step->op, step->stamp, step->result);
     case ON_SESSION:
         return session_execute(step->tree, step->op, step->stamp, step->result);
-    case ON_PLACE:
-        return place_enter(step->tree, step->op, step->stamp, step->result);
+    case ON_LOCK_ENTRY:
+        return lock_entry_enter(step->tree, step->op, step->stamp, step->result);
     case ON_MEMBER:
         return member_execute(step->tree, step->op, step->stamp, step->result);
     case ON_ACCESS:

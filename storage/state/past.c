@@ -289,7 +289,7 @@ enum error past_note(struct tree *tree, enum change_kind kind, const char *path,
     enum error error = lines->known ? ERROR_OK : read_lines(tree->transaction, lines);
 
     if (error != ERROR_OK || spot->node.kind == ZNODE_EPHEMERAL ||
-        (spot->node.flags & NODE_PLACE) != 0)
+        (spot->node.flags & NODE_LOCK_ENTRY) != 0)
         return error;
     struct past_line *kept = find_line(lines, path, length), *all = default_line(tree, stamp->zxid);
     if (kept == NULL && all == NULL)

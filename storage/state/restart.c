@@ -38,7 +38,7 @@ static enum error end_first_session(struct state *state, const struct stamp *sta
 
 // Deletes the first lock entry without a session; call it after all sessions have ended. Returns
 // MISSING if none is left.
-static enum error end_first_place(struct state *state, const struct stamp *stamp)
+static enum error end_first_entry(struct state *state, const struct stamp *stamp)
 {
     struct buffer path = {0};
     struct op_result result;
@@ -74,7 +74,7 @@ static enum error end_sessions(struct state *state, uint64_t *ended)
 
     for (*ended = 0; (error = end_first_session(state, &stamp)) == ERROR_OK; (*ended)++)
         continue;
-    while (error == ERROR_MISSING && (error = end_first_place(state, &stamp)) == ERROR_OK)
+    while (error == ERROR_MISSING && (error = end_first_entry(state, &stamp)) == ERROR_OK)
         error = ERROR_MISSING;
     return error == ERROR_MISSING ? ERROR_OK : error;
 }

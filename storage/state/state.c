@@ -213,7 +213,7 @@ enum error state_load_begin(struct state *state)
     state->loaded_stems = false;
     state->loaded_history = (struct history_load){0};
     state->loaded_ephemerals = state->loaded_owned = state->loaded_counted = 0;
-    state->loaded_places = state->loaded_listed = state->loaded_list_users = 0;
+    state->loaded_entries = state->loaded_listed = state->loaded_list_users = 0;
     state->position.session_count = state->position.user_count = 0;
     state->position.quota_count = 0;
     state->position.history_zxids = 0;
@@ -242,8 +242,8 @@ static enum error check_node(struct state *state, struct bytes key, struct bytes
     state->position.node_count++;
     state->loaded_ephemerals += spot.node.kind == ZNODE_EPHEMERAL;
     state->loaded_listed += spot.node.acl > ACL_READ;
-    state->loaded_places +=
-        spot.node.kind != ZNODE_EPHEMERAL && (spot.node.flags & NODE_PLACE) != 0;
+    state->loaded_entries +=
+        spot.node.kind != ZNODE_EPHEMERAL && (spot.node.flags & NODE_LOCK_ENTRY) != 0;
     return ERROR_OK;
 }
 
@@ -391,7 +391,7 @@ enum error state_load_end(struct state *state, const struct state_position *posi
         !format_is_known(position->format) || position->next_id <= state->loaded_id ||
         (state->loaded_stems && position->format < FORMAT_19) ||
         state->loaded_history.missing > 0 || state->loaded_history.zxid > position->zxid ||
-        state->loaded_ephemerals + state->loaded_places != state->loaded_owned ||
+        state->loaded_ephemerals + state->loaded_entries != state->loaded_owned ||
         state->loaded_ephemerals != state->loaded_counted ||
         state->loaded_listed != state->loaded_list_users)
         return ERROR_CORRUPT;

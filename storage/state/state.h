@@ -136,11 +136,11 @@ struct znode {
     uint64_t ttl_ms;       // of a TTL znode, else 0
     int32_t next_sequence; // number of the next sequential child
     bool null_data;        // the data is null, which differs from empty
-    bool place;            // a lock entry or group member; its czxid is a token (places.h)
-    bool denied;           // the reader may not read it: only `name`, `kind` and `place` are set
-    struct acl acl;        // its access list
-    bool administered;     // the reader may set `acl`, and so may see the digests in it
-    const uint8_t *data;   // stat.data_length bytes; NULL unless asked for
+    bool lock_entry;       // a lock entry or group member; its czxid is a token (lock_entries.h)
+    bool denied;         // the reader may not read it: only `name`, `kind` and `lock_entry` are set
+    struct acl acl;      // its access list
+    bool administered;   // the reader may set `acl`, and so may see the digests in it
+    const uint8_t *data; // stat.data_length bytes; NULL unless asked for
 };
 
 // Reads the pzxid of the znode at `path`, or of its deepest existing ancestor. Errors: NO_NODE (the

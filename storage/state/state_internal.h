@@ -33,7 +33,7 @@ struct state {
     uint64_t loaded_counted;    // the sum of the sessions' counts; must equal `loaded_ephemerals`
     uint64_t loaded_listed;     // znodes with an access list of their own
     uint64_t loaded_list_users; // the sum of the lists' counts; must equal `loaded_listed`
-    uint64_t loaded_places;     // lock entries without a session
+    uint64_t loaded_entries;    // lock entries without a session
     uint64_t loaded_owned;      // rows of TABLE_EPHEMERAL; must equal ephemerals plus those entries
 };
 

@@ -108,7 +108,7 @@ enum error node_decode(struct bytes key, struct bytes value, struct spot *spot)
     size_t head = record_bytes(node->kind);
     if (value.length != head + (is_inline ? node->data_length : 0) ||
         is_inline != (node->blob == 0) || node->data_length > DATA_MAX ||
-        (node->flags & ~(NODE_NULL_DATA | NODE_PLACE)) != 0 ||
+        (node->flags & ~(NODE_NULL_DATA | NODE_LOCK_ENTRY)) != 0 ||
         node->id <= bytes_get_u64_be(key.data) || node->creates < 0)
         return ERROR_CORRUPT;
     if (has_ttl(node->kind))
@@ -380,7 +380,7 @@ enum error tree_put_content(struct tree *tree, struct spot *spot, const struct c
     doom_blob(tree, &spot->node);
     spot->node.data_length = (uint32_t)content->length;
     spot->node.flags =
-        (uint8_t)((spot->node.flags & NODE_PLACE) | (content->null ? NODE_NULL_DATA : 0));
+        (uint8_t)((spot->node.flags & NODE_LOCK_ENTRY) | (content->null ? NODE_NULL_DATA : 0));
     spot->node.blob = is_inline ? 0 : tree->position->next_id++;
     spot->inline_data = NULL;
     if (is_inline)
@@ -473,7 +473,7 @@ enum error tree_insert(struct tree *tree, struct spot *parent, const char *path,
         .owner = content->owner,
         .ttl_ms = content->ttl_ms,
         .creates = content->creates,
-        .flags = content->place ? NODE_PLACE : 0,
+        .flags = content->lock_entry ? NODE_LOCK_ENTRY : 0,
     };
     restart_ttl(&child->node, stamp);
     error = quota_note(tree, path, length, 1, (int64_t)content->length);

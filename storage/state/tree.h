@@ -22,7 +22,7 @@ enum {
 
 enum node_flag {
     NODE_NULL_DATA = 1,
-    NODE_PLACE = 2, // created by OP_ENTER: its czxid is a token (places.h)
+    NODE_LOCK_ENTRY = 2, // created by OP_ENTER: its czxid is a token (lock_entries.h)
 };
 
 enum acl_id {
@@ -123,7 +123,7 @@ struct content {
     uint64_t owner;  // create: of an EPHEMERAL
     uint64_t ttl_ms; // create: of a CONTAINER or TTL node
     int32_t creates; // raise the znode's child counter to at least this
-    bool place;      // create: set NODE_PLACE
+    bool lock_entry; // create: set NODE_LOCK_ENTRY
 };
 
 // Decodes a znode's row. Does not set the spot's key and parent. Errors: CORRUPT.

@@ -214,7 +214,7 @@ enum error view_describe(struct view *view, const struct spot *spot, const char 
 
     *node = (struct znode){
         .kind = spot->node.kind,
-        .place = (spot->node.flags & NODE_PLACE) != 0,
+        .lock_entry = (spot->node.flags & NODE_LOCK_ENTRY) != 0,
         .denied = !view_permits(view, acl, path, length, PERMISSION_READ),
     };
     if (error != ERROR_OK || node->denied)

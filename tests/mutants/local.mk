@@ -2,7 +2,7 @@
 EXTRA_PROGRAMS += tests/mutants/sim
 MUTATED = tests/mutants/generated
 MUTATED_SOURCES = \
-	$(MUTATED)/api_resources_place_stream.c \
+	$(MUTATED)/api_resources_entry_stream.c \
 	$(MUTATED)/api_watching_watch.c \
 	$(MUTATED)/api_watching_watch_read.c \
 	$(MUTATED)/edge_hub_keys.c \

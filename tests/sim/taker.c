@@ -7,17 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/resources/place_stream.h"
+#include "api/resources/entry_stream.h"
 #include "base/assert.h"
 #include "base/memory.h"
-#include "storage/state/places.h"
+#include "storage/state/lock_entries.h"
 #include "tests/sim/notifier.h"
 
 enum {
     PIECE_BYTES = 4096,
     TIMEOUT_LEAST_MS = 1000,
     TIMEOUT_MOST_MS = 2000,
-    LONG_MS = PLACE_WAITING_MS + 1000, // a timeout that applies only once it holds the lock
+    LONG_MS = LOCK_ENTRY_WAITING_MS + 1000, // a timeout that applies only once it holds the lock
 };
 
 #define READ_NS   (200 * MICROSECOND_NS) // mean time between two reads
@@ -120,7 +120,7 @@ struct entering {
     struct submission submission;
     struct lock_client *lock_client;
     uint64_t connection;
-    struct place_settings settings;
+    struct entry_settings settings;
 };
 
 // If the client has disconnected in the meantime, its entry remains until it expires.
@@ -135,7 +135,7 @@ static void entered(struct submission *submission, enum error error, struct blob
     if (entering->connection == lock_client->connection && answer.error == ERROR_OK) {
         lock_client->before = lock_client->token;
         lock_client->token = entering->settings.token = answer.zxid;
-        place_stream_open(&lock_client->request, &entering->settings);
+        entry_stream_open(&lock_client->request, &entering->settings);
         lock_client->stream = lock_client->request.reply.stream;
         stream_attach(lock_client->stream, resume, lock_client);
         later(lock_client, READ_NS);
@@ -164,7 +164,7 @@ static void enter(struct lock_client *lock_client)
 {
     struct world *world = lock_client->world;
     struct entering *entering = memory_zalloc(sizeof *entering);
-    struct place_settings *settings = &entering->settings;
+    struct entry_settings *settings = &entering->settings;
     uint8_t proof[SESSION_PROOF_BYTES] = {0};
 
     entering->lock_client = lock_client;
@@ -252,7 +252,7 @@ static void write(struct lock_client *lock_client)
                          .path = LOCK_PATH,
                          .path_length = sizeof LOCK_PATH - 1,
                          .version = -1,
-                         .next_sequence = PLACE_NUMBER_MAX - 2};
+                         .next_sequence = LOCK_ENTRY_NUMBER_MAX - 2};
     bool late = lock_client->before != 0 && choose(&lock_client->world->choices, 2) == 1;
 
     submission->command = encode(&op, late ? lock_client->before : lock_client->token);

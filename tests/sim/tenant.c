@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "storage/state/acl.h"
-#include "storage/state/places.h"
+#include "storage/state/lock_entries.h"
 #include "storage/state/session.h"
 
 enum {
@@ -246,10 +246,10 @@ static struct op make_lock_entry(struct world *world, struct text *text)
     bytes_put_u64(text->data, workload_number(world));
     op.kind = choose(&world->choices, 2) == 1 ? ZNODE_TTL : ZNODE_EPHEMERAL;
     op.ttl_ms = op.kind == ZNODE_TTL ? 1 + choose(&world->choices, TTL_MAX) : 0;
-    op.place.sort = (uint8_t)choose(&world->choices, PLACE_MEMBER + 1);
-    op.place.slots = op.place.sort == PLACE_SLOT ? 2 : 0;
-    op.place.at_once = choose(&world->choices, 4) == 3;
-    op.place.retention_ms = choose(&world->choices, TTL_MAX);
+    op.lock_entry.sort = (uint8_t)choose(&world->choices, LOCK_ENTRY_MEMBER + 1);
+    op.lock_entry.slots = op.lock_entry.sort == LOCK_ENTRY_SLOT ? 2 : 0;
+    op.lock_entry.at_once = choose(&world->choices, 4) == 3;
+    op.lock_entry.retention_ms = choose(&world->choices, TTL_MAX);
     op.session.timeout_ms = SESSION_TIMEOUT_MIN_MS;
     op.session.proof = text->data;
     return op;

@@ -10,7 +10,7 @@
 #include "storage/state/history.h"
 #include "storage/state/members.h"
 #include "storage/state/path.h"
-#include "storage/state/places.h"
+#include "storage/state/lock_entries.h"
 #include "storage/state/quota.h"
 #include "storage/state/session.h"
 
@@ -25,11 +25,6 @@
     X(TTL_MAX_MS)                                                                                  \
     X(ZNODE_NAME_MAX)                                                                              \
     X(ZNODE_PATH_MAX)                                                                              \
-    X(PLACE_VALUE_MAX)                                                                             \
-    X(PLACE_SLOTS_MAX)                                                                             \
-    X(PLACE_NAME_MAX)                                                                              \
-    X(PLACE_WAITING_MS)                                                                            \
-    X(PLACE_FOREIGN_MAX)                                                                           \
     X(MEMBER_ADDRESS_MAX)                                                                          \
     X(MEMBER_INVITATIONS_MAX)                                                                      \
     X(MEMBER_INVITATION_MS)                                                                        \
@@ -76,6 +71,14 @@ int main(void)
     printf("OP_LAST %d\n", last_operation());
 #define PRINT(name) printf("%s %" PRId64 "\n", #name, (int64_t)(name));
     LIMITS(PRINT)
+#undef PRINT
+    // The first release's limits.txt has these under their names in that release.
+#define PRINT(name) printf("PLACE_%s %d\n", #name, LOCK_ENTRY_##name)
+    PRINT(VALUE_MAX);
+    PRINT(SLOTS_MAX);
+    PRINT(NAME_MAX);
+    PRINT(WAITING_MS);
+    PRINT(FOREIGN_MAX);
 #undef PRINT
     return 0;
 }

@@ -35,11 +35,11 @@ check_PROGRAMS += tests/unit/api/resources/test_multi_parse
 tests_unit_api_resources_test_multi_parse_SOURCES = tests/unit/api/resources/test_multi_parse.c $(API_CHECK)
 tests_unit_api_resources_test_multi_parse_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/api/resources/test_place_stream
-tests_unit_api_resources_test_place_stream_SOURCES = tests/unit/api/resources/test_place_stream.c \
+check_PROGRAMS += tests/unit/api/resources/test_entry_stream
+tests_unit_api_resources_test_entry_stream_SOURCES = tests/unit/api/resources/test_entry_stream.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h $(API_CHECK)
-tests_unit_api_resources_test_place_stream_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
-tests_unit_api_resources_test_place_stream_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=live_release
+tests_unit_api_resources_test_entry_stream_LDADD = $(API_LIBS) $(CMOCKA_LIBS)
+tests_unit_api_resources_test_entry_stream_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=live_release
 
 check_PROGRAMS += tests/unit/api/test_precondition
 tests_unit_api_test_precondition_SOURCES = tests/unit/api/test_precondition.c $(API_CHECK)

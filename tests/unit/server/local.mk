@@ -64,8 +64,8 @@ tests_unit_server_members_test_handover_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/server/members/test_joining
 tests_unit_server_members_test_joining_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/members/test_places
-tests_unit_server_members_test_places_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/members/test_addresses
+tests_unit_server_members_test_addresses_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_recollection
 tests_unit_server_members_test_recollection_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

@@ -62,9 +62,9 @@ check_PROGRAMS += tests/unit/storage/state/test_session
 tests_unit_storage_state_test_session_SOURCES = tests/unit/storage/state/test_session.c $(STATE_FIXTURE)
 tests_unit_storage_state_test_session_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/storage/state/test_places
-tests_unit_storage_state_test_places_SOURCES = tests/unit/storage/state/test_places.c $(STATE_FIXTURE)
-tests_unit_storage_state_test_places_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/storage/state/test_lock_entries
+tests_unit_storage_state_test_lock_entries_SOURCES = tests/unit/storage/state/test_lock_entries.c $(STATE_FIXTURE)
+tests_unit_storage_state_test_lock_entries_LDADD = $(STORAGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/storage/state/test_due
 tests_unit_storage_state_test_due_SOURCES = tests/unit/storage/state/test_due.c $(STATE_FIXTURE)

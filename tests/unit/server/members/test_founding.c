@@ -50,7 +50,7 @@ static void *run(void *argument)
 }
 
 // Chooses loopback addresses from the process ID, so that parallel test runs do not collide.
-static void choose_places(struct founder *founder)
+static void choose_addresses(struct founder *founder)
 {
     struct party *party = founder->party;
     unsigned process = (unsigned)getpid();
@@ -99,7 +99,7 @@ static int setup(void **state)
 
     founder = (struct founder){.disk = disk_fake_new()};
     party_setup((void **)&founder.party);
-    choose_places(&founder);
+    choose_addresses(&founder);
     assert_int_equal(identity_format(founder.disk, 1, &founder.identity, &failure), ERROR_OK);
     assert_int_equal(identity_boot(founder.disk, 1, &founder.identity, &failure), ERROR_OK);
     *state = &founder;

@@ -184,13 +184,13 @@ static const struct op session_ops[] = {
                  .address_length = 3,
                  .binding = {.node = 7, .boot = 8, .counter = 1ull << 35},
                  .proof = proof},
-     .place = {.sort = PLACE_SLOT, .slots = 999, .retention_ms = 1ull << 37}},
+     .lock_entry = {.sort = LOCK_ENTRY_SLOT, .slots = 999, .retention_ms = 1ull << 37}},
     {.type = OP_ENTER,
      .kind = ZNODE_TTL,
      .path = "/a",
      .path_length = 2,
      .ttl_ms = 1ull << 38,
-     .place = {.sort = PLACE_READER, .at_once = true}},
+     .lock_entry = {.sort = LOCK_ENTRY_READER, .at_once = true}},
     {.type = OP_REAP,
      .kind = ZNODE_TTL,
      .path = "/a",
@@ -279,10 +279,10 @@ static void operations_that_stand_alone_keep_every_field(void **context)
         assert_int_equal(command.fence[0], 1ull << 51);
         command_next_op(&command, &back);
         assert_int_equal(back.type, op->type);
-        assert_int_equal(back.place.sort, op->place.sort);
-        assert_int_equal(back.place.slots, op->place.slots);
-        assert_int_equal(back.place.at_once, op->place.at_once);
-        assert_int_equal(back.place.retention_ms, op->place.retention_ms);
+        assert_int_equal(back.lock_entry.sort, op->lock_entry.sort);
+        assert_int_equal(back.lock_entry.slots, op->lock_entry.slots);
+        assert_int_equal(back.lock_entry.at_once, op->lock_entry.at_once);
+        assert_int_equal(back.lock_entry.retention_ms, op->lock_entry.retention_ms);
         assert_int_equal(back.kind, op->kind);
         assert_int_equal(back.ttl_ms, op->ttl_ms);
         assert_int_equal(back.match[0], op->match[0]);

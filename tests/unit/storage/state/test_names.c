@@ -276,8 +276,8 @@ static void long_names_wait_in_the_queue_of_a_lock(void **context)
     struct op enter = op_kind(op_make(OP_ENTER, lock), ZNODE_EPHEMERAL);
 
     enter.session = (struct session_op){.timeout_ms = 60000, .proof = proof};
-    enter.place.sort = PLACE_WRITER;
-    enter.place.at_once = true;
+    enter.lock_entry.sort = LOCK_ENTRY_WRITER;
+    enter.lock_entry.at_once = true;
     for (size_t i = 0; i < 2; i++) {
         char *other = memory_format("%s%s", lock, text(ends[i][0], 8000, ends[i][1]));
         assert_int_equal(run(fixture, op_flagged(op_create(other, ""), OP_PARENTS)), ERROR_OK);

@@ -2,7 +2,7 @@
 // The names that Curlew gives to one sort of entry are adjacent keys, in the order of their
 // numbers. So the nearest entry ahead is one cursor step back. Only *foreign* names, which clients
 // chose, are scanned one by one.
-#include "storage/state/line.h"
+#include "storage/state/lock_queue.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -58,66 +58,66 @@ static const char *mark_of(const char *name, size_t length)
     return NULL;
 }
 
-static bool read_slots(const char *name, size_t length, struct place_name *place)
+static bool read_slots(const char *name, size_t length, struct lock_entry_name *entry)
 {
     size_t at = strlen(SLOT_MARK);
     uint32_t slots = 0;
 
-    for (; at < length && is_digit(name[at]) && slots <= PLACE_SLOTS_MAX; at++)
+    for (; at < length && is_digit(name[at]) && slots <= LOCK_ENTRY_SLOTS_MAX; at++)
         slots = slots * 10 + (uint32_t)(name[at] - '0');
-    place->sort = PLACE_SLOT;
-    place->slots = (uint16_t)slots;
-    return slots >= 1 && slots <= PLACE_SLOTS_MAX && at + 1 + DIGITS == length && name[at] == '-' &&
-           read_digits(name + at + 1, &place->number);
+    entry->sort = LOCK_ENTRY_SLOT;
+    entry->slots = (uint16_t)slots;
+    return slots >= 1 && slots <= LOCK_ENTRY_SLOTS_MAX && at + 1 + DIGITS == length &&
+           name[at] == '-' && read_digits(name + at + 1, &entry->number);
 }
 
-static bool read_foreign(const char *name, size_t length, struct place_name *place)
+static bool read_foreign(const char *name, size_t length, struct lock_entry_name *entry)
 {
     bool reader = memmem(name, length, READER_MARK, strlen(READER_MARK)) != NULL ||
                   memmem(name, length, "__rlock__", strlen("__rlock__")) != NULL;
 
-    place->sort = reader ? PLACE_READER : PLACE_WRITER;
-    return length >= DIGITS && read_digits(name + length - DIGITS, &place->number);
+    entry->sort = reader ? LOCK_ENTRY_READER : LOCK_ENTRY_WRITER;
+    return length >= DIGITS && read_digits(name + length - DIGITS, &entry->number);
 }
 
-bool place_name_read(const char *name, size_t length, struct place_name *place)
+bool lock_entry_name_read(const char *name, size_t length, struct lock_entry_name *entry)
 {
     const char *mark = mark_of(name, length);
     size_t start = mark != NULL ? strlen(mark) : 0;
 
-    *place = (struct place_name){0};
+    *entry = (struct lock_entry_name){0};
     if (mark == NULL)
-        return read_foreign(name, length, place);
+        return read_foreign(name, length, entry);
     if (strcmp(mark, SLOT_MARK) == 0)
-        return read_slots(name, length, place);
-    place->sort = strcmp(mark, READER_MARK) == 0   ? PLACE_READER
-                  : strcmp(mark, WRITER_MARK) == 0 ? PLACE_WRITER
-                                                   : PLACE_MEMBER;
-    return length >= start + DIGITS && read_digits(name + start, &place->number);
+        return read_slots(name, length, entry);
+    entry->sort = strcmp(mark, READER_MARK) == 0   ? LOCK_ENTRY_READER
+                  : strcmp(mark, WRITER_MARK) == 0 ? LOCK_ENTRY_WRITER
+                                                   : LOCK_ENTRY_MEMBER;
+    return length >= start + DIGITS && read_digits(name + start, &entry->number);
 }
 
 // The number is repeated for each library. Curator's locks read it after "lock-", its latch after
 // "latch-", and its read-write locks after the first mark. Kazoo's locks read the end.
-size_t place_name_write(char into[PLACE_NAME_MAX], const struct place_name *place)
+size_t lock_entry_name_write(char into[LOCK_ENTRY_NAME_MAX], const struct lock_entry_name *entry)
 {
-    uint64_t n = place->number;
+    uint64_t n = entry->number;
     int length = 0;
 
-    switch ((enum place_sort)place->sort) {
-    case PLACE_WRITER:
-    case PLACE_READER: {
-        bool reads = place->sort == PLACE_READER;
-        length = snprintf(into, PLACE_NAME_MAX,
+    switch ((enum lock_entry_kind)entry->sort) {
+    case LOCK_ENTRY_WRITER:
+    case LOCK_ENTRY_READER: {
+        bool reads = entry->sort == LOCK_ENTRY_READER;
+        length = snprintf(into, LOCK_ENTRY_NAME_MAX,
                           "%s%010" PRIu64 "latch-%010" PRIu64 "lock-%010" PRIu64 "%s%010" PRIu64,
                           reads ? READER_MARK : WRITER_MARK, n, n, n,
                           reads ? "__rlock__" : "__lock__", n);
         break;
     }
-    case PLACE_SLOT:
-        length = snprintf(into, PLACE_NAME_MAX, SLOT_MARK "%u-%010" PRIu64, place->slots, n);
+    case LOCK_ENTRY_SLOT:
+        length = snprintf(into, LOCK_ENTRY_NAME_MAX, SLOT_MARK "%u-%010" PRIu64, entry->slots, n);
         break;
-    case PLACE_MEMBER:
-        length = snprintf(into, PLACE_NAME_MAX, MEMBER_MARK "%010" PRIu64, n);
+    case LOCK_ENTRY_MEMBER:
+        length = snprintf(into, LOCK_ENTRY_NAME_MAX, MEMBER_MARK "%010" PRIu64, n);
         break;
     }
     return (size_t)length;
@@ -125,7 +125,7 @@ size_t place_name_write(char into[PLACE_NAME_MAX], const struct place_name *plac
 
 // ---- Entries ahead -----------------------------------------------------------------------------
 
-static void note(struct place_ahead *ahead, uint64_t number, const char *name, size_t length)
+static void note(struct lock_entry_ahead *ahead, uint64_t number, const char *name, size_t length)
 {
     ahead->count++;
     if (ahead->name_length > 0 && number < ahead->number)
@@ -135,113 +135,115 @@ static void note(struct place_ahead *ahead, uint64_t number, const char *name, s
     memcpy(ahead->name, name, length);
 }
 
-static struct bytes line_key(uint8_t key[NODE_KEY_MAX], uint64_t line, const char *name)
+static struct bytes queue_key(uint8_t key[NODE_KEY_MAX], uint64_t queue, const char *name)
 {
     size_t length = strlen(name);
 
-    bytes_put_u64_be(key, line);
+    bytes_put_u64_be(key, queue);
     memcpy(key + 8, name, length);
     return (struct bytes){.data = key, .length = 8 + length};
 }
 
 // Counts up to `most` entries with this mark and a lower number, nearest first.
-static enum error look_back(struct transaction *transaction, uint64_t line, const char *mark,
-                            uint64_t number, uint32_t most, struct place_ahead *ahead)
+static enum error look_back(struct transaction *transaction, uint64_t queue, const char *mark,
+                            uint64_t number, uint32_t most, struct lock_entry_ahead *ahead)
 {
-    char name[PLACE_NAME_MAX];
-    struct place_name other;
+    char name[LOCK_ENTRY_NAME_MAX];
+    struct lock_entry_name other;
     struct children child;
 
     snprintf(name, sizeof name, "%s%010" PRIu64, mark, number);
-    enum error error = children_before(&child, transaction, line, name, strlen(name));
+    enum error error = children_before(&child, transaction, queue, name, strlen(name));
     for (uint32_t i = 0; error == ERROR_OK && i < most; i++) {
         if (!is_marked(child.name, child.length, mark))
             return ERROR_OK;
-        if (place_name_read(child.name, child.length, &other))
+        if (lock_entry_name_read(child.name, child.length, &other))
             note(ahead, other.number, child.name, child.length);
         error = children_previous(&child);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-static bool blocks(const struct place_name *other, const struct place_name *place)
+static bool blocks(const struct lock_entry_name *other, const struct lock_entry_name *entry)
 {
-    bool both_read = other->sort == PLACE_READER && place->sort == PLACE_READER;
+    bool both_read = other->sort == LOCK_ENTRY_READER && entry->sort == LOCK_ENTRY_READER;
 
-    return other->number <= place->number && !both_read;
+    return other->number <= entry->number && !both_read;
 }
 
 // Counts the blocking children with foreign names, and skips the ranges of Curlew's own names.
-static enum error look_at_foreign(struct transaction *transaction, uint64_t line,
-                                  const struct place_name *place, struct place_ahead *ahead)
+static enum error look_at_foreign(struct transaction *transaction, uint64_t queue,
+                                  const struct lock_entry_name *entry,
+                                  struct lock_entry_ahead *ahead)
 {
     char last[MARK_MAX + 3];
-    struct place_name other;
+    struct lock_entry_name other;
     struct children child;
     uint32_t seen = 0;
 
-    enum error error = children_after(&child, transaction, line, NULL, 0);
+    enum error error = children_after(&child, transaction, queue, NULL, 0);
     while (error == ERROR_OK) {
         const char *mark = mark_of(child.name, child.length);
         if (mark != NULL) { // no name contains the byte 0xff
             snprintf(last, sizeof last, "%s9\xff", mark);
-            error = children_after(&child, transaction, line, last, strlen(last));
+            error = children_after(&child, transaction, queue, last, strlen(last));
             continue;
         }
         seen += 1 + name_stems(child.length);
-        if (seen > PLACE_FOREIGN_MAX)
+        if (seen > LOCK_ENTRY_FOREIGN_MAX)
             return ERROR_TOO_MANY_NODES;
-        if (place_name_read(child.name, child.length, &other) && blocks(&other, place))
+        if (lock_entry_name_read(child.name, child.length, &other) && blocks(&other, entry))
             note(ahead, other.number, child.name, child.length);
         error = children_next(&child);
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
 }
 
-enum error line_look(struct transaction *transaction, uint64_t line, const struct place_name *place,
-                     uint32_t most, struct place_ahead *ahead)
+enum error lock_queue_look(struct transaction *transaction, uint64_t queue,
+                           const struct lock_entry_name *entry, uint32_t most,
+                           struct lock_entry_ahead *ahead)
 {
     char mark[MARK_MAX];
     enum error error = ERROR_OK;
 
     ahead->count = 0;
     ahead->name_length = 0;
-    if (place->sort == PLACE_MEMBER)
+    if (entry->sort == LOCK_ENTRY_MEMBER)
         return ERROR_OK;
-    if (place->sort == PLACE_SLOT) {
-        snprintf(mark, sizeof mark, SLOT_MARK "%u-", place->slots);
-        return look_back(transaction, line, mark, place->number, most, ahead);
+    if (entry->sort == LOCK_ENTRY_SLOT) {
+        snprintf(mark, sizeof mark, SLOT_MARK "%u-", entry->slots);
+        return look_back(transaction, queue, mark, entry->number, most, ahead);
     }
-    if (place->sort == PLACE_WRITER)
-        error = look_back(transaction, line, READER_MARK, place->number, most, ahead);
+    if (entry->sort == LOCK_ENTRY_WRITER)
+        error = look_back(transaction, queue, READER_MARK, entry->number, most, ahead);
     if (error == ERROR_OK)
-        error = look_back(transaction, line, WRITER_MARK, place->number, most, ahead);
-    return error != ERROR_OK ? error : look_at_foreign(transaction, line, place, ahead);
+        error = look_back(transaction, queue, WRITER_MARK, entry->number, most, ahead);
+    return error != ERROR_OK ? error : look_at_foreign(transaction, queue, entry, ahead);
 }
 
-enum error line_next_number(struct transaction *transaction, uint64_t line, uint64_t *number)
+enum error lock_queue_next_number(struct transaction *transaction, uint64_t queue, uint64_t *number)
 {
     enum { LAST_NAMES = 64 }; // per mark; a name that a client chose may have no number
-    const struct place_name last = {.sort = PLACE_WRITER, .number = after_all};
-    struct place_ahead highest;
+    const struct lock_entry_name last = {.sort = LOCK_ENTRY_WRITER, .number = after_all};
+    struct lock_entry_ahead highest;
 
-    enum error error = line_look(transaction, line, &last, LAST_NAMES, &highest);
+    enum error error = lock_queue_look(transaction, queue, &last, LAST_NAMES, &highest);
     if (error == ERROR_OK)
-        error = look_back(transaction, line, SLOT_MARK, after_all, LAST_NAMES, &highest);
+        error = look_back(transaction, queue, SLOT_MARK, after_all, LAST_NAMES, &highest);
     if (error == ERROR_OK)
-        error = look_back(transaction, line, MEMBER_MARK, after_all, LAST_NAMES, &highest);
+        error = look_back(transaction, queue, MEMBER_MARK, after_all, LAST_NAMES, &highest);
     if (error != ERROR_OK)
         return error;
-    bool follows = highest.count > 0 && highest.number >= PLACE_NUMBER_MAX;
-    *number = follows ? highest.number + 1 : PLACE_NUMBER_MAX;
+    bool follows = highest.count > 0 && highest.number >= LOCK_ENTRY_NUMBER_MAX;
+    *number = follows ? highest.number + 1 : LOCK_ENTRY_NUMBER_MAX;
     return *number < after_all ? ERROR_OK : ERROR_TOO_MANY_NODES;
 }
 
-enum error line_pass_marked(struct transaction *transaction, uint64_t line, const char *name,
-                            size_t length, uint64_t *number)
+enum error lock_queue_pass_marked(struct transaction *transaction, uint64_t queue, const char *name,
+                                  size_t length, uint64_t *number)
 {
     const char *mark = mark_of(name, length);
-    struct place_name other;
+    struct lock_entry_name other;
     struct children child;
     char first[MARK_MAX + 2];
     uint32_t seen = 0;
@@ -249,13 +251,13 @@ enum error line_pass_marked(struct transaction *transaction, uint64_t line, cons
     if (mark == NULL)
         return ERROR_OK;
     snprintf(first, sizeof first, "%s0", mark);
-    enum error error = children_after(&child, transaction, line, first, strlen(first));
+    enum error error = children_after(&child, transaction, queue, first, strlen(first));
     for (; error == ERROR_OK && is_marked(child.name, child.length, mark);
          error = children_next(&child)) {
         seen += 1 + name_stems(child.length);
         if (read_foreign(child.name, child.length, &other) && other.number >= *number)
             *number = other.number + 1;
-        if (seen > PLACE_FOREIGN_MAX || *number >= after_all)
+        if (seen > LOCK_ENTRY_FOREIGN_MAX || *number >= after_all)
             return ERROR_TOO_MANY_NODES;
     }
     return error == ERROR_MISSING ? ERROR_OK : error;
@@ -266,17 +268,17 @@ enum error line_pass_marked(struct transaction *transaction, uint64_t line, cons
 // Checks that all semaphore entries have this number of slots. Names are sorted, so the first and
 // the last one are enough. Only the start of a name matters, so a stem's row serves as well as a
 // znode's.
-static enum error same_slots(struct transaction *transaction, uint64_t line, uint16_t slots)
+static enum error same_slots(struct transaction *transaction, uint64_t queue, uint16_t slots)
 {
     char mark[MARK_MAX];
     uint8_t key[NODE_KEY_MAX];
     struct row first, last;
 
     enum error error =
-        table_seek(transaction, TABLE_NODE, line_key(key, line, SLOT_MARK "0"), &first);
+        table_seek(transaction, TABLE_NODE, queue_key(key, queue, SLOT_MARK "0"), &first);
     if (error != ERROR_OK)
         return error == ERROR_MISSING ? ERROR_OK : error;
-    struct bytes end = line_key(key, line, SLOT_MARK ":");
+    struct bytes end = queue_key(key, queue, SLOT_MARK ":");
     if (first.key.length < end.length || memcmp(first.key.data, key, end.length) >= 0)
         return ERROR_OK;
     snprintf(mark, sizeof mark, SLOT_MARK "%u-", slots);
@@ -288,17 +290,17 @@ static enum error same_slots(struct transaction *transaction, uint64_t line, uin
     return same ? ERROR_OK : ERROR_LOCK_DIFFERS;
 }
 
-enum error line_admit(struct transaction *transaction, uint64_t line,
-                      const struct place_name *place)
+enum error lock_queue_admit(struct transaction *transaction, uint64_t queue,
+                            const struct lock_entry_name *entry)
 {
-    const struct place_name last = {.sort = PLACE_WRITER, .number = after_all};
-    struct place_ahead others;
+    const struct lock_entry_name last = {.sort = LOCK_ENTRY_WRITER, .number = after_all};
+    struct lock_entry_ahead others;
 
-    if (place->sort == PLACE_MEMBER)
+    if (entry->sort == LOCK_ENTRY_MEMBER)
         return ERROR_OK;
-    enum error error = same_slots(transaction, line, place->slots);
-    if (error != ERROR_OK || place->sort != PLACE_SLOT)
+    enum error error = same_slots(transaction, queue, entry->slots);
+    if (error != ERROR_OK || entry->sort != LOCK_ENTRY_SLOT)
         return error;
-    error = line_look(transaction, line, &last, 1, &others);
+    error = lock_queue_look(transaction, queue, &last, 1, &others);
     return error == ERROR_OK && others.count > 0 ? ERROR_LOCK_DIFFERS : error;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // An address belongs to one member at a time: the last one that was there.
-#include "server/members/places.h"
+#include "server/members/addresses.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -11,13 +11,13 @@
 
 static struct host_port place_of(const struct peer_entry *entry)
 {
-    struct host_port place = {.port = entry->port};
+    struct host_port endpoint = {.port = entry->port};
 
-    memcpy(place.host, entry->host, sizeof place.host);
-    return place;
+    memcpy(endpoint.host, entry->host, sizeof endpoint.host);
+    return endpoint;
 }
 
-static const struct peer_entry *own_entry(const struct own_place *own)
+static const struct peer_entry *own_entry(const struct own_address *own)
 {
     const uint16_t numbers[] = {own->id, own->identity->node,
                                 peer_list_by_host(own->list, own->host)};
@@ -28,11 +28,11 @@ static const struct peer_entry *own_entry(const struct own_place *own)
     return entry;
 }
 
-struct host_port places_own(const struct own_place *own, const char **source)
+struct host_port addresses_own(const struct own_address *own, const char **source)
 {
     const struct cluster_member *self = identity_member(own->identity, own->identity->node);
     const struct peer_entry *entry = own_entry(own);
-    struct host_port place = {.port = PEER_PORT_DEFAULT};
+    struct host_port endpoint = {.port = PEER_PORT_DEFAULT};
 
     *source = "--peer-address";
     if (own->given.port != 0 || own->list->count == 0)
@@ -44,8 +44,8 @@ struct host_port places_own(const struct own_place *own, const char **source)
     if (self != NULL && self->address.port != 0)
         return self->address;
     *source = "name of this host";
-    snprintf(place.host, sizeof place.host, "%s", own->host);
-    return place;
+    snprintf(endpoint.host, sizeof endpoint.host, "%s", own->host);
+    return endpoint;
 }
 
 // ---- Other members ------------------------------------------------------------------------------
@@ -55,7 +55,7 @@ static bool is_same(const struct host_port *a, const struct host_port *b)
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
-bool places_assign(struct identity *identity, uint16_t node, const struct host_port *address)
+bool addresses_assign(struct identity *identity, uint16_t node, const struct host_port *address)
 {
     bool news = false;
 
@@ -72,10 +72,10 @@ bool places_assign(struct identity *identity, uint16_t node, const struct host_p
 // Returns the address in the row, with port 0 if it has none.
 static struct host_port read_place(const struct member *row)
 {
-    struct host_port place = {0};
+    struct host_port endpoint = {0};
 
-    host_port_parse(row->address, strlen(row->address), PEER_PORT_DEFAULT, &place);
-    return place;
+    host_port_parse(row->address, strlen(row->address), PEER_PORT_DEFAULT, &endpoint);
+    return endpoint;
 }
 
 static bool has_moved(const struct members *before, const struct member *row)
@@ -104,23 +104,23 @@ static void take_rows(struct identity *identity, const struct members *rows)
 }
 
 // Members that replace others are assigned last, because they are the ones really at the address.
-void places_follow(struct identity *identity, const struct members *before,
-                   const struct members *rows)
+void addresses_follow(struct identity *identity, const struct members *before,
+                      const struct members *rows)
 {
     take_rows(identity, rows);
     for (int successors = 0; successors < 2; successors++) {
         for (size_t i = 0; i < rows->count; i++) {
             const struct member *row = &rows->row[i];
-            const struct host_port place = read_place(row);
+            const struct host_port endpoint = read_place(row);
             if ((members_replaced(rows, row) != NULL) == successors && has_moved(before, row))
-                places_assign(identity, row->node, &place);
+                addresses_assign(identity, row->node, &endpoint);
         }
     }
 }
 
 // Returns the address that the list gives for an initial member, or port 0 for any other node.
-static struct host_port listed_place(const struct identity *identity, const struct peer_list *list,
-                                     uint16_t node)
+static struct host_port listed_address(const struct identity *identity,
+                                       const struct peer_list *list, uint16_t node)
 {
     const struct peer_entry *entry = peer_list_find(list, node);
 
@@ -128,30 +128,31 @@ static struct host_port listed_place(const struct identity *identity, const stru
                                                                 : (struct host_port){0};
 }
 
-static bool is_free(const struct identity *identity, const struct host_port *place)
+static bool is_free(const struct identity *identity, const struct host_port *endpoint)
 {
     for (size_t i = 0; i < identity->member_count; i++) {
-        if (is_same(&identity->members[i].address, place))
+        if (is_same(&identity->members[i].address, endpoint))
             return false;
     }
     return true;
 }
 
-static bool settle_if_free(struct identity *identity, uint16_t node, const struct host_port *place)
+static bool settle_if_free(struct identity *identity, uint16_t node,
+                           const struct host_port *endpoint)
 {
-    return is_free(identity, place) && places_assign(identity, node, place);
+    return is_free(identity, endpoint) && addresses_assign(identity, node, endpoint);
 }
 
-void places_take_list(struct identity *identity, const struct peer_list *list)
+void addresses_take_list(struct identity *identity, const struct peer_list *list)
 {
     for (size_t i = 0; i < identity->member_count; i++) {
         uint16_t node = identity->members[i].node;
-        const struct host_port place = listed_place(identity, list, node);
-        settle_if_free(identity, node, &place);
+        const struct host_port endpoint = listed_address(identity, list, node);
+        settle_if_free(identity, node, &endpoint);
     }
 }
 
-struct host_port places_announced(const struct places_known *known, uint16_t node)
+struct host_port addresses_announced(const struct addresses_known *known, uint16_t node)
 {
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
         if (known->said[i].node == node)
@@ -161,50 +162,51 @@ struct host_port places_announced(const struct places_known *known, uint16_t nod
 }
 
 // Reuses the elements of members that have left.
-static void note_said(struct places_known *known, const struct identity *identity, uint16_t node,
+static void note_said(struct addresses_known *known, const struct identity *identity, uint16_t node,
                       const struct host_port *address)
 {
-    struct places_announced *place = NULL;
+    struct addresses_announced *endpoint = NULL;
 
     for (size_t i = 0; i < PAXOS_NODES_MAX; i++) {
-        struct places_announced *said = &known->said[i];
+        struct addresses_announced *said = &known->said[i];
         if (said->node == node) {
-            place = said;
+            endpoint = said;
             break;
         }
         if (identity_member(identity, said->node) == NULL)
-            place = said;
+            endpoint = said;
     }
-    if (place != NULL)
-        *place = (struct places_announced){.node = node, .address = *address};
+    if (endpoint != NULL)
+        *endpoint = (struct addresses_announced){.node = node, .address = *address};
 }
 
-bool places_note_announced(struct places_known *known, struct identity *identity, uint16_t node,
-                           const struct host_port *address)
+bool addresses_note_announced(struct addresses_known *known, struct identity *identity,
+                              uint16_t node, const struct host_port *address)
 {
     const struct cluster_member *member = identity_member(identity, node);
 
     note_said(known, identity, node, address);
-    return member != NULL && member->address.port == 0 && places_assign(identity, node, address);
+    return member != NULL && member->address.port == 0 && addresses_assign(identity, node, address);
 }
 
-bool places_try_next(const struct places_known *known, struct identity *identity, uint16_t node)
+bool addresses_try_next(const struct addresses_known *known, struct identity *identity,
+                        uint16_t node)
 {
     const struct cluster_member *member = identity_member(identity, node);
     const struct member *row = members_find(known->rows, node);
-    enum { PLACES = 3 };
-    struct host_port places[PLACES] = {{{0}, 0}};
+    enum { ADDRESSES = 3 };
+    struct host_port addresses[ADDRESSES] = {{{0}, 0}};
     size_t now = 0;
 
-    places[0] = places_announced(known, node);
+    addresses[0] = addresses_announced(known, node);
     if (row != NULL)
-        places[1] = read_place(row);
-    places[2] = listed_place(identity, known->list, node);
-    while (now < PLACES - 1 && !is_same(&places[now], &member->address))
+        addresses[1] = read_place(row);
+    addresses[2] = listed_address(identity, known->list, node);
+    while (now < ADDRESSES - 1 && !is_same(&addresses[now], &member->address))
         now++;
-    for (size_t i = 1; i <= PLACES;
+    for (size_t i = 1; i <= ADDRESSES;
          i++) { // the last candidate is the current address, if it is one of them
-        if (settle_if_free(identity, node, &places[(now + i) % PLACES]))
+        if (settle_if_free(identity, node, &addresses[(now + i) % ADDRESSES]))
             return true;
     }
     return false;

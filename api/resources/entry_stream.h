@@ -5,7 +5,7 @@
 
 #include "api/request.h"
 
-struct place_settings {
+struct entry_settings {
     uint64_t token;                 // the entry's token, which is also the id of its session
     struct session_binding binding; // the session's binding to this stream
     uint32_t timeout_ms;            // the session's timeout once the entry holds the lock
@@ -16,4 +16,4 @@ struct place_settings {
 };
 
 // Turns the reply into such a stream. The session must exist.
-void place_stream_open(struct request *request, const struct place_settings *settings);
+void entry_stream_open(struct request *request, const struct entry_settings *settings);

@@ -5,7 +5,7 @@
 
 #include <semaphore.h>
 
-#include "api/resources/place_stream.h"
+#include "api/resources/entry_stream.h"
 #include "tests/unit/edge/backend.h"
 
 static struct fixture {
@@ -97,7 +97,7 @@ static int set_up(void **state)
 {
     static const struct route route = {.needs = NEEDS_NOTHING};
     static const uint8_t proof[SESSION_PROOF_BYTES];
-    struct place_settings settings = {.binding = {.node = 1, .boot = 1, .counter = 1},
+    struct entry_settings settings = {.binding = {.node = 1, .boot = 1, .counter = 1},
                                       .timeout_ms = 10000,
                                       .give_up_ns = UINT64_MAX};
     struct node_status status;
@@ -124,7 +124,7 @@ static int set_up(void **state)
                                      .proof = proof}});
     fixture.backend.port.status(&fixture.backend, &status);
     fixture.token = settings.token = status.zxid;
-    place_stream_open(&fixture.request, &settings);
+    entry_stream_open(&fixture.request, &settings);
     return 0;
 }
 

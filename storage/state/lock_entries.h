@@ -12,7 +12,7 @@
 // keeps the lock until its entry is deleted. A lagging node therefore answers late, but never
 // wrongly.
 //
-// The counter stops at PLACE_NUMBER_MAX. From there on, format 19 gives each new entry and each
+// The counter stops at LOCK_ENTRY_NUMBER_MAX. From there on, format 19 gives each new entry and each
 // sequential child one more than the highest number among the children. So a new entry is still the
 // last one, even for ZooKeeper's libraries, and the numbers fall back when the newest entries end.
 //
@@ -26,54 +26,55 @@
 #include "storage/state/state.h"
 
 enum {
-    PLACE_NAME_MAX = 80, // bytes of a name that OP_ENTER gives, with NUL
+    LOCK_ENTRY_NAME_MAX = 80, // bytes of a name that OP_ENTER gives, with NUL
     // Children of a queue with names that clients chose; more: TOO_MANY_NODES.
-    PLACE_WAITING_MS =
+    LOCK_ENTRY_WAITING_MS =
         10000, // the longest timeout of an entry until its client knows that it holds the lock
-    PLACE_FOREIGN_MAX = 10000,
-    PLACE_NUMBER_MAX = INT32_MAX // where the counter of a znode stops
+    LOCK_ENTRY_FOREIGN_MAX = 10000,
+    LOCK_ENTRY_NUMBER_MAX = INT32_MAX // where the counter of a znode stops
 };
 
-struct place_name {
-    uint8_t sort;    // enum place_sort
+struct lock_entry_name {
+    uint8_t sort;    // enum lock_entry_kind
     uint16_t slots;  // of a SLOT
     uint64_t number; // the position in the queue, up to ten digits
 };
 
 // Parses the last component of a path. Returns false if the name does not count as an entry.
-bool place_name_read(const char *name, size_t length, struct place_name *place);
+bool lock_entry_name_read(const char *name, size_t length, struct lock_entry_name *entry);
 // Writes the name of an entry and returns its length.
-size_t place_name_write(char into[PLACE_NAME_MAX], const struct place_name *place);
+size_t lock_entry_name_write(char into[LOCK_ENTRY_NAME_MAX], const struct lock_entry_name *entry);
 
 // The entries that are ahead of an entry and block it.
-struct place_ahead {
+struct lock_entry_ahead {
     uint32_t count;  // Curlew's own entries are counted only up to `most` of each sort
     uint64_t number; // of the nearest entry ahead, as is `name`
     char name[ZNODE_LONG_NAME_MAX]; // not NUL-terminated
     size_t name_length;             // 0: there is none
 };
-static inline bool place_holds(const struct place_name *place, const struct place_ahead *ahead)
+static inline bool lock_entry_holds(const struct lock_entry_name *entry,
+                                    const struct lock_entry_ahead *ahead)
 {
-    return ahead->count < (place->sort == PLACE_SLOT ? place->slots : 1u);
+    return ahead->count < (entry->sort == LOCK_ENTRY_SLOT ? entry->slots : 1u);
 }
 
 // An existing entry.
-struct place_info {
+struct lock_entry_info {
     const char *path; // of its znode; borrowed until the view is closed
     size_t path_length;
     struct znode node; // with data, as by view_get
 };
 
 // Reads the entry with this token. Errors: LOCK_LOST (there is none), CORRUPT.
-enum error view_place(struct view *view, uint64_t token, struct place_info *info);
+enum error view_lock_entry(struct view *view, uint64_t token, struct lock_entry_info *info);
 // Visits the entries with a token above *after (0: all), in ascending order. Stops when `visit`
 // returns false, or after looking at `most` sessions and entries. Sets *after to the start of the
 // next page, and *more to whether there may be one. An entry that `visit` refuses belongs to the
 // next page.
-typedef bool (*place_visit)(void *context, const struct place_info *place);
-enum error view_places(struct view *view, uint64_t *after, uint32_t most, place_visit visit,
-                       void *context, bool *more);
+typedef bool (*lock_entry_visit)(void *context, const struct lock_entry_info *entry);
+enum error view_lock_entries(struct view *view, uint64_t *after, uint32_t most,
+                             lock_entry_visit visit, void *context, bool *more);
 // Finds the entries ahead of the one at `path`. Counts up to `most` of each sort; `most` must be at
-// least the entry's number of slots. Errors: NO_NODE, TOO_MANY_NODES (PLACE_FOREIGN_MAX), CORRUPT.
-enum error view_place_ahead(struct view *view, const char *path, size_t length, uint32_t most,
-                            struct place_ahead *ahead);
+// least the entry's number of slots. Errors: NO_NODE, TOO_MANY_NODES (LOCK_ENTRY_FOREIGN_MAX), CORRUPT.
+enum error view_lock_entry_ahead(struct view *view, const char *path, size_t length, uint32_t most,
+                                 struct lock_entry_ahead *ahead);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /v1/locks/{path}. The children are sorted by number, and one pass over them finds the holders
-// by the rule of places.h. Only the values of the entries that are shown are read.
-#include "api/resources/line.h"
+// by the rule of lock_entries.h. Only the values of the entries that are shown are read.
+#include "api/resources/queue.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -16,14 +16,14 @@
 enum { SHOWN_MAX = 1000 }; // for holders, and again for waiters
 
 struct queue_item {
-    struct place_name place;
+    struct lock_entry_name entry;
     uint64_t czxid;
     size_t name; // offset into line.names
     size_t name_length;
     bool holds;
 };
 
-struct line {
+struct queue {
     struct buffer queue_items; // array of struct queue_item
     struct buffer names;
     struct queue_item *sorted; // the data of `queue_items`
@@ -32,18 +32,18 @@ struct line {
 
 static bool gather(void *context, const struct znode *node)
 {
-    struct line *line = context;
+    struct queue *queue = context;
     struct queue_item queue_item = {
-        .czxid = node->stat.czxid, .name = line->names.length, .name_length = node->name_length};
+        .czxid = node->stat.czxid, .name = queue->names.length, .name_length = node->name_length};
 
-    if (!place_name_read(node->name, node->name_length, &queue_item.place) ||
-        queue_item.place.sort == PLACE_MEMBER)
+    if (!lock_entry_name_read(node->name, node->name_length, &queue_item.entry) ||
+        queue_item.entry.sort == LOCK_ENTRY_MEMBER)
         return true;
-    if (line->queue_items.length / sizeof queue_item >= LINE_PLACES_MAX ||
-        line->names.length > (size_t)LINE_PLACES_MAX * ZNODE_NAME_MAX)
+    if (queue->queue_items.length / sizeof queue_item >= QUEUE_ENTRIES_MAX ||
+        queue->names.length > (size_t)QUEUE_ENTRIES_MAX * ZNODE_NAME_MAX)
         return false;
-    buffer_append(&line->names, node->name, node->name_length);
-    buffer_append(&line->queue_items, &queue_item, sizeof queue_item);
+    buffer_append(&queue->names, node->name, node->name_length);
+    buffer_append(&queue->queue_items, &queue_item, sizeof queue_item);
     return true;
 }
 
@@ -51,77 +51,79 @@ static int by_number(const void *a, const void *b)
 {
     const struct queue_item *left = a, *right = b;
 
-    if (left->place.number == right->place.number) // format 18 repeats the last number
+    if (left->entry.number == right->entry.number) // format 18 repeats the last number
         return (left->czxid > right->czxid) - (left->czxid < right->czxid);
-    return (left->place.number > right->place.number) - (left->place.number < right->place.number);
+    return (left->entry.number > right->entry.number) - (left->entry.number < right->entry.number);
 }
 
-static void mark_holders(struct line *line)
+static void mark_holders(struct queue *queue)
 {
     uint32_t writers = 0;
 
-    for (uint32_t i = 0; i < line->count; i++) {
-        const struct place_name *place = &line->sorted[i].place;
-        uint32_t ahead = place->sort == PLACE_READER ? writers : i;
-        line->sorted[i].holds = ahead < (place->sort == PLACE_SLOT ? place->slots : 1u);
-        writers += place->sort != PLACE_READER;
+    for (uint32_t i = 0; i < queue->count; i++) {
+        const struct lock_entry_name *entry = &queue->sorted[i].entry;
+        uint32_t ahead = entry->sort == LOCK_ENTRY_READER ? writers : i;
+        queue->sorted[i].holds = ahead < (entry->sort == LOCK_ENTRY_SLOT ? entry->slots : 1u);
+        writers += entry->sort != LOCK_ENTRY_READER;
     }
 }
 
-static enum error read_line(struct view *view, const char *path, size_t length, struct line *line)
+static enum error read_queue(struct view *view, const char *path, size_t length,
+                             struct queue *queue)
 {
     struct znode parent;
     bool more;
 
     enum error error =
-        view_children(view, path, length, NULL, 0, false, gather, line, &parent, &more);
-    line->sorted = (struct queue_item *)(void *)line->queue_items.data;
-    line->count = (uint32_t)(line->queue_items.length / sizeof *line->sorted);
+        view_children(view, path, length, NULL, 0, false, gather, queue, &parent, &more);
+    queue->sorted = (struct queue_item *)(void *)queue->queue_items.data;
+    queue->count = (uint32_t)(queue->queue_items.length / sizeof *queue->sorted);
     if (error != ERROR_OK)
         return error == ERROR_NO_NODE ? ERROR_OK : error;
     if (more)
         return ERROR_TOO_MANY_NODES;
-    if (line->count > 0)
-        qsort(line->sorted, line->count, sizeof *line->sorted, by_number);
-    mark_holders(line);
+    if (queue->count > 0)
+        qsort(queue->sorted, queue->count, sizeof *queue->sorted, by_number);
+    mark_holders(queue);
     return ERROR_OK;
 }
 
-static void line_deinit(struct line *line)
+static void queue_deinit(struct queue *queue)
 {
-    buffer_deinit(&line->queue_items);
-    buffer_deinit(&line->names);
+    buffer_deinit(&queue->queue_items);
+    buffer_deinit(&queue->names);
 }
 
 // Holders come first in the queue, because numbers only grow and no entry overtakes a waiting one.
-enum error line_count(struct view *view, const char *path, size_t length, struct line_count *count)
+enum error queue_count(struct view *view, const char *path, size_t length,
+                       struct queue_count *count)
 {
-    struct line line = {0};
+    struct queue queue = {0};
 
-    enum error error = read_line(view, path, length, &line);
-    *count = (struct line_count){.places = line.count};
-    for (uint32_t i = 0; i < line.count && error == ERROR_OK; i++) {
-        if (line.sorted[i].holds)
-            count->last = line.sorted[i].place.number;
+    enum error error = read_queue(view, path, length, &queue);
+    *count = (struct queue_count){.entries = queue.count};
+    for (uint32_t i = 0; i < queue.count && error == ERROR_OK; i++) {
+        if (queue.sorted[i].holds)
+            count->last = queue.sorted[i].entry.number;
         else
             count->waiting++;
     }
-    line_deinit(&line);
+    queue_deinit(&queue);
     return error;
 }
 
-void line_write_place(struct json_writer *json, const struct znode *place, const char *path,
-                      size_t length, uint32_t ahead)
+void queue_write_entry(struct json_writer *json, const struct znode *entry, const char *path,
+                       size_t length, uint32_t ahead)
 {
     json_open(json, '{');
     if (ahead > 0) {
         json_member_number(json, "ahead", ahead);
     }
-    if (place->place) {
-        json_member_number(json, "token", place->stat.czxid);
+    if (entry->lock_entry) {
+        json_member_number(json, "token", entry->stat.czxid);
     }
-    json_member_text(json, "value", place->data, place->stat.data_length);
-    json_member_number(json, "ctime", place->stat.ctime);
+    json_member_text(json, "value", entry->data, entry->stat.data_length);
+    json_member_number(json, "ctime", entry->stat.ctime);
     json_member_text(json, "path", path, length);
     json_close(json, '}');
 }
@@ -131,19 +133,19 @@ void line_write_place(struct json_writer *json, const struct znode *place, const
 struct walk {
     struct request *request;
     struct view *view;
-    const struct line *line;
+    const struct queue *queue;
     struct json_writer *json; // NULL: write only the values
     struct buffer path;       // scratch
 };
 
-// A ZooKeeper library may store a large value in its znode. A value above PLACE_VALUE_MAX is shown
+// A ZooKeeper library may store a large value in its znode. A value above LOCK_ENTRY_VALUE_MAX is shown
 // as empty.
 static enum error read_value(struct view *view, const struct buffer *path, struct znode *node)
 {
     const char *text = (const char *)path->data;
     enum error error = view_get(view, text, path->length, false, node);
 
-    if (error == ERROR_OK && node->stat.data_length <= PLACE_VALUE_MAX)
+    if (error == ERROR_OK && node->stat.data_length <= LOCK_ENTRY_VALUE_MAX)
         return view_get(view, text, path->length, true, node);
     node->stat.data_length = 0;
     return error;
@@ -158,7 +160,7 @@ static enum error write_one(struct walk *walk, const struct queue_item *queue_it
     buffer_clear(path);
     buffer_append(path, request_path(request), request->path_length);
     buffer_u8(path, '/');
-    buffer_append(path, walk->line->names.data + queue_item->name, queue_item->name_length);
+    buffer_append(path, walk->queue->names.data + queue_item->name, queue_item->name_length);
     if (access_level(request, (const char *)path->data, path->length) < LEVEL_READ)
         return ERROR_OK;
     enum error error = read_value(walk->view, path, &node);
@@ -169,20 +171,20 @@ static enum error write_one(struct walk *walk, const struct queue_item *queue_it
         buffer_u8(&walk->request->reply.body, '\n');
         return ERROR_OK;
     }
-    line_write_place(walk->json, &node, (const char *)path->data, path->length, ahead);
+    queue_write_entry(walk->json, &node, (const char *)path->data, path->length, ahead);
     return ERROR_OK;
 }
 
 static enum error write_entries(struct walk *walk, bool holding)
 {
-    const struct line *line = walk->line;
+    const struct queue *queue = walk->queue;
     enum error error = ERROR_OK;
     uint32_t shown = 0;
 
-    for (uint32_t i = 0; i < line->count && shown < SHOWN_MAX && error == ERROR_OK; i++) {
-        if (line->sorted[i].holds != holding)
+    for (uint32_t i = 0; i < queue->count && shown < SHOWN_MAX && error == ERROR_OK; i++) {
+        if (queue->sorted[i].holds != holding)
             continue;
-        error = write_one(walk, &line->sorted[i], holding ? 0 : i);
+        error = write_one(walk, &queue->sorted[i], holding ? 0 : i);
         shown++;
     }
     return error;
@@ -221,23 +223,23 @@ static enum error write_values(struct walk *walk)
 // Replies with the holders and the waiters, or with ?raw the values of the holders.
 static void list_queue(struct request *request, struct view *view)
 {
-    struct line line = {0};
-    struct walk walk = {.request = request, .view = view, .line = &line};
+    struct queue queue = {0};
+    struct walk walk = {.request = request, .view = view, .queue = &queue};
     struct problem problem = {0};
 
-    problem.error = read_line(view, request_path(request), request->path_length, &line);
+    problem.error = read_queue(view, request_path(request), request->path_length, &queue);
     if (problem.error == ERROR_OK)
         problem.error =
             request->query.value[QUERY_RAW] != 0 ? write_values(&walk) : write_line(&walk);
     if (problem.error != ERROR_OK)
         reply_problem(request, &problem);
-    line_deinit(&line);
+    queue_deinit(&queue);
     buffer_deinit(&walk.path);
 }
 
 // ---- Requests -----------------------------------------------------------------------------------
 
-enum error line_check_path(const struct request *request, struct problem *problem)
+enum error queue_check_path(const struct request *request, struct problem *problem)
 {
     if (request->path_length > 1 && !request->trailing_slash)
         return ERROR_OK;
@@ -246,10 +248,10 @@ enum error line_check_path(const struct request *request, struct problem *proble
                        "/v1/locks/jobs/report");
 }
 
-enum error line_find(const struct request *request, struct view *view, uint64_t token,
-                     struct place_info *info, struct problem *problem)
+enum error queue_find(const struct request *request, struct view *view, uint64_t token,
+                      struct lock_entry_info *info, struct problem *problem)
 {
-    problem->error = view_place(view, token, info);
+    problem->error = view_lock_entry(view, token, info);
     if (problem->error == ERROR_OK &&
         path_parent_length(info->path, info->path_length) == request->path_length &&
         memcmp(info->path, request_path(request), request->path_length) == 0)
@@ -260,11 +262,11 @@ enum error line_find(const struct request *request, struct view *view, uint64_t 
                        "entry %" PRIu64 " has ended; another client may hold the lock", token);
 }
 
-bool line_find_readable(struct request *request, struct view *view, struct place_info *info)
+bool queue_find_readable(struct request *request, struct view *view, struct lock_entry_info *info)
 {
     struct problem problem = {0};
 
-    if (line_find(request, view, line_token(request), info, &problem) == ERROR_OK &&
+    if (queue_find(request, view, queue_token(request), info, &problem) == ERROR_OK &&
         info->node.denied)
         problem.error = ERROR_NO_AUTH;
     if (problem.error != ERROR_OK)
@@ -272,35 +274,35 @@ bool line_find_readable(struct request *request, struct view *view, struct place
     return problem.error == ERROR_OK;
 }
 
-void line_reply_place(struct request *request, const struct place_info *info)
+void queue_reply_entry(struct request *request, const struct lock_entry_info *info)
 {
     struct json_writer json = reply_json(request, 200);
 
-    line_write_place(&json, &info->node, info->path, info->path_length, 0);
+    queue_write_entry(&json, &info->node, info->path, info->path_length, 0);
     json_end(&json);
 }
 
-void line_show(struct request *request, struct view *view)
+void queue_show(struct request *request, struct view *view)
 {
-    struct place_info info;
+    struct lock_entry_info info;
 
-    if (line_find_readable(request, view, &info))
-        line_reply_place(request, &info);
+    if (queue_find_readable(request, view, &info))
+        queue_reply_entry(request, &info);
 }
 
-void line_get(struct request *request, read_answer list)
+void queue_get(struct request *request, read_answer list)
 {
     struct problem problem = {0};
 
-    if (line_check_path(request, &problem) != ERROR_OK)
+    if (queue_check_path(request, &problem) != ERROR_OK)
         reply_problem(request, &problem);
     else if (query_has(&request->query, QUERY_TOKEN))
-        read_then(request, line_show);
+        read_then(request, queue_show);
     else
         poll_get(request, POLL_CHILDREN, list);
 }
 
 void lock_get(struct request *request)
 {
-    line_get(request, list_queue);
+    queue_get(request, list_queue);
 }

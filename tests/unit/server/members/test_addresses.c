@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The addresses of this node and of the other members, when several sources disagree.
-#include "server/members/places.h"
+#include "server/members/addresses.h"
 
 #include <string.h>
 
@@ -19,10 +19,10 @@ static struct host_port at(const char *host)
     return place;
 }
 
-static void expect_own(const struct own_place *own, const char *host)
+static void expect_own(const struct own_address *own, const char *host)
 {
     const char *source;
-    const struct host_port place = places_own(own, &source);
+    const struct host_port place = addresses_own(own, &source);
 
     assert_string_equal(place.host, host);
     assert_int_equal(place.port, host[0] == '\0' ? 0 : 1);
@@ -33,7 +33,7 @@ static void own_address_comes_from_the_first_source_that_has_one(void **state)
     const char *source;
     struct identity identity = {
         .node = 8, .member_count = 1, .members = {{.node = 8, .address = at("before")}}};
-    struct own_place own = {
+    struct own_address own = {
         .given = at("given"), .id = 3, .host = "a.example", .list = &list, .identity = &identity};
 
     (void)state;
@@ -47,8 +47,8 @@ static void own_address_comes_from_the_first_source_that_has_one(void **state)
     identity.node = 3;
     expect_own(&own, "c");
     identity = (struct identity){0};
-    assert_int_equal(places_own(&own, &source).port, PEER_PORT_DEFAULT);
-    assert_string_equal(places_own(&own, &source).host, "other");
+    assert_int_equal(addresses_own(&own, &source).port, PEER_PORT_DEFAULT);
+    assert_string_equal(addresses_own(&own, &source).host, "other");
     assert_string_equal(source, "name of this host");
     own.list = &(const struct peer_list){0};
     expect_own(&own, "");
@@ -75,8 +75,8 @@ static void a_replacement_takes_over_the_address(void **state)
     struct identity identity = {.node = 1, .founder_count = 2, .founders = {1, 3}};
 
     (void)state;
-    places_follow(&identity, &none, &rows);
-    places_take_list(&identity, &list);
+    addresses_follow(&identity, &none, &rows);
+    addresses_take_list(&identity, &list);
     assert_int_equal(identity.member_count, 3);
     expect_at(&identity, 1, "a");
     expect_at(&identity, 2, "c");
@@ -90,18 +90,18 @@ static void an_announced_address_counts_until_the_row_changes(void **state)
     struct members next = rows;
 
     (void)state;
-    places_follow(&identity, &none, &rows);
-    assert_true(places_assign(&identity, 3, &place)); // node 3's directory was found again
-    assert_false(places_assign(&identity, 3, &place));
+    addresses_follow(&identity, &none, &rows);
+    assert_true(addresses_assign(&identity, 3, &place)); // node 3's directory was found again
+    assert_false(addresses_assign(&identity, 3, &place));
     expect_at(&identity, 2, "");
-    assert_true(places_assign(&identity, 1, &moved));
-    places_follow(&identity, &rows, &next);
+    assert_true(addresses_assign(&identity, 1, &moved));
+    addresses_follow(&identity, &rows, &next);
     expect_at(&identity, 3, "c");
     expect_at(&identity, 1, "d");
     memcpy(next.row[0].address, "e:1", 4);
-    places_follow(&identity, &rows, &next);
+    addresses_follow(&identity, &rows, &next);
     expect_at(&identity, 1, "e");
-    assert_false(places_assign(&identity, 1, &(const struct host_port){0}));
+    assert_false(addresses_assign(&identity, 1, &(const struct host_port){0}));
 }
 
 // This holds for initial members only: a node that joined with another --peers can have a number
@@ -113,14 +113,14 @@ static void the_list_has_newer_addresses_than_the_rows(void **state)
 
     (void)state;
     memcpy(old.row[0].address, "old:1", 6);
-    places_follow(&identity, &none, &old);
+    addresses_follow(&identity, &none, &old);
     expect_at(&identity, 1, "old");
-    places_take_list(&identity, &list);
+    addresses_take_list(&identity, &list);
     expect_at(&identity, 1, "a");
     expect_at(&identity, 2, "c");
     identity.founders[0] = 2;
-    places_follow(&identity, &none, &old);
-    places_take_list(&identity, &list);
+    addresses_follow(&identity, &none, &old);
+    addresses_take_list(&identity, &list);
     expect_at(&identity, 1, "old"); // node 1 is not an initial member here
 }
 
@@ -131,27 +131,27 @@ static void all_known_addresses_of_a_member_are_tried_in_turn(void **state)
     struct members old = {.count = 2,
                           .row = {{.node = 1, .incarnation = "1", .address = "a:1"},
                                   {.node = 3, .incarnation = "3", .address = "row:1"}}};
-    struct places_known known = {.rows = &old, .list = &list};
+    struct addresses_known known = {.rows = &old, .list = &list};
 
     (void)state;
-    places_follow(&identity, &none, &old);
-    assert_true(places_try_next(&known, &identity, 3));
+    addresses_follow(&identity, &none, &old);
+    assert_true(addresses_try_next(&known, &identity, 3));
     expect_at(&identity, 3, "c");
-    assert_true(places_try_next(&known, &identity, 3));
+    assert_true(addresses_try_next(&known, &identity, 3));
     expect_at(&identity, 3, "row");
-    assert_false(
-        places_note_announced(&known, &identity, 3, &moved)); // the current address may still work
+    assert_false(addresses_note_announced(&known, &identity, 3,
+                                          &moved)); // the current address may still work
     for (int i = 0; i < 2; i++) {
         expect_at(&identity, 3, "row");
-        assert_true(places_try_next(&known, &identity, 3));
+        assert_true(addresses_try_next(&known, &identity, 3));
         expect_at(&identity, 3, "c");
-        assert_true(places_try_next(&known, &identity, 3));
+        assert_true(addresses_try_next(&known, &identity, 3));
         expect_at(&identity, 3, "moved");
-        assert_true(places_try_next(&known, &identity, 3));
+        assert_true(addresses_try_next(&known, &identity, 3));
     }
-    assert_string_equal(places_announced(&known, 3).host, "moved");
-    assert_int_equal(places_announced(&known, 1).port, 0);
-    assert_false(places_try_next(&known, &identity, 1));
+    assert_string_equal(addresses_announced(&known, 3).host, "moved");
+    assert_int_equal(addresses_announced(&known, 1).port, 0);
+    assert_false(addresses_try_next(&known, &identity, 1));
 }
 
 // The member is being dialled at an old address, and another node uses the one in its row.
@@ -162,13 +162,13 @@ static void a_member_without_a_usable_address_is_dialled_at_the_listed_one(void 
                           .row = {{.node = 1, .incarnation = "1", .address = "row:1"},
                                   {.node = 3, .incarnation = "3", .address = "gone:1"}}};
     struct members now = old;
-    struct places_known known = {.rows = &now, .list = &list};
+    struct addresses_known known = {.rows = &now, .list = &list};
 
     (void)state;
-    places_follow(&identity, &none, &old);
+    addresses_follow(&identity, &none, &old);
     memcpy(now.row[1].address, "row:1", 6);
     expect_at(&identity, 3, "gone");
-    assert_true(places_try_next(&known, &identity, 3));
+    assert_true(addresses_try_next(&known, &identity, 3));
     expect_at(&identity, 3, "c");
 }
 
@@ -176,12 +176,12 @@ static void a_member_without_an_address_gets_the_one_that_it_announces(void **st
 {
     const struct host_port place = at("c");
     struct identity identity = {.node = 1};
-    struct places_known known = {.rows = &rows, .list = &list};
+    struct addresses_known known = {.rows = &rows, .list = &list};
 
     (void)state;
-    places_follow(&identity, &none, &rows);
-    assert_false(places_try_next(&known, &identity, 3)); // another node has that address
-    assert_true(places_note_announced(&known, &identity, 3, &place));
+    addresses_follow(&identity, &none, &rows);
+    assert_false(addresses_try_next(&known, &identity, 3)); // another node has that address
+    assert_true(addresses_note_announced(&known, &identity, 3, &place));
     expect_at(&identity, 3, "c");
     expect_at(&identity, 2, "");
 }

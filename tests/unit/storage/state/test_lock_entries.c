@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "storage/state/places.h"
+#include "storage/state/lock_entries.h"
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
 
 static const uint8_t proof[SESSION_PROOF_BYTES] = "nobody is ever told this";
 static const struct session_binding binding = {.node = 1, .boot = 2, .counter = 3};
 
-static struct op enter(const char *path, enum place_sort sort)
+static struct op enter(const char *path, enum lock_entry_kind sort)
 {
     return (struct op){
         .type = OP_ENTER,
@@ -24,24 +24,24 @@ static struct op enter(const char *path, enum place_sort sort)
         .data = (const uint8_t *)"me",
         .data_length = 2,
         .session = {.timeout_ms = 60000, .binding = binding, .grace_ms = 5, .proof = proof},
-        .place = {.sort = (uint8_t)sort, .retention_ms = 60000}};
+        .lock_entry = {.sort = (uint8_t)sort, .retention_ms = 60000}};
 }
 
 static struct op enter_slot(const char *path, uint16_t slots)
 {
-    struct op op = enter(path, PLACE_SLOT);
+    struct op op = enter(path, LOCK_ENTRY_SLOT);
 
-    op.place.slots = slots;
+    op.lock_entry.slots = slots;
     return op;
 }
 
 static struct op enter_for(const char *path, uint64_t ttl_ms)
 {
-    struct op op = enter(path, PLACE_WRITER);
+    struct op op = enter(path, LOCK_ENTRY_WRITER);
 
     op.kind = ZNODE_TTL;
     op.ttl_ms = ttl_ms;
-    op.place.at_once = true;
+    op.lock_entry.at_once = true;
     return op;
 }
 
@@ -52,13 +52,13 @@ static uint64_t take(struct fixture *fixture, struct op op)
     return fixture->last.result.zxid;
 }
 
-static bool has_place(struct fixture *fixture, uint64_t token)
+static bool has_entry(struct fixture *fixture, uint64_t token)
 {
-    struct place_info info;
+    struct lock_entry_info info;
     struct view *view;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    enum error error = view_place(view, token, &info);
+    enum error error = view_lock_entry(view, token, &info);
     view_close(view);
     assert_true(error == ERROR_OK || error == ERROR_LOCK_LOST);
     return error == ERROR_OK;
@@ -66,19 +66,20 @@ static bool has_place(struct fixture *fixture, uint64_t token)
 
 static bool holds(struct fixture *fixture, uint64_t token)
 {
-    struct place_ahead ahead;
-    struct place_info info;
-    struct place_name name;
+    struct lock_entry_ahead ahead;
+    struct lock_entry_info info;
+    struct lock_entry_name name;
     struct view *view;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_place(view, token, &info), ERROR_OK);
-    assert_int_equal(view_place_ahead(view, info.path, info.path_length, PLACE_SLOTS_MAX, &ahead),
-                     ERROR_OK);
+    assert_int_equal(view_lock_entry(view, token, &info), ERROR_OK);
+    assert_int_equal(
+        view_lock_entry_ahead(view, info.path, info.path_length, LOCK_ENTRY_SLOTS_MAX, &ahead),
+        ERROR_OK);
     const char *last = (const char *)memrchr(info.path, '/', info.path_length) + 1;
-    assert_true(place_name_read(last, info.path_length - (size_t)(last - info.path), &name));
+    assert_true(lock_entry_name_read(last, info.path_length - (size_t)(last - info.path), &name));
     view_close(view);
-    return place_holds(&name, &ahead);
+    return lock_entry_holds(&name, &ahead);
 }
 
 static uint32_t timeout_of(struct fixture *fixture, uint64_t session)
@@ -98,19 +99,19 @@ static void entry_is_created_with_its_session_and_parents_at_one_zxid(void **con
 {
     struct fixture *fixture = *context;
 
-    uint64_t token = take(fixture, enter("/jobs/report", PLACE_WRITER));
+    uint64_t token = take(fixture, enter("/jobs/report", LOCK_ENTRY_WRITER));
     assert_int_equal(token, 1);
-    struct stat_fields line = stat_of(fixture, "/jobs/report");
-    assert_int_equal(line.czxid, token);
-    assert_int_equal(line.num_children, 1);
+    struct stat_fields queue = stat_of(fixture, "/jobs/report");
+    assert_int_equal(queue.czxid, token);
+    assert_int_equal(queue.num_children, 1);
     assert_int_equal(fixture->last.ops[0].stat.owner, token);
     assert_int_equal(fixture->last.ops[0].stat.czxid, token);
-    assert_true(has_place(fixture, token));
+    assert_true(has_entry(fixture, token));
     assert_true(holds(fixture, token));
-    assert_int_equal(timeout_of(fixture, token), PLACE_WAITING_MS);
+    assert_int_equal(timeout_of(fixture, token), LOCK_ENTRY_WAITING_MS);
     run(fixture, op_unbind(token, binding));
     assert_int_equal(stat_of(fixture, "/jobs/report").num_children, 0);
-    assert_false(has_place(fixture, token));
+    assert_false(has_entry(fixture, token));
 }
 
 // Otherwise a node that dies before it sends the token would leave a lock that no client holds, for
@@ -119,29 +120,29 @@ static void new_entry_has_a_short_timeout_until_it_is_extended(void **context)
 {
     struct fixture *fixture = *context;
 
-    take(fixture, enter("/l", PLACE_WRITER));
-    uint64_t second = take(fixture, enter("/l", PLACE_WRITER));
-    assert_int_equal(timeout_of(fixture, second), PLACE_WAITING_MS);
+    take(fixture, enter("/l", LOCK_ENTRY_WRITER));
+    uint64_t second = take(fixture, enter("/l", LOCK_ENTRY_WRITER));
+    assert_int_equal(timeout_of(fixture, second), LOCK_ENTRY_WAITING_MS);
     struct op extend = op_unbind(second, (struct session_binding){.node = 9});
     extend.type = OP_SESSION_EXTEND;
     extend.session.timeout_ms = 50000;
     assert_int_equal(run(fixture, extend), ERROR_OK);
     assert_true((fixture->last.ops[0].flags & RESULT_NO_EFFECT) != 0);
-    assert_int_equal(timeout_of(fixture, second), PLACE_WAITING_MS);
+    assert_int_equal(timeout_of(fixture, second), LOCK_ENTRY_WAITING_MS);
     extend.session.binding = binding;
     assert_int_equal(run(fixture, extend), ERROR_OK);
     assert_int_equal(timeout_of(fixture, second), 50000);
     // An expiry that was based on the old timeout has no effect.
     run(fixture, op_expire(second, 0));
-    assert_true(has_place(fixture, second));
+    assert_true(has_entry(fixture, second));
 }
 
 static void refused_attempt_without_waiting_leaves_nothing_behind(void **context)
 {
     struct fixture *fixture = *context;
-    struct op impatient = enter("/l", PLACE_WRITER);
+    struct op impatient = enter("/l", LOCK_ENTRY_WRITER);
 
-    impatient.place.at_once = true;
+    impatient.lock_entry.at_once = true;
     uint64_t first = take(fixture, impatient);
     struct state_position before = position_of(fixture);
     assert_int_equal(run(fixture, impatient), ERROR_LOCK_HELD);
@@ -162,11 +163,11 @@ static void entries_of_a_queue_must_agree_on_the_number_of_slots(void **context)
     assert_true(holds(fixture, first) && holds(fixture, second) && !holds(fixture, third));
     assert_int_equal(run(fixture, enter_slot("/s", 3)), ERROR_LOCK_DIFFERS);
     assert_int_equal(run(fixture, enter_slot("/s", 20)), ERROR_LOCK_DIFFERS);
-    assert_int_equal(run(fixture, enter("/s", PLACE_WRITER)), ERROR_LOCK_DIFFERS);
-    take(fixture, enter("/s", PLACE_MEMBER));
+    assert_int_equal(run(fixture, enter("/s", LOCK_ENTRY_WRITER)), ERROR_LOCK_DIFFERS);
+    take(fixture, enter("/s", LOCK_ENTRY_MEMBER));
     run(fixture, op_on_session(OP_SESSION_CLOSE, first));
     assert_true(holds(fixture, third));
-    take(fixture, enter("/w", PLACE_READER));
+    take(fixture, enter("/w", LOCK_ENTRY_READER));
     assert_int_equal(run(fixture, enter_slot("/w", 1)), ERROR_LOCK_DIFFERS);
 }
 
@@ -174,14 +175,15 @@ static void entries_obey_the_path_rules_and_have_no_children(void **context)
 {
     struct fixture *fixture = *context;
 
-    assert_int_equal(run(fixture, enter("/", PLACE_WRITER)), ERROR_BAD_PATH);
-    assert_int_equal(run(fixture, enter("/zookeeper/quota/a", PLACE_WRITER)), ERROR_NO_AUTH);
+    assert_int_equal(run(fixture, enter("/", LOCK_ENTRY_WRITER)), ERROR_BAD_PATH);
+    assert_int_equal(run(fixture, enter("/zookeeper/quota/a", LOCK_ENTRY_WRITER)), ERROR_NO_AUTH);
     take(fixture, enter_for("/l", 1000));
-    const char *place = "/l/__WRIT__0000000000latch-0000000000lock-0000000000__lock__0000000000";
-    assert_true(exists(fixture, place));
-    assert_int_equal(run(fixture, enter(place, PLACE_WRITER)), ERROR_NO_CHILDREN_FOR_EPHEMERALS);
+    const char *entry = "/l/__WRIT__0000000000latch-0000000000lock-0000000000__lock__0000000000";
+    assert_true(exists(fixture, entry));
+    assert_int_equal(run(fixture, enter(entry, LOCK_ENTRY_WRITER)),
+                     ERROR_NO_CHILDREN_FOR_EPHEMERALS);
     char below[200];
-    snprintf(below, sizeof below, "%s/a", place);
+    snprintf(below, sizeof below, "%s/a", entry);
     assert_int_equal(run(fixture, op_create(below, "")), ERROR_NO_CHILDREN_FOR_EPHEMERALS);
     assert_int_equal(run(fixture, op_put(below, "")), ERROR_NO_CHILDREN_FOR_EPHEMERALS);
 }
@@ -200,11 +202,11 @@ static void entry_with_a_ttl_expires_by_log_time(void **context)
     const char *path =
         "/nightly/__WRIT__0000000000latch-0000000000lock-0000000000__lock__0000000000";
     assert_int_equal(run(fixture, op_set(path, "still me", -1)), ERROR_OK); // renews it
-    assert_true(has_place(fixture, token));
+    assert_true(has_entry(fixture, token));
     fixture->log_time_us = 1000000;
     uint64_t mzxid = stat_of(fixture, path).mzxid;
     assert_int_equal(run(fixture, op_reap(path, ZNODE_TTL, mzxid)), ERROR_OK);
-    assert_false(has_place(fixture, token));
+    assert_false(has_entry(fixture, token));
     take(fixture, enter_for("/nightly", 10));
 }
 
@@ -216,11 +218,11 @@ static void no_entry_survives_a_restore(void **context)
 
     uint64_t first = take(fixture, enter_for("/a", 1000000));
     uint64_t second = take(fixture, enter_for("/b", 1000000));
-    uint64_t third = take(fixture, enter("/c", PLACE_WRITER));
+    uint64_t third = take(fixture, enter("/c", LOCK_ENTRY_WRITER));
     assert_int_equal(state_restart(fixture->state, 1000, &self, &ended), ERROR_OK);
     assert_int_equal(ended, 1);
-    assert_false(has_place(fixture, first) || has_place(fixture, second) ||
-                 has_place(fixture, third));
+    assert_false(has_entry(fixture, first) || has_entry(fixture, second) ||
+                 has_entry(fixture, third));
     assert_int_equal(stat_of(fixture, "/a").num_children + stat_of(fixture, "/b").num_children, 0);
 }
 
@@ -229,7 +231,7 @@ static void entries_are_part_of_a_checkpoint(void **context)
     struct fixture *fixture = *context;
 
     uint64_t first = take(fixture, enter_for("/a", 1000000));
-    uint64_t second = take(fixture, enter("/a", PLACE_WRITER));
+    uint64_t second = take(fixture, enter("/a", LOCK_ENTRY_WRITER));
     struct fixture *other = fixture_load(fixture);
     assert_true(holds(other, first) && !holds(other, second));
     fixture_teardown((void **)&other);
@@ -248,7 +250,7 @@ static void write_with_a_fencing_token_fails_after_its_entry_ends(void **context
 {
     struct fixture *fixture = *context;
 
-    uint64_t one = take(fixture, enter("/l", PLACE_WRITER));
+    uint64_t one = take(fixture, enter("/l", LOCK_ENTRY_WRITER));
     uint64_t two = take(fixture, enter_for("/m", 1000));
     uint64_t session = open_session(fixture);
     fence_with(fixture, one, two);
@@ -270,10 +272,10 @@ static void entry_ends_when_its_znode_is_deleted(void **context)
 {
     struct fixture *fixture = *context;
 
-    uint64_t token = take(fixture, enter("/l", PLACE_WRITER));
+    uint64_t token = take(fixture, enter("/l", LOCK_ENTRY_WRITER));
     assert_int_equal(run(fixture, op_tree("/l", 10, 0)), ERROR_OK);
     assert_int_equal(position_of(fixture).session_count, 1);
-    assert_false(has_place(fixture, token));
+    assert_false(has_entry(fixture, token));
 }
 
 // A client that retries with the same key gets its own entry back, however late it retries.
@@ -286,19 +288,19 @@ static void idempotency_key_is_kept_as_long_as_its_entry(void **context)
     fixture->keyed.key_length = 3;
     fixture->keyed.key_retention_us = minute_us;
     fixture->keyed.key_capacity = 10;
-    uint64_t token = take(fixture, enter("/l", PLACE_WRITER));
+    uint64_t token = take(fixture, enter("/l", LOCK_ENTRY_WRITER));
     for (uint64_t now = 1; now < 40; now++) {
         fixture->log_time_us = now * minute_us;
-        assert_int_equal(take(fixture, enter("/l", PLACE_WRITER)), token);
+        assert_int_equal(take(fixture, enter("/l", LOCK_ENTRY_WRITER)), token);
         assert_true(fixture->last.result.replayed);
     }
     struct command keyed = fixture->keyed;
     fixture->keyed = (struct command){0};
     run(fixture, op_on_session(OP_SESSION_CLOSE, token));
     fixture->keyed = keyed;
-    assert_int_equal(take(fixture, enter("/l", PLACE_WRITER)), token);
+    assert_int_equal(take(fixture, enter("/l", LOCK_ENTRY_WRITER)), token);
     fixture->log_time_us = 60 * minute_us;
-    assert_true(take(fixture, enter("/l", PLACE_WRITER)) > token);
+    assert_true(take(fixture, enter("/l", LOCK_ENTRY_WRITER)) > token);
 }
 
 // ---- Lock queues -------------------------------------------------------------------------------
@@ -313,11 +315,11 @@ struct standing {
     char path[200];
 };
 
-static bool naively_holds(const struct standing *line, size_t count, size_t which)
+static bool naively_holds(const struct standing *queue, size_t count, size_t which)
 {
     for (size_t i = 0; i < count; i++) {
-        if (line[i].counts && line[i].number < line[which].number &&
-            !(line[i].reads && line[which].reads))
+        if (queue[i].counts && queue[i].number < queue[which].number &&
+            !(queue[i].reads && queue[which].reads))
             return false;
     }
     return true;
@@ -344,10 +346,12 @@ static void arrive(struct fixture *fixture, struct standing *who, uint32_t numbe
         snprintf(who->path, sizeof who->path, "%s", name);
         return;
     } else {
-        enum place_sort sort = what < 15 ? PLACE_READER : what < 21 ? PLACE_WRITER : PLACE_MEMBER;
+        enum lock_entry_kind sort = what < 15   ? LOCK_ENTRY_READER
+                                    : what < 21 ? LOCK_ENTRY_WRITER
+                                                : LOCK_ENTRY_MEMBER;
         who->token = take(fixture, enter("/line", sort));
-        who->reads = sort == PLACE_READER;
-        who->counts = sort != PLACE_MEMBER;
+        who->reads = sort == LOCK_ENTRY_READER;
+        who->counts = sort != LOCK_ENTRY_MEMBER;
     }
     snprintf(who->path, sizeof who->path, "%.*s", (int)fixture->last.ops[0].path_length,
              fixture->last.ops[0].path);
@@ -363,7 +367,7 @@ static void create_queue(struct fixture *fixture, const char *path, int32_t next
 
 static void compare_with_a_naive_look(struct fixture *fixture, int32_t first)
 {
-    struct standing line[STANDING_MAX];
+    struct standing queue[STANDING_MAX];
 
     for (unsigned seed = 0; seed < SEEDS; seed++) {
         uint32_t number = 0;
@@ -373,15 +377,15 @@ static void compare_with_a_naive_look(struct fixture *fixture, int32_t first)
         for (unsigned step = 0; step < STEPS / SEEDS; step++) {
             if (count > 0 && rand() % 5 < 2) {
                 size_t which = (size_t)rand() % count;
-                assert_int_equal(run(fixture, op_delete(line[which].path, -1)), ERROR_OK);
-                line[which] = line[--count];
+                assert_int_equal(run(fixture, op_delete(queue[which].path, -1)), ERROR_OK);
+                queue[which] = queue[--count];
             } else if (count < STANDING_MAX) {
-                arrive(fixture, &line[count++], number++);
+                arrive(fixture, &queue[count++], number++);
             }
             for (size_t i = 0; i < count; i++) {
-                if (line[i].token != 0)
-                    assert_int_equal(holds(fixture, line[i].token),
-                                     !line[i].counts || naively_holds(line, count, i));
+                if (queue[i].token != 0)
+                    assert_int_equal(holds(fixture, queue[i].token),
+                                     !queue[i].counts || naively_holds(queue, count, i));
             }
         }
         assert_int_equal(run(fixture, op_tree("/line", 1000, 0)), ERROR_OK);
@@ -419,11 +423,11 @@ static void of_two_entries_with_the_last_number_the_older_holds(void **context)
     for (unsigned i = 0; i < 2; i++) {
         const char *path = i == 0 ? "/a" : "/b";
         create_queue(fixture, path, INT32_MAX);
-        uint64_t older = take(fixture, enter(path, i == 0 ? PLACE_READER : PLACE_WRITER));
-        uint64_t newer = take(fixture, enter(path, i == 0 ? PLACE_WRITER : PLACE_READER));
+        uint64_t older = take(fixture, enter(path, i == 0 ? LOCK_ENTRY_READER : LOCK_ENTRY_WRITER));
+        uint64_t newer = take(fixture, enter(path, i == 0 ? LOCK_ENTRY_WRITER : LOCK_ENTRY_READER));
         assert_int_equal(last_number(fixture), INT32_MAX);
         assert_true(holds(fixture, older) && !holds(fixture, newer));
-        assert_int_equal(run(fixture, enter(path, PLACE_WRITER)), ERROR_NODE_EXISTS);
+        assert_int_equal(run(fixture, enter(path, LOCK_ENTRY_WRITER)), ERROR_NODE_EXISTS);
         run(fixture, op_on_session(OP_SESSION_CLOSE, older));
         assert_true(holds(fixture, newer));
     }
@@ -434,10 +438,10 @@ static void a_queue_that_was_stuck_continues_after_the_switch(void **context)
     struct fixture *fixture = *context;
 
     create_queue(fixture, "/l", INT32_MAX);
-    uint64_t holder = take(fixture, enter("/l", PLACE_WRITER));
+    uint64_t holder = take(fixture, enter("/l", LOCK_ENTRY_WRITER));
     fixture->format = FORMAT_19;
     for (uint64_t i = 1; i < 100; i++) { // the queue never drains
-        uint64_t next = take(fixture, enter("/l", PLACE_WRITER));
+        uint64_t next = take(fixture, enter("/l", LOCK_ENTRY_WRITER));
         assert_int_equal(last_number(fixture), INT32_MAX + i);
         assert_true(holds(fixture, holder) && !holds(fixture, next));
         run(fixture, op_on_session(OP_SESSION_CLOSE, holder));
@@ -460,7 +464,7 @@ static void slots_and_members_continue_past_the_counter(void **context)
     run(fixture, op_create("/g/member-9", ""));
     for (uint64_t i = 0; i < 3; i++) {
         tokens[i] = take(fixture, enter_slot("/s", 2));
-        take(fixture, enter("/g", PLACE_MEMBER));
+        take(fixture, enter("/g", LOCK_ENTRY_MEMBER));
         assert_int_equal(last_number(fixture), INT32_MAX + i);
     }
     assert_true(holds(fixture, tokens[1]) && !holds(fixture, tokens[2]));
@@ -473,13 +477,13 @@ static void a_queue_at_the_end_of_ten_digits_refuses_until_it_drains(void **cont
     fixture->format = FORMAT_19;
     create_queue(fixture, "/l", INT32_MAX);
     run(fixture, op_create("/l/lock-9999999997", ""));
-    uint64_t last = take(fixture, enter("/l", PLACE_READER));
+    uint64_t last = take(fixture, enter("/l", LOCK_ENTRY_READER));
     assert_int_equal(last_number(fixture), 9999999998);
-    assert_int_equal(run(fixture, enter("/l", PLACE_WRITER)), ERROR_TOO_MANY_NODES);
+    assert_int_equal(run(fixture, enter("/l", LOCK_ENTRY_WRITER)), ERROR_TOO_MANY_NODES);
     assert_int_equal(run(fixture, op_sequential("/l/lock-")), ERROR_TOO_MANY_NODES);
     run(fixture, op_delete("/l/lock-9999999997", -1));
     run(fixture, op_on_session(OP_SESSION_CLOSE, last));
-    assert_true(holds(fixture, take(fixture, enter("/l", PLACE_WRITER))));
+    assert_true(holds(fixture, take(fixture, enter("/l", LOCK_ENTRY_WRITER))));
 }
 
 // ---- Libraries ---------------------------------------------------------------------------------
@@ -531,26 +535,27 @@ static void each_library_sorts_our_entries_in_order_with_its_own(void **context)
     } libraries[] = {{for_mutex, "_c_0d5c-lock-"},        {for_latch, "_c_0d5c-latch-"},
                      {behind_either, "_c_0d5c-__READ__"}, {behind_either, "_c_0d5c-__WRIT__"},
                      {for_kazoo, "0d5c__lock__"},         {for_kazoo, "0d5c__rlock__"}};
-    char ours[PLACE_NAME_MAX], theirs[100];
+    char ours[LOCK_ENTRY_NAME_MAX], theirs[100];
 
     (void)context;
     for (unsigned i = 0; i < 4000; i++) {
         unsigned a = (unsigned)rand() % 2000, b = (unsigned)rand() % 2000;
-        struct place_name place = {.sort = i % 2 == 0 ? PLACE_WRITER : PLACE_READER, .number = a};
-        struct place_name read;
+        struct lock_entry_name entry = {.sort = i % 2 == 0 ? LOCK_ENTRY_WRITER : LOCK_ENTRY_READER,
+                                        .number = a};
+        struct lock_entry_name read;
         if (a == b)
             continue;
-        place_name_write(ours, &place);
-        assert_true(place_name_read(ours, strlen(ours), &read));
+        lock_entry_name_write(ours, &entry);
+        assert_true(lock_entry_name_read(ours, strlen(ours), &read));
         assert_int_equal(read.number, a);
-        assert_int_equal(read.sort, place.sort);
+        assert_int_equal(read.sort, entry.sort);
         for (unsigned j = 0; j < sizeof libraries / sizeof *libraries; j++) {
             snprintf(theirs, sizeof theirs, "%s%010u", libraries[j].theirs, b);
             const char *left = libraries[j].sorted_by(ours);
             const char *right = libraries[j].sorted_by(theirs);
             assert_true(*left != '\0' && *right != '\0');
             assert_int_equal(strcmp(left, right) < 0, a < b);
-            assert_true(place_name_read(theirs, strlen(theirs), &read));
+            assert_true(lock_entry_name_read(theirs, strlen(theirs), &read));
             assert_int_equal(read.number, b);
         }
     }
