@@ -27,21 +27,21 @@ static const char *credential_of(const struct request *request)
 
 static const struct principal *principal_of(const struct request *request)
 {
-    return &request->asker.principal;
+    return &request->auth.principal;
 }
 
 // The user cached on the connection may belong to an earlier request.
 const struct principal *access_principal(const struct request *request)
 {
-    return asker_matches(&request->asker, request->service->entry, credential_of(request))
+    return auth_matches(&request->auth, request->service->access_mode, credential_of(request))
                ? principal_of(request)
                : NULL;
 }
 
 enum level access_level(const struct request *request, const char *path, size_t length)
 {
-    return request->asker.found ? principal_level(principal_of(request), path, length, NULL)
-                                : LEVEL_NONE;
+    return request->auth.found ? principal_level(principal_of(request), path, length, NULL)
+                               : LEVEL_NONE;
 }
 
 bool access_is_admin(const struct request *request)
@@ -67,18 +67,18 @@ static enum error refuse_other_machine(const struct request *request, struct pro
 
 static enum error refuse_unauthenticated(const struct request *request, struct problem *problem)
 {
-    const struct entry_policy *entry = request->service->entry;
+    const struct access_mode *access_mode = request->service->access_mode;
 
-    if (!request->asker.closed)
+    if (!request->auth.closed)
         return problem_set(problem, ERROR_UNAUTHENTICATED,
                            "managing users and tokens needs admin on /; send a token (curl -u "
                            "NAME:TOKEN). `curlewd token` on this machine prints the root token");
-    if (!entry->closed)
+    if (!access_mode->closed)
         return refuse_other_machine(request, problem);
     return problem_set(problem, ERROR_UNAUTHENTICATED,
                        "this node needs a token; send one (curl -u NAME:TOKEN). `curlewd token` on "
                        "the node's machine prints the root token%s",
-                       entry->by_default
+                       access_mode->by_default
                            ? ". If this is a container that is published only on 127.0.0.1, it "
                              "needs no tokens with -e CURLEW_PUBLISHED=127.0.0.1:2181"
                            : "");
@@ -98,7 +98,7 @@ enum error access_refuse(const struct request *request, const char *path, size_t
     const char *name = principal_of(request)->name;
     struct grant because;
 
-    if (request->asker.stranger)
+    if (request->auth.anonymous)
         return refuse_unauthenticated(request, problem);
     enum level has = principal_level(principal_of(request), path, length, &because);
     int shown = (int)(length < SHOWN_BYTES ? length : SHOWN_BYTES);
@@ -171,7 +171,7 @@ static enum error check_write(const struct request *request, struct problem *pro
         op.type = tree ? OP_DELETE_TREE : OP_DELETE;
     if (query->value[QUERY_SEQUENTIAL])
         op.flags |= OP_SEQUENTIAL;
-    if (request->asker.found && principal_permits(principal_of(request), &op) == ERROR_OK)
+    if (request->auth.found && principal_permits(principal_of(request), &op) == ERROR_OK)
         return ERROR_OK;
     if (tree && access_level(request, op.path, op.path_length) >= LEVEL_WRITE)
         return refuse_tree(request, problem);
@@ -180,9 +180,9 @@ static enum error check_write(const struct request *request, struct problem *pro
 
 static enum error check_writer(const struct request *request, struct problem *problem)
 {
-    if (request->asker.found && principal_writes(principal_of(request)))
+    if (request->auth.found && principal_writes(principal_of(request)))
         return ERROR_OK;
-    if (request->asker.stranger)
+    if (request->auth.anonymous)
         return refuse_unauthenticated(request, problem);
     return problem_set(
         problem, ERROR_NO_AUTH,
@@ -199,9 +199,9 @@ static bool is_forwarded(const struct headers *headers)
 // A proxy on this machine makes every remote client look local.
 static enum error refuse_forwarded(const struct request *request, struct problem *problem)
 {
-    const struct entry_policy *entry = request->service->entry;
+    const struct access_mode *access_mode = request->service->access_mode;
 
-    if (!request->asker.stranger || request->asker.closed || !entry->by_default ||
+    if (!request->auth.anonymous || request->auth.closed || !access_mode->by_default ||
         !is_forwarded(&request->headers))
         return ERROR_OK;
     return problem_set(problem, ERROR_UNAUTHENTICATED,
@@ -214,9 +214,9 @@ static enum error refuse_forwarded(const struct request *request, struct problem
 // any site.
 static enum error refuse_another_site(const struct request *request, struct problem *problem)
 {
-    const struct asker *asker = &request->asker;
+    const struct auth *auth = &request->auth;
 
-    if (!asker->silent || asker->stranger || asker->subject == NULL ||
+    if (!auth->silent || auth->anonymous || auth->subject == NULL ||
         !headers_of_another_site(&request->headers))
         return ERROR_OK;
     return problem_set(problem, ERROR_CROSS_ORIGIN,
@@ -226,7 +226,7 @@ static enum error refuse_another_site(const struct request *request, struct prob
 
 static enum error decide(const struct request *request, struct problem *problem)
 {
-    bool found = request->asker.found;
+    bool found = request->auth.found;
 
     enum error error = refuse_another_site(request, problem);
     if (error == ERROR_OK)
@@ -262,7 +262,7 @@ static enum error check_needs(struct request *request, struct problem *problem)
     enum error error = decide(request, problem);
 
     if (error == ERROR_OK)
-        request->access_changes = request->asker.changes;
+        request->access_changes = request->auth.changes;
     return error;
 }
 
@@ -281,11 +281,11 @@ static bool is_address_of_network(const char *host)
 // container on this machine.
 static void warn_of_proxy(struct request *request)
 {
-    const struct entry_policy *entry = request->service->entry;
+    const struct access_mode *access_mode = request->service->access_mode;
     const char *host = request->headers.value[HEADER_HOST];
     struct host_port asked;
 
-    if (entry->closed || !entry->by_default || host == NULL ||
+    if (access_mode->closed || !access_mode->by_default || host == NULL ||
         !client_address_is_local(request->client) ||
         !host_port_parse(host, strlen(host), 1, &asked) || !is_address_of_network(asked.host) ||
         atomic_exchange(&request->service->warned_of_proxy, true))
@@ -298,16 +298,16 @@ static void warn_of_proxy(struct request *request)
 
 static enum error find(struct request *request, struct view *view, struct problem *problem)
 {
-    const struct entry_policy *entry = request->service->entry;
+    const struct access_mode *access_mode = request->service->access_mode;
     const char *authorization = credential_of(request);
-    struct asker *asker = &request->asker;
-    struct who *who = &asker->principal.who;
+    struct auth *auth = &request->auth;
+    struct requester *requester = &auth->principal.requester;
 
-    who->address_length = client_address_bytes(request->client, who->address);
-    if (asker_matches(asker, entry, authorization) && view != NULL)
-        return asker_renew(asker, entry, view, problem);
+    requester->address_length = client_address_bytes(request->client, requester->address);
+    if (auth_matches(auth, access_mode, authorization) && view != NULL)
+        return auth_renew(auth, access_mode, view, problem);
     warn_of_proxy(request);
-    return asker_find(asker, entry, authorization, request->client, view, problem);
+    return auth_find(auth, access_mode, authorization, request->client, view, problem);
 }
 
 static enum error identify(struct request *request, struct view *view, struct problem *problem)
@@ -353,7 +353,7 @@ bool access_is_in_doubt(const struct request *request, enum error error)
 {
     const struct backend *backend = &request->service->backend;
     bool refusal = error == ERROR_UNAUTHENTICATED || error == ERROR_NO_AUTH;
-    bool no_credential = request->asker.stranger && request->asker.subject == NULL;
+    bool no_credential = request->auth.anonymous && request->auth.subject == NULL;
 
     return refusal && !no_credential && !request->rights_asked &&
            atomic_load(&request->service->open) && !backend->read_at_once(backend->context);
@@ -377,11 +377,11 @@ static enum error postpone(struct request *request, struct problem *problem)
 // The rate limit must not make a client lose a session or lock, or keep it from releasing one.
 static bool is_rate_limited(const struct route *route)
 {
-    bool entry = strncmp(route->pattern, "/v1/locks/", 10) == 0 ||
-                 strncmp(route->pattern, "/v1/groups/", 11) == 0;
+    bool access_mode = strncmp(route->pattern, "/v1/locks/", 10) == 0 ||
+                       strncmp(route->pattern, "/v1/groups/", 11) == 0;
 
     return strncmp(route->pattern, "/v1/sessions/", 13) != 0 &&
-           !(entry && (route->method == METHOD_PUT || route->method == METHOD_DELETE));
+           !(access_mode && (route->method == METHOD_PUT || route->method == METHOD_DELETE));
 }
 
 static bool is_within_rate(const struct request *request)
@@ -389,7 +389,7 @@ static bool is_within_rate(const struct request *request)
     const struct principal *principal = principal_of(request);
 
     return principal->requests_per_s == 0 ||
-           rates_take(&request->service->lobby->rates, principal->who.user,
+           rates_take(&request->service->lobby->rates, principal->requester.user,
                       principal->requests_per_s);
 }
 
@@ -417,7 +417,7 @@ enum error access_check(struct request *request, struct problem *problem)
     if (request->headers.value[HEADER_AUTHORIZATION] == NULL &&
         cookie_read(request, problem) != ERROR_OK)
         return problem->error;
-    if (asker_matches(&request->asker, request->service->entry, credential_of(request)) &&
+    if (auth_matches(&request->auth, request->service->access_mode, credential_of(request)) &&
         check_needs(request, problem) == ERROR_OK)
         return check_rate(request, problem);
     *problem = (struct problem){0};
@@ -435,7 +435,7 @@ bool access_is_settled(const struct request *request)
 
     return !request->postponed &&
            (needs == NEEDS_NOTHING || needs == NEEDS_READ || needs == NEEDS_WRITE ||
-            principal_of(request)->who.kind == WHO_OPEN);
+            principal_of(request)->requester.kind == REQUESTER_OPEN);
 }
 
 enum error access_admit(struct request *request, struct problem *problem)
@@ -450,13 +450,13 @@ enum error access_admit(struct request *request, struct problem *problem)
 
 enum error access_renew(struct request *request, struct view *view, struct problem *problem)
 {
-    struct asker *asker = &request->asker;
+    struct auth *auth = &request->auth;
 
     if (request->route->needs == NEEDS_NOTHING)
         return ERROR_OK;
-    view_read_for(view, &asker->principal);
-    enum error error = asker_renew(asker, request->service->entry, view, problem);
-    bool other = request->access_changes != asker->changes;
+    view_read_for(view, &auth->principal);
+    enum error error = auth_renew(auth, request->service->access_mode, view, problem);
+    bool other = request->access_changes != auth->changes;
     return error == ERROR_OK && other ? check_needs(request, problem) : error;
 }
 
@@ -468,7 +468,7 @@ static bool is_known(struct request *request, struct view *view)
     if (request->headers.value[HEADER_AUTHORIZATION] == NULL &&
         cookie_read(request, &problem) != ERROR_OK)
         return false;
-    return find(request, view, &problem) == ERROR_OK && request->asker.found;
+    return find(request, view, &problem) == ERROR_OK && request->auth.found;
 }
 
 // Returns true for a session that this node does not know, because the backend will not keep it

@@ -10,7 +10,7 @@ enum {
 };
 
 static enum error add(struct buffer *list, const struct json_string_value *text, const char *where,
-                      const struct principal *asker, struct problem *problem)
+                      const struct principal *principal, struct problem *problem)
 {
     const char *reason =
         "an entry must be scheme:id:permissions, with permissions as letters from \"cdrwa\"";
@@ -18,14 +18,14 @@ static enum error add(struct buffer *list, const struct json_string_value *text,
     struct acl_words words;
 
     if (acl_read_words(text->text, text->length, &words) &&
-        acl_add(list, &words, asker, &reason) == ERROR_OK)
+        acl_add(list, &words, principal, &reason) == ERROR_OK)
         return ERROR_OK;
     return problem_set(problem, ERROR_INVALID_ACL, "\"%.*s\" in \"acl\" of %s: %s", (int)shown,
                        text->text, where, reason);
 }
 
 enum error acl_json_read(struct json_object *object, const char *where,
-                         const struct principal *asker, struct buffer *list, struct acl *acl,
+                         const struct principal *principal, struct buffer *list, struct acl *acl,
                          enum json_presence *presence, struct problem *problem)
 {
     struct json_string_value texts[ENTRIES_MAX];
@@ -38,7 +38,7 @@ enum error acl_json_read(struct json_object *object, const char *where,
     if (error != ERROR_OK || *presence == JSON_ABSENT)
         return error;
     for (size_t i = 0; i < count && error == ERROR_OK; i++)
-        error = add(list, &texts[i], where, asker, problem);
+        error = add(list, &texts[i], where, principal, problem);
     if (error == ERROR_OK && acl_take(list, acl, &reason) != ERROR_OK)
         error = problem_set(problem, ERROR_INVALID_ACL, "\"acl\" of %s: %s", where, reason);
     return error;

@@ -7,10 +7,10 @@
 #include "api/json_writer.h"
 #include "storage/state/acl.h"
 
-// Reads the optional member "acl". The scheme "auth" stands for the user `asker`. *acl points into
+// Reads the optional member "acl". The scheme "auth" stands for the user `principal`. *acl points into
 // `list`, or is empty. Errors: BAD_JSON, INVALID_ACL.
 enum error acl_json_read(struct json_object *object, const char *where,
-                         const struct principal *asker, struct buffer *list, struct acl *acl,
+                         const struct principal *principal, struct buffer *list, struct acl *acl,
                          enum json_presence *presence, struct problem *problem);
 // Writes the member "acl". Password digests are hidden unless `plain` is set.
 void acl_json_write(struct json_writer *json, struct acl acl, bool plain);

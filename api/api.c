@@ -24,11 +24,11 @@ static void init_service(struct service *service, const struct api_options *opti
 
     service->backend = *backend;
     service->lobby = lobby;
-    service->entry = options->entry;
+    service->access_mode = options->access_mode;
     service->limits = options->limits;
     service->console = options->console;
     service->rules = (struct guard_rules){
-        .any_host = options->entry->closed,
+        .any_host = options->access_mode->closed,
         .needs_tls = options->needs_tls,
         .allowed_hosts = options->allowed_hosts,
         .allowed_origins = options->allowed_origins,

@@ -8,7 +8,7 @@
 
 #include "base/failure.h"
 #include "edge/backend.h"
-#include "edge/entry.h"
+#include "edge/access_mode.h"
 #include "edge/lobby.h"
 #include "edge/protocol.h"
 #include "storage/state/live.h"
@@ -44,7 +44,7 @@ enum console_mode {
 };
 
 struct api_options {
-    const struct entry_policy *entry; // borrowed
+    const struct access_mode *access_mode; // borrowed
     // NULL-terminated: the names that an open node accepts in Host, besides IP literals and
     // localhost. A closed node accepts any name.
     const char *const *allowed_hosts;

@@ -4,7 +4,7 @@ api_libapi_a_SOURCES = \
 	api/access.c api/access.h \
 	api/acl_json.c api/acl_json.h \
 	api/api.c api/api.h \
-	api/asker.c api/asker.h \
+	api/auth.c api/auth.h \
 	api/auditing.c api/auditing.h \
 	api/console_files.h \
 	api/cookie.c api/cookie.h \

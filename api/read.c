@@ -107,7 +107,7 @@ static enum error session_error(const struct request *request, struct view *view
     if (session->id == 0 || is_local(request) || request->revises)
         return ERROR_OK;
     enum error error = view_session(view, session->id, &info);
-    if (error == ERROR_OK && (!session_belongs(&info, &request->asker.principal) ||
+    if (error == ERROR_OK && (!session_belongs(&info, &request->auth.principal) ||
                               memcmp(info.proof, session->proof, sizeof info.proof) != 0))
         return ERROR_SESSION_DENIED;
     return error;
@@ -118,7 +118,7 @@ static void answer_after_wait(struct request *request);
 static void answer_from(struct request *request, struct view *view, bool may_wait)
 {
     uint64_t zxid = view_position(view)->zxid;
-    uint32_t changes = request->asker.changes;
+    uint32_t changes = request->auth.changes;
     struct problem problem = {0};
 
     reply_set_zxid(request, zxid);
@@ -126,7 +126,7 @@ static void answer_from(struct request *request, struct view *view, bool may_wai
         reply_problem(request, &problem);
         return;
     }
-    if (changes != request->asker.changes && request->may != NULL && !request->may(request))
+    if (changes != request->auth.changes && request->may != NULL && !request->may(request))
         return;
     if (wanted_zxid(request) <= zxid) {
         problem.error = session_error(request, view);

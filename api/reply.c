@@ -239,7 +239,7 @@ static bool is_read_by_shell(const struct request *request)
 // might help.
 static void explain_list(const struct request *request, struct problem *problem)
 {
-    problem_set(problem, principal_refusal(&request->asker.principal),
+    problem_set(problem, principal_refusal(&request->auth.principal),
                 "an access list does not permit it; GET /v1/acl/... shows a znode's list to users "
                 "who may read it");
 }

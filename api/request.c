@@ -110,7 +110,7 @@ void request_reset(struct request *request)
 void request_deinit(struct request *request)
 {
     request_reset(request);
-    asker_deinit(&request->asker);
+    auth_deinit(&request->auth);
     buffer_deinit(&request->target);
     buffer_deinit(&request->path);
     query_deinit(&request->query);

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/api.h"
-#include "api/asker.h"
+#include "api/auth.h"
 #include "edge/client_address.h"
 #include "edge/credential.h"
 #include "edge/token.h"
@@ -32,8 +32,8 @@ typedef void (*read_answer)(struct request *request, struct view *view);
 // and the fields that api_open sets before `open`.
 struct service {
     struct backend backend;
-    struct lobby *lobby;              // borrowed
-    const struct entry_policy *entry; // borrowed
+    struct lobby *lobby;                   // borrowed
+    const struct access_mode *access_mode; // borrowed
     struct api_limits limits;
     enum console_mode console;
     struct guard_rules rules;
@@ -98,7 +98,7 @@ struct reply {
 struct request {
     struct service *service;             // borrowed
     const struct client_address *client; // borrowed
-    struct asker asker;      // belongs to the previous request until this one's head is checked
+    struct auth auth;        // belongs to the previous request until this one's head is checked
     uint32_t access_changes; // `asker.changes` when the route's `needs` were last found to be met
     bool postponed;          // the head was not enough to decide access; not admitted yet
     bool rights_asked;       // the barrier that precedes a refusal has been requested

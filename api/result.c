@@ -280,7 +280,7 @@ void result_add_owner(const struct request *request, struct problem *problem)
     if (problem->error != ERROR_NODE_EXISTS ||
         live_acquire(request->service->live, &live) != ERROR_OK)
         return;
-    view_read_for(live.view, &request->asker.principal);
+    view_read_for(live.view, &request->auth.principal);
     enum error error = view_get(live.view, problem->path, problem->path_length, false, &node);
     live_release(request->service->live, &live);
     if (error != ERROR_OK || node.stat.owner == 0)

@@ -59,7 +59,7 @@ static struct hash128 identify(const struct request *request)
     add_text(&all, request->headers.value[HEADER_IF_NONE_MATCH]);
     add_text(&all, request->headers.value[HEADER_CURLEW_LOCK]);
     buffer_u64(&all, request->session.id);
-    buffer_u64(&all, principal_owner(&request->asker.principal));
+    buffer_u64(&all, principal_owner(&request->auth.principal));
     buffer_string(&all, request->body.data, request->body.length);
     add_where_given(&all, &request->query);
     struct hash128 identity = hash128(all.data, all.length, 0);
@@ -71,7 +71,7 @@ static struct hash128 identify(const struct request *request)
 // are in use.
 static void scope_key_to_user(struct request *request, struct command *command)
 {
-    uint64_t owner = principal_owner(&request->asker.principal);
+    uint64_t owner = principal_owner(&request->auth.principal);
     struct buffer whole = {0};
 
     if (owner == 0)
@@ -89,7 +89,7 @@ enum error submit_prepare(struct request *request, struct command *command, stru
     const struct api_limits *limits = &request->service->limits;
 
     command->work_max = limits->transaction_nodes;
-    command->who = request->asker.principal.who;
+    command->requester = request->auth.principal.requester;
     if (request->session.id != 0) {
         command->actor = request->session.id;
         command->proof = request->session.proof;
@@ -103,7 +103,7 @@ enum error submit_prepare(struct request *request, struct command *command, stru
         return error;
     // A user without write rights gets no stored outcome, because it would take up space that
     // writers need.
-    if (!principal_writes(&request->asker.principal)) {
+    if (!principal_writes(&request->auth.principal)) {
         command->key = NULL;
         return ERROR_OK;
     }

@@ -17,7 +17,7 @@ static bool find_hiding(const struct principal *principal, size_t top_length, co
     struct grant grant;
 
     *hiding = (struct grant){.path_length = SIZE_MAX};
-    while (principal->who.kind == WHO_USER && grants_next(&rest, &grant)) {
+    while (principal->requester.kind == REQUESTER_USER && grants_next(&rest, &grant)) {
         if (grant.level == LEVEL_NONE && grant.path_length > top_length &&
             grant.path_length < hiding->path_length &&
             path_is_within(path, length, grant.path, grant.path_length) &&
@@ -103,12 +103,13 @@ uint64_t visible_grants_since(const struct principal *principal, struct view *vi
 {
     struct user user;
 
-    if (principal->who.kind != WHO_USER)
+    if (principal->requester.kind != REQUESTER_USER)
         return 0;
     if (view_user(view, principal->name, strlen(principal->name), &user) != ERROR_OK)
         return view_position(view)->zxid;
-    bool narrowed_later = principal->who.token > user.mzxid && !has_all_grants(principal, &user);
-    return narrowed_later ? principal->who.token : user.mzxid;
+    bool narrowed_later =
+        principal->requester.token > user.mzxid && !has_all_grants(principal, &user);
+    return narrowed_later ? principal->requester.token : user.mzxid;
 }
 
 uint64_t visible_past_start(const struct principal *principal, struct view *view)

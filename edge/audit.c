@@ -78,16 +78,18 @@ static void put_id(struct buffer *line, const char *name, uint64_t id)
 
 // Writes the user who submitted the request. Name and label are omitted if the connection has since
 // authenticated as another user or with another token.
-static void put_client(struct buffer *line, const struct audit_entry *entry, const struct who *who)
+static void put_client(struct buffer *line, const struct audit_entry *entry,
+                       const struct requester *requester)
 {
     const struct principal *principal = entry->principal;
-    bool same = who->kind == principal->who.kind && who->user == principal->who.user &&
-                who->token == principal->who.token;
+    bool same = requester->kind == principal->requester.kind &&
+                requester->user == principal->requester.user &&
+                requester->token == principal->requester.token;
     char address[INET6_ADDRSTRLEN];
 
     client_address_write(entry->client, address);
     put_member(line, "user", principal->name, same ? strlen(principal->name) : 0);
-    put_id(line, "token", who->token);
+    put_id(line, "token", requester->token);
     put_member(line, "label", principal->label, same ? strlen(principal->label) : 0);
     put_member(line, "address", address, strlen(address));
     if (entry->forwarded != NULL)
@@ -221,7 +223,8 @@ static void write_line(struct audit *audit, const struct audit_entry *entry,
 
     timestamp_write(time);
     buffer_printf(&line, "{\"ts\":\"%s\",\"node\":%u", time, atomic_load(&audit->node));
-    put_client(&line, entry, entry->command != NULL ? &command->who : &entry->principal->who);
+    put_client(&line, entry,
+               entry->command != NULL ? &command->requester : &entry->principal->requester);
     put_operation(&line, entry, command);
     put_outcome(&line, entry);
     if (left_out > 0)

@@ -12,7 +12,7 @@ edge_libedge_a_SOURCES = \
 	edge/credential.c edge/credential.h \
 	edge/deadlines.c edge/deadlines.h \
 	edge/door.c edge/door.h \
-	edge/entry.c edge/entry.h \
+	edge/access_mode.c edge/access_mode.h \
 	edge/expiry.c edge/expiry.h \
 	edge/figures.h \
 	edge/hangup.c edge/hangup.h \

@@ -14,7 +14,7 @@
 
 enum { NODE_REASON_MAX = 320, NODE_URL_MAX = 280, NODE_VERSION_MAX = 32 };
 
-// Whether the member requires tokens from its clients (entry.h).
+// Whether the member requires tokens from its clients (access_mode.h).
 enum member_access { MEMBER_ACCESS_UNKNOWN, MEMBER_OPEN, MEMBER_CLOSED };
 
 // Which formats a member's program supports (storage/state/format.h).

@@ -2,7 +2,7 @@
 noinst_LIBRARIES += server/libserver.a
 server_libserver_a_SOURCES = \
 	server/certificates.c server/certificates.h \
-	server/entrance.c server/entrance.h \
+	server/access_setup.c server/access_setup.h \
 	server/fatal.c server/fatal.h \
 	server/health.c server/health.h \
 	server/limits.c server/limits.h \

@@ -354,8 +354,8 @@ static void stop_api(struct node *node)
 static enum error start_api(struct node *node, struct failure *failure)
 {
     const struct options *options = node->options;
-    struct api_options api_options = {.entry = &node->entrance.entry,
-                                      .allowed_hosts = node->entrance.hosts,
+    struct api_options api_options = {.access_mode = &node->access_setup.access_mode,
+                                      .allowed_hosts = node->access_setup.hosts,
                                       .allowed_origins = options->allowed_origins.values,
                                       .needs_tls = options->tls_certificate[0] != '\0',
                                       .console = options_console(options),
@@ -363,7 +363,7 @@ static enum error start_api(struct node *node, struct failure *failure)
     struct zookeeper_settings zookeeper_settings = options_zookeeper_settings(options);
     struct backend backend = node_backend(node);
 
-    zookeeper_settings.entry = &node->entrance.entry;
+    zookeeper_settings.access_mode = &node->access_setup.access_mode;
     node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->lobby);
     start_status_init(&node->start, node->identity.node, &node->list);
     start_status_set(&node->start, "the node is starting: it is reading its journal");
@@ -452,7 +452,8 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
     if (error == ERROR_OK)
         error = open_directory(node, &owner, failure);
     if (error == ERROR_OK)
-        error = entrance_open(options, &node->list, node->identity.node, &node->entrance, failure);
+        error = access_setup_open(options, &node->list, node->identity.node, &node->access_setup,
+                                  failure);
     if (error == ERROR_OK) {
         node->certificates = certificates_open(options, node->self.port != 0);
         error = start_api(node, failure);
@@ -518,7 +519,7 @@ void node_stop(struct node *node)
     digests_deinit(&node->digests);
     audit_drain(&node->lobby->audit);
     lobby_stop(node->lobby);
-    entrance_close(&node->entrance);
+    access_setup_close(&node->access_setup);
     certificates_close(node->certificates);
     live_free(node->live);
     installer_deinit(&node->installer);

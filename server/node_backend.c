@@ -116,7 +116,7 @@ struct node_facts node_facts(struct node *node)
                                .alone = node_is_alone(node),
                                .disk_full = atomic_load(&node->disk_full),
                                .damaged = keeper_has_seen_damage(node->keeper),
-                               .closed = node->entrance.entry.closed,
+                               .closed = node->access_setup.access_mode.closed,
                                .disk_free_bytes = atomic_load(&node->disk_free_bytes),
                                .client = node->client,
                                .replace_after_ms = node->options->replace_after_ms,

@@ -47,7 +47,7 @@ static void write_identity(struct buffer *text, const struct node *node,
                      "Whether a file was found damaged or unreadable since the node started.",
                      now->damaged);
     exposition_gauge(text, "curlew_access_open", "Whether clients need no token.",
-                     !node->entrance.entry.closed);
+                     !node->access_setup.access_mode.closed);
 }
 
 static void write_leadership(struct buffer *text, const struct node *node,

@@ -19,7 +19,7 @@
 #include "server/replication/journal_writer.h"
 #include "server/catchup/keeper.h"
 #include "server/certificates.h"
-#include "server/entrance.h"
+#include "server/access_setup.h"
 #include "server/node.h"
 #include "server/node_metrics.h"
 #include "server/members/digests.h"
@@ -93,7 +93,7 @@ struct node {
     struct reaper *reaper;
     atomic_uint_fast64_t streams; // number of session streams named so far
     struct lobby *lobby;
-    struct entrance entrance;
+    struct access_setup access_setup;
     struct certificates *certificates;
     struct zookeeper *zookeeper; // NULL: not started yet
     struct api *api;             // as above

@@ -114,7 +114,7 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
     }
     if (report->role == PAXOS_LEADER)
         freshness_note(&node->core.freshness, report, peer->heard_ns / 1000);
-    entrance_compare(&node->entrance, from, report->closed);
+    access_setup_compare(&node->access_setup, from, report->closed);
 }
 
 // The last report of a peer that has gone silent counts for `silence_ms`, which is also how long

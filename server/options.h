@@ -44,7 +44,7 @@ struct options {
     const char *tls_certificate; // empty: no TLS for clients
     const char *tls_key;
     const char *tls_authority;   // empty: clients are not asked for certificates
-    const char *access;          // "open", "closed"; empty: see entrance.h
+    const char *access;          // "open", "closed"; empty: see access_setup.h
     const char *published;       // address that clients use; empty: `listen`
     const char *root_token_file; // empty: only the token generated at each start
     const char *audit;           // empty: no file; "-": standard output

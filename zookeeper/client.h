@@ -100,9 +100,9 @@ struct zk_client {
     uint64_t last_zxid; // from its connect request
     uint64_t zxid;      // the highest zxid sent to it
     struct zk_identity identity;
-    bool is_guest;    // counted in the limit on anonymous clients
-    bool is_new;      // if the client is anonymous, its session ends with this connection
-    uint64_t session; // 0: none yet
+    bool is_anonymous; // counted in the limit on anonymous clients
+    bool is_new;       // if the client is anonymous, its session ends with this connection
+    uint64_t session;  // 0: none yet
     uint64_t tenure;
     uint32_t timeout_ms;
     struct session_binding binding;

@@ -177,7 +177,7 @@ static enum zk_error answer_who_am_i(struct zk_client *client)
     jute_put_int(&client->out, 0);
     put_identity(&client->out, "ip", address, strlen(address));
     struct buffer list = {0};
-    acl_add_asker(&list, PERMISSIONS_ALL, principal);
+    acl_add_principal(&list, PERMISSIONS_ALL, principal);
     shown = (struct acl){list.data, list.length};
     for (; acl_next(&shown, &entry); count++) {
         const char *colon = entry.scheme == SCHEME_DIGEST ? memchr(entry.id, ':', entry.id_length)
@@ -336,7 +336,7 @@ static enum zk_progress refuse_change(struct zk_client *client, const struct zk_
 static enum zk_progress change(struct zk_client *client, struct zk_call *call, struct view *view)
 {
     const struct zookeeper_settings *settings = &client->ports->service->settings;
-    struct zk_writer writer = {.asker = &client->identity.principal,
+    struct zk_writer writer = {.principal = &client->identity.principal,
                                .session = client->session,
                                .tenure = client->tenure,
                                .proof = client->proof,
@@ -346,7 +346,8 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
 
     if (zk_queue_is_full(client))
         return ZK_WAITS;
-    if (zk_identity_is_guest(&client->identity)) // never replicate an anonymous client's request
+    if (zk_identity_is_anonymous(
+            &client->identity)) // never replicate an anonymous client's request
         return refuse_change(client, call);
     if (call->type == ZK_SET_ACL)
         writer.format = live_format(atomic_load(&client->ports->service->live));
@@ -369,7 +370,7 @@ static enum zk_progress change(struct zk_client *client, struct zk_call *call, s
 static enum zk_progress change_quota(struct zk_client *client, struct zk_call *call,
                                      struct view *view)
 {
-    if (!zk_identity_is_guest(&client->identity) && !has_caught_up(client))
+    if (!zk_identity_is_anonymous(&client->identity) && !has_caught_up(client))
         return ZK_WAITS;
     if (view == NULL)
         return ZK_NEEDS_VIEW;
@@ -391,7 +392,8 @@ static bool is_too_fast(struct zk_client *client, int32_t type)
         type == ZK_CLOSE_SESSION || type == ZK_SET_WATCHES || type == ZK_SET_WATCHES2)
         return false;
     if (!client->paced)
-        client->is_too_fast = !rates_take(rates, principal->who.user, principal->requests_per_s);
+        client->is_too_fast =
+            !rates_take(rates, principal->requester.user, principal->requests_per_s);
     client->paced = true;
     return client->is_too_fast;
 }
@@ -507,9 +509,9 @@ void zk_conversation_leave(struct zk_client *client)
 {
     if (client->session != 0 && !client->ignores_input)
         counter_add(&client->ports->service->dropped, 1);
-    if (client->is_guest && client->is_new && client->session != 0)
+    if (client->is_anonymous && client->is_new && client->session != 0)
         zk_queue_close_session(client, 0);
-    if (client->is_guest)
-        admission_leave(client->ports->service->guests, &client->address.any);
-    client->is_guest = false;
+    if (client->is_anonymous)
+        admission_leave(client->ports->service->anonymous_clients, &client->address.any);
+    client->is_anonymous = false;
 }

@@ -6,7 +6,7 @@
 #include <gnutls/gnutls.h>
 #include <string.h>
 
-#include "edge/entry.h"
+#include "edge/access_mode.h"
 #include "edge/token.h"
 
 #define SUPER "super" // ZooKeeper's name for root
@@ -17,12 +17,13 @@ void zk_identity_deinit(struct zk_identity *identity)
     buffer_deinit(&identity->digests);
 }
 
-static enum error become(struct zk_identity *identity, struct view *view, const struct who *who)
+static enum error become(struct zk_identity *identity, struct view *view,
+                         const struct requester *requester)
 {
-    struct who asked = *who;
+    struct requester asked = *requester;
 
-    memcpy(asked.address, identity->principal.who.address, sizeof asked.address);
-    asked.address_length = identity->principal.who.address_length;
+    memcpy(asked.address, identity->principal.requester.address, sizeof asked.address);
+    asked.address_length = identity->principal.requester.address_length;
     asked.digests = identity->digests.data;
     asked.digests_length = identity->digests.length;
     return view_principal(view, &asked, &identity->principal);
@@ -30,17 +31,18 @@ static enum error become(struct zk_identity *identity, struct view *view, const 
 
 enum error zk_identity_begin(struct zk_identity *identity, struct view *view)
 {
-    struct who who = {.kind = WHO_OPEN};
+    struct requester requester = {.kind = REQUESTER_OPEN};
     struct user user;
 
     if (identity->closed) {
         enum error error = view_user(view, USER_ANONYMOUS, strlen(USER_ANONYMOUS), &user);
         if (error != ERROR_OK && error != ERROR_NOT_FOUND)
             return error;
-        who = (struct who){.kind = error == ERROR_OK ? WHO_USER : WHO_GUEST,
-                           .user = error == ERROR_OK ? user.id : 0};
+        requester =
+            (struct requester){.kind = error == ERROR_OK ? REQUESTER_USER : REQUESTER_ANONYMOUS,
+                               .user = error == ERROR_OK ? user.id : 0};
     }
-    return become(identity, view, &who);
+    return become(identity, view, &requester);
 }
 
 // Writes a credential's id as it appears in ZooKeeper's access lists: the name, a colon, and the
@@ -71,7 +73,7 @@ static enum error write_digest(struct buffer *into, const char *credential, size
 static enum error add_digest(struct zk_identity *identity, const char *credential, size_t length)
 {
     struct buffer *digests = &identity->digests;
-    struct who *who = &identity->principal.who;
+    struct requester *requester = &identity->principal.requester;
     struct buffer digest = {0};
 
     enum error error = write_digest(&digest, credential, length);
@@ -82,8 +84,8 @@ static enum error add_digest(struct zk_identity *identity, const char *credentia
     if (error == ERROR_OK && !known)
         buffer_append(digests, digest.data, digest.length);
     buffer_deinit(&digest);
-    who->digests = digests->data;
-    who->digests_length = digests->length;
+    requester->digests = digests->data;
+    requester->digests_length = digests->length;
     return error;
 }
 
@@ -97,12 +99,13 @@ static enum error authenticate_token(struct zk_identity *identity, struct view *
                                      const struct token *token, const char *name,
                                      size_t name_length)
 {
-    const struct who who = {.kind = WHO_USER, .user = token->user, .token = token->id};
+    const struct requester requester = {
+        .kind = REQUESTER_USER, .user = token->user, .token = token->id};
     struct principal shown = {0};
 
-    enum error error = view_principal(view, &who, &shown);
+    enum error error = view_principal(view, &requester, &shown);
     if (error == ERROR_OK && is_named(shown.name, name, name_length))
-        error = become(identity, view, &who);
+        error = become(identity, view, &requester);
     principal_deinit(&shown);
     return error == ERROR_UNAUTHENTICATED ? ERROR_OK : error;
 }
@@ -113,7 +116,7 @@ enum error zk_identity_authenticate(struct zk_identity *identity, const struct z
     const char *colon = length > 0 ? memchr(credential, ':', length) : NULL;
     size_t name_length = colon != NULL ? (size_t)(colon - credential) : length;
     size_t token_length = colon != NULL ? length - name_length - 1 : 0;
-    struct root_token *root = service->settings.entry->root;
+    struct root_token *root = service->settings.access_mode->root;
     uint8_t hash[TOKEN_HASH_BYTES];
     struct token token;
 
@@ -124,7 +127,7 @@ enum error zk_identity_authenticate(struct zk_identity *identity, const struct z
             !is_named(SUPER, credential, name_length))
             return ERROR_OK;
         identity->root_generation = root_token_generation(root);
-        return become(identity, view, &(struct who){.kind = WHO_ROOT});
+        return become(identity, view, &(struct requester){.kind = REQUESTER_ROOT});
     }
     token_hash(colon + 1, token_length, hash);
     enum error error = view_token(view, hash, &token);
@@ -136,17 +139,18 @@ enum error zk_identity_authenticate(struct zk_identity *identity, const struct z
 
 enum error zk_identity_renew(struct zk_identity *identity, struct view *view)
 {
-    const struct who who = identity->principal.who;
+    const struct requester requester = identity->principal.requester;
 
-    if (who.kind == WHO_GUEST || (who.kind == WHO_USER && who.token == 0))
+    if (requester.kind == REQUESTER_ANONYMOUS ||
+        (requester.kind == REQUESTER_USER && requester.token == 0))
         return zk_identity_begin(identity, view);
-    return become(identity, view, &who);
+    return become(identity, view, &requester);
 }
 
 bool zk_identity_is_outdated(const struct zk_identity *identity, const struct zk_service *service)
 {
-    return identity->principal.who.kind == WHO_ROOT &&
-           identity->root_generation != root_token_generation(service->settings.entry->root);
+    return identity->principal.requester.kind == REQUESTER_ROOT &&
+           identity->root_generation != root_token_generation(service->settings.access_mode->root);
 }
 
 bool zk_identity_reads(const struct zk_identity *identity, const char *path, size_t length)
@@ -154,7 +158,7 @@ bool zk_identity_reads(const struct zk_identity *identity, const char *path, siz
     return principal_level(&identity->principal, path, length, NULL) >= LEVEL_READ;
 }
 
-bool zk_identity_is_guest(const struct zk_identity *identity)
+bool zk_identity_is_anonymous(const struct zk_identity *identity)
 {
-    return identity->principal.who.kind == WHO_GUEST;
+    return identity->principal.requester.kind == REQUESTER_ANONYMOUS;
 }

@@ -4,7 +4,7 @@
 //
 // ZooKeeper's clients authenticate after their session has begun, if at all: `addauth digest
 // NAME:TOKEN`. Until then, a client of a closed node is the user `anonymous`, if that exists.
-// Otherwise it is an anonymous client (WHO_GUEST), which has a session and no rights.
+// Otherwise it is an anonymous client (REQUESTER_ANONYMOUS), which has a session and no rights.
 #pragma once
 
 #include "storage/state/access.h"
@@ -14,7 +14,7 @@ struct zk_identity {
     struct principal principal;
     uint64_t root_generation; // of the root token that the client presented
     bool closed;              // the node requires a token from this client
-    struct buffer digests;    // as in struct who, for all credentials that are not tokens
+    struct buffer digests;    // as in struct requester, for all credentials that are not tokens
 };
 
 void zk_identity_deinit(struct zk_identity *identity);
@@ -31,4 +31,4 @@ enum error zk_identity_renew(struct zk_identity *identity, struct view *view);
 // Returns whether the client authenticated as root before the operator's root token changed.
 bool zk_identity_is_outdated(const struct zk_identity *identity, const struct zk_service *service);
 bool zk_identity_reads(const struct zk_identity *identity, const char *path, size_t length);
-bool zk_identity_is_guest(const struct zk_identity *identity);
+bool zk_identity_is_anonymous(const struct zk_identity *identity);

@@ -62,9 +62,10 @@ static uint32_t clamp(const struct zookeeper_settings *settings, int32_t wanted_
 // do. A client that may only read needs a session too, if only to authenticate.
 static void open_session(struct zk_client *client, struct buffer *into)
 {
-    bool open = client->identity.principal.who.kind == WHO_OPEN;
+    bool open = client->identity.principal.requester.kind == REQUESTER_OPEN;
     char address[INET6_ADDRSTRLEN];
-    struct command command = {.op_count = 1, .who.kind = open ? WHO_OPEN : WHO_GUEST};
+    struct command command = {.op_count = 1,
+                              .requester.kind = open ? REQUESTER_OPEN : REQUESTER_ANONYMOUS};
     struct op op = {
         .type = OP_SESSION_OPEN,
         .session = {.timeout_ms = client->timeout_ms, .proof = client->proof, .address = address}};
@@ -94,7 +95,7 @@ static void take_session(struct zk_client *client, const struct zk_hello *hello,
     struct command command = {.op_count = 1,
                               .actor = client->session,
                               .proof = client->proof,
-                              .who = client->identity.principal.who};
+                              .requester = client->identity.principal.requester};
     struct op op = {.type = OP_SESSION_BIND,
                     .session = {.id = client->session, .binding = client->binding}};
     command_encode_begin(into, &command);
@@ -112,14 +113,15 @@ static bool is_transport_allowed(const struct zk_client *client)
 
 bool zk_join_count(struct zk_client *client)
 {
-    struct admission *guests = client->ports->service->guests;
-    bool guest = zk_identity_is_guest(&client->identity);
+    struct admission *anonymous_clients = client->ports->service->anonymous_clients;
+    bool anonymous = zk_identity_is_anonymous(&client->identity);
 
-    if (guest && !client->is_guest && admission_enter(guests, &client->address.any) != ERROR_OK)
+    if (anonymous && !client->is_anonymous &&
+        admission_enter(anonymous_clients, &client->address.any) != ERROR_OK)
         return false;
-    if (!guest && client->is_guest)
-        admission_leave(guests, &client->address.any);
-    client->is_guest = guest;
+    if (!anonymous && client->is_anonymous)
+        admission_leave(anonymous_clients, &client->address.any);
+    client->is_anonymous = anonymous;
     return true;
 }
 

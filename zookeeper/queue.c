@@ -155,7 +155,7 @@ void zk_queue_submit(struct zk_client *client, struct zk_pending *pending,
 void zk_queue_close_session(struct zk_client *client, int32_t xid)
 {
     struct zk_pending *pending = zk_queue_new(client, xid, ZK_CLOSE_SESSION);
-    const struct zk_writer writer = {.asker = &client->identity.principal,
+    const struct zk_writer writer = {.principal = &client->identity.principal,
                                      .session = client->session,
                                      .tenure = client->tenure,
                                      .proof = client->proof};

@@ -18,9 +18,9 @@ struct zk_service {
     atomic_uint_fast64_t answered; // the results of all changes up to this zxid were delivered
     atomic_size_t connections;
     atomic_size_t watches;
-    struct admission *guests; // owned; limits the anonymous clients of a closed node
-    struct counter received;  // requests
-    struct counter sent;      // replies and events
+    struct admission *anonymous_clients; // owned; limits the anonymous clients of a closed node
+    struct counter received;             // requests
+    struct counter sent;                 // replies and events
     // See struct client_figures.
     atomic_size_t waiting; // submissions in flight
     atomic_size_t syncs;

@@ -2,7 +2,7 @@
 // The settings for ZooKeeper's clients.
 #pragma once
 
-#include "edge/entry.h"
+#include "edge/access_mode.h"
 
 struct zookeeper_settings {
     uint32_t workers;          // threads, >= 1
@@ -10,6 +10,6 @@ struct zookeeper_settings {
     uint64_t container_ms;     // how long a container stays without children
     uint32_t timeout_least_ms; // a client's requested session timeout is clamped to these two
     uint32_t timeout_most_ms;
-    bool needs_tls;                   // clients on other machines need TLS to get a session
-    const struct entry_policy *entry; // the access mode; borrowed
+    bool needs_tls;                        // clients on other machines need TLS to get a session
+    const struct access_mode *access_mode; // the access mode; borrowed
 };

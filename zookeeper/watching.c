@@ -27,10 +27,10 @@ enum zk_error zk_watching_admit(struct zk_client *client, const struct zk_call *
 
     if (!adds)
         return ZK_OK;
-    if (zk_identity_is_guest(&client->identity))
+    if (zk_identity_is_anonymous(&client->identity))
         return ZK_NO_AUTH; // it would get no events, and use up memory that others need
     zk_watches_charge(client->ports->watches, &client->watcher,
-                      client->identity.principal.who.user);
+                      client->identity.principal.requester.user);
     return zk_watches_have_room(client->ports->watches, &client->watcher) ? ZK_OK
                                                                           : ZK_OPERATION_TIMEOUT;
 }

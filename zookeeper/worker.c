@@ -202,9 +202,10 @@ static void add_client(struct zk_worker *worker, const struct new_socket *new_so
 
     client->fd = new_socket->fd;
     client->address = new_socket->address;
-    struct who *who = &client->identity.principal.who;
-    who->address_length = client_address_bytes(&client->address, who->address);
-    client->identity.closed = entry_is_closed(worker->service->settings.entry, &client->address);
+    struct requester *requester = &client->identity.principal.requester;
+    requester->address_length = client_address_bytes(&client->address, requester->address);
+    client->identity.closed =
+        access_mode_is_closed(worker->service->settings.access_mode, &client->address);
     client->ports = &worker->ports;
     client->watcher.id = ++worker->last_id;
     client->polled = event.events;
@@ -271,7 +272,7 @@ static void joined(void *context, struct zk_client *client)
         suspect(worker, before);
     map_put(&worker->sessions, client->session, client);
     zk_client_hear(client, clock_monotonic_ns());
-    uint64_t wait_ms = client->is_guest ? CONNECT_MS : client->timeout_ms;
+    uint64_t wait_ms = client->is_anonymous ? CONNECT_MS : client->timeout_ms;
     set_deadline(worker, client, client->heard_ns + wait_ms * NS_PER_MS);
 }
 
@@ -511,7 +512,7 @@ static void check_sessions(struct zk_worker *worker, struct view *view)
 // Returns whether the client acted as the user `anonymous`, and that user has been deleted.
 static bool has_lost_user(const struct zk_client *client)
 {
-    return !client->is_guest && zk_identity_is_guest(&client->identity);
+    return !client->is_anonymous && zk_identity_is_anonymous(&client->identity);
 }
 
 // After users or tokens change, closes clients whose token is gone before they get more events.
@@ -630,7 +631,7 @@ static void expire(struct zk_worker *worker, uint64_t now_ns)
         if ((client->polled & EPOLLIN) != 0)
             receive(worker, client); // input that arrived while this thread was stalled
         uint64_t silent_ns = client->heard_ns + client->timeout_ms * NS_PER_MS;
-        if (client->phase == ZK_SERVED && silent_ns > now_ns && !client->is_guest) {
+        if (client->phase == ZK_SERVED && silent_ns > now_ns && !client->is_anonymous) {
             set_deadline(worker, client, silent_ns);
             continue;
         }

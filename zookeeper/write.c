@@ -112,7 +112,7 @@ static enum zk_error take_acl(const struct zk_call *call, const struct zk_writer
                                         .scheme_length = entry.scheme.length,
                                         .id = (const char *)entry.id.data,
                                         .id_length = entry.id.length};
-        error = acl_add(list, &words, writer->asker, &reason);
+        error = acl_add(list, &words, writer->principal, &reason);
     }
     if (error == ERROR_OK)
         error = acl_take(list, &op->acl, &reason);
@@ -165,7 +165,7 @@ static void begin(const struct zk_writer *writer, bool multi, uint32_t count, st
                               .actor = writer->session,
                               .proof = writer->proof,
                               .tenure = writer->tenure,
-                              .who = writer->asker->who};
+                              .requester = writer->principal->requester};
 
     command_encode_begin(into, &command);
 }

@@ -8,7 +8,7 @@
 
 // The user and session for which a command is written, and the limits that apply.
 struct zk_writer {
-    const struct principal *asker; // borrowed
+    const struct principal *principal; // borrowed
     uint64_t session;
     uint64_t tenure;
     const uint8_t *proof; // SESSION_PROOF_BYTES; borrowed

@@ -13,7 +13,8 @@
 
 enum {
     FIRST_ZOOKEEPER = FIRST_UNKNOWN + 1,
-    GUESTS_MAX = 1000, // anonymous clients; each holds a session without being authenticated
+    ANONYMOUS_CLIENTS_MAX =
+        1000, // anonymous clients; each holds a session without being authenticated
 };
 
 struct zookeeper {
@@ -30,7 +31,7 @@ struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
     zookeeper->service.settings = *settings;
     zookeeper->service.backend = *backend;
     zookeeper->service.lobby = lobby;
-    zookeeper->service.guests = admission_new(GUESTS_MAX, 0);
+    zookeeper->service.anonymous_clients = admission_new(ANONYMOUS_CLIENTS_MAX, 0);
     zookeeper->workers = memory_zalloc(settings->workers * sizeof(struct zk_worker *));
     for (uint32_t i = 0; i < settings->workers; i++)
         zookeeper->workers[i] = zk_worker_start(&zookeeper->service);
@@ -165,7 +166,7 @@ void zookeeper_free(struct zookeeper *zookeeper)
         return;
     for (uint32_t i = 0; i < zookeeper->service.settings.workers; i++)
         zk_worker_free(zookeeper->workers[i]);
-    admission_free(zookeeper->service.guests);
+    admission_free(zookeeper->service.anonymous_clients);
     free(zookeeper->workers);
     free(zookeeper);
 }

@@ -50,19 +50,19 @@ enum error access_take_token(struct request *request, struct json_object *object
 enum error access_token_owner(const struct request *request, const char **name, size_t *length,
                               struct problem *problem)
 {
-    const struct principal *asker = &request->asker.principal;
-    bool is_self = *name == NULL ||
-                   (strlen(asker->name) == *length && memcmp(asker->name, *name, *length) == 0);
+    const struct principal *principal = &request->auth.principal;
+    bool is_self = *name == NULL || (strlen(principal->name) == *length &&
+                                     memcmp(principal->name, *name, *length) == 0);
 
-    if (request->asker.stranger || (!is_self && !access_is_admin(request)))
+    if (request->auth.anonymous || (!is_self && !access_is_admin(request)))
         return access_refuse(request, "/", 1, LEVEL_ADMIN, problem);
     if (*name != NULL)
         return ERROR_OK;
-    if (asker->who.kind == WHO_ROOT)
+    if (principal->requester.kind == REQUESTER_ROOT)
         return problem_set(problem, ERROR_BAD_ARGUMENTS,
                            "root's tokens are files on the nodes; name another user with \"user\"");
-    *name = asker->name;
-    *length = strlen(asker->name);
+    *name = principal->name;
+    *length = strlen(principal->name);
     return ERROR_OK;
 }
 
@@ -78,7 +78,7 @@ static void explain(struct request *request, struct problem *problem)
     else if (error == ERROR_PRECONDITION_FAILED)
         problem_set(problem, error, "user %.*s does not match If-Match or If-None-Match", length,
                     access.user);
-    else if (error == ERROR_NO_AUTH && request->asker.principal.dependent)
+    else if (error == ERROR_NO_AUTH && request->auth.principal.dependent)
         problem_set(problem, error,
                     "this token was created with another token, so it cannot create tokens and can "
                     "delete only itself");

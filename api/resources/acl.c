@@ -64,7 +64,7 @@ static enum error parse(const struct request *request, struct buffer *list, stru
 
     enum error error = body_parse(request, &form, &document, problem);
     if (error == ERROR_OK)
-        error = acl_json_read(json_root(document), "the body", &request->asker.principal, list,
+        error = acl_json_read(json_root(document), "the body", &request->auth.principal, list,
                               &op->acl, &presence, problem);
     if (error == ERROR_OK && presence == JSON_ABSENT)
         error = problem_set(problem, ERROR_BAD_JSON, "the body has no \"acl\"");

@@ -44,10 +44,10 @@ void grants_json_write(struct json_writer *json, struct grants grants)
     json_close(json, '}');
 }
 
-void grants_json_write_asker(struct json_writer *json, const struct principal *principal)
+void grants_json_write_principal(struct json_writer *json, const struct principal *principal)
 {
     json_known_string(json, "user", principal->name);
-    if (principal->who.kind == WHO_USER) {
+    if (principal->requester.kind == REQUESTER_USER) {
         grants_json_write(json, (struct grants){principal->grants.data, principal->grants.length});
         return;
     }

@@ -14,4 +14,4 @@ enum error grants_json_read(struct json_object *object, const char *where, struc
 void grants_json_write(struct json_writer *json, struct grants grants);
 // Writes the members "user" and "grants". A principal that has no stored grants, such as root, is
 // shown with its access level on "/".
-void grants_json_write_asker(struct json_writer *json, const struct principal *principal);
+void grants_json_write_principal(struct json_writer *json, const struct principal *principal);

@@ -49,7 +49,7 @@ static bool is_before(const struct history_position *position, uint64_t zxid, ui
 bool history_is_shown(const struct request *request, const char *path, size_t length)
 {
     return path_is_within(path, length, request_path(request), request->path_length) &&
-           !visible_is_hidden(&request->asker.principal, request->path_length, path, length);
+           !visible_is_hidden(&request->auth.principal, request->path_length, path, length);
 }
 
 static bool is_full(const struct history_page *page)
@@ -306,7 +306,7 @@ static enum error take_kept(struct history_page *page, struct view *view,
 enum error history_check_at(const struct request *request, struct view *view, uint64_t at,
                             struct problem *problem)
 {
-    uint64_t start = visible_past_start(&request->asker.principal, view);
+    uint64_t start = visible_past_start(&request->auth.principal, view);
 
     if (at >= start)
         return ERROR_OK;
@@ -382,7 +382,7 @@ static enum error find_first(struct history_page *page, struct view *view,
 {
     const struct query *query = &page->request->query;
     uint64_t start = kept->id != 0 ? kept->from : view_history_start(view);
-    uint64_t allowed = visible_past_start(&page->request->asker.principal, view);
+    uint64_t allowed = visible_past_start(&page->request->auth.principal, view);
     uint64_t ago_ms = (uint64_t)query->value[QUERY_SINCE], position = 0;
 
     if (start < allowed)

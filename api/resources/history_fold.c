@@ -344,10 +344,10 @@ static bool note_kept_time(void *context, const struct past_change *change)
 // Returns an upper bound for the time of `zxid`. It is exact if that zxid set the user's grants.
 static uint64_t latest_time(const struct fold *fold, uint64_t zxid)
 {
-    const struct principal *principal = &fold->request->asker.principal;
+    const struct principal *principal = &fold->request->auth.principal;
     struct user user;
 
-    if (principal->who.kind == WHO_USER &&
+    if (principal->requester.kind == REQUESTER_USER &&
         view_user(fold->view, principal->name, strlen(principal->name), &user) == ERROR_OK &&
         user.mzxid == zxid)
         return user.mtime;
@@ -385,7 +385,7 @@ static enum error read_back_from(struct fold *fold, const struct request *reques
     *fold = (struct fold){.request = request,
                           .view = view,
                           .seed = random_u64(),
-                          .allowed = visible_past_start(&request->asker.principal, view)};
+                          .allowed = visible_past_start(&request->auth.principal, view)};
     enum error error = find_sources(fold);
     return error != ERROR_OK ? error : take_all(fold, newest, after);
 }

@@ -363,7 +363,7 @@ static void submit(struct plan *plan, struct command *command)
 // would reveal znodes that the user may not access.
 static enum error check_grants(const struct request *request, struct problem *problem)
 {
-    if (principal_lowest(&request->asker.principal, request_path(request), request->path_length,
+    if (principal_lowest(&request->auth.principal, request_path(request), request->path_length,
                          NULL) >= LEVEL_WRITE)
         return ERROR_OK;
     return problem_set(problem, ERROR_NO_AUTH,

@@ -10,13 +10,13 @@ void login_post(struct request *request)
     struct problem problem = {0};
     struct buffer token = {0};
 
-    if (request->asker.stranger) {
+    if (request->auth.anonymous) {
         problem_set(&problem, ERROR_UNAUTHENTICATED,
                     "send the token to store as Authorization: Bearer TOKEN");
         reply_problem(request, &problem);
         return;
     }
-    asker_token(&request->asker, &token);
+    auth_token(&request->auth, &token);
     cookie_write(request, (const char *)token.data, token.length);
     buffer_deinit(&token);
     request->reply.status = 204;

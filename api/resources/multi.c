@@ -135,7 +135,7 @@ static bool may(const struct request *request, const struct multi *multi, const 
 {
     if (multi->reads)
         return access_level(request, op->path, op->path_length) >= LEVEL_READ;
-    return principal_permits(&request->asker.principal, op) == ERROR_OK;
+    return principal_permits(&request->auth.principal, op) == ERROR_OK;
 }
 
 static void run(struct request *request);
@@ -196,7 +196,7 @@ static bool parse(struct request *request, struct multi *multi)
                                         .ops = limits->multi_ops,
                                         .value_bytes = limits->body_bytes,
                                         .container_retention_ms = limits->container_retention_ms,
-                                        .asker = &request->asker.principal};
+                                        .principal = &request->auth.principal};
     struct problem problem = {0};
 
     if (multi->count > 0)

@@ -260,8 +260,8 @@ static enum error parse_op(struct json_object *object, const char *where,
     if (error == ERROR_OK && into->type == MULTI_CREATE)
         error = parse_lifetime(object, where, limits, &into->op, problem);
     if (error == ERROR_OK)
-        error = acl_json_read(object, where, limits->asker, &into->list, &into->op.acl, &presence,
-                              problem);
+        error = acl_json_read(object, where, limits->principal, &into->list, &into->op.acl,
+                              &presence, problem);
     if (error == ERROR_OK && into->type == MULTI_SET_ACL && presence == JSON_ABSENT)
         error = problem_set(problem, ERROR_BAD_JSON, "%s has no \"acl\"", where);
     if (error == ERROR_OK && (into->type == MULTI_CREATE || into->type == MULTI_SET))

@@ -35,7 +35,7 @@ struct multi_limits {
     uint32_t ops;
     uint32_t value_bytes; // of one op
     uint64_t container_retention_ms;
-    const struct principal *asker; // the user that "auth" in an access list refers to
+    const struct principal *principal; // the user that "auth" in an access list refers to
 };
 
 // Parses the body into `multi`. Call multi_free even if it fails.

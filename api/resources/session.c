@@ -244,7 +244,7 @@ bool session_is_holder(struct request *request)
 // Ending another client's session needs an operator's rights. Reading it needs read access to /.
 static bool is_operator(const struct request *request)
 {
-    return request->method == METHOD_DELETE ? principal_operates(&request->asker.principal)
+    return request->method == METHOD_DELETE ? principal_operates(&request->auth.principal)
                                             : access_level(request, "/", 1) >= LEVEL_READ;
 }
 
@@ -382,7 +382,7 @@ static bool write_item(void *context, const struct session_info *info)
 {
     struct listing *listing = context;
     struct list_page *list = &listing->page->list;
-    uint64_t user = principal_owner(&list->request->asker.principal);
+    uint64_t user = principal_owner(&list->request->auth.principal);
 
     list->more = list->count == list->most || listing->skipped == SKIPPED_MAX;
     if (list->more)

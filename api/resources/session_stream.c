@@ -126,7 +126,7 @@ static void bind_session(struct request *request)
 {
     const struct backend *backend = &request->service->backend;
     struct command command = {.op_count = 1,
-                              .who = request->asker.principal.who,
+                              .requester = request->auth.principal.requester,
                               .actor = request->session.id,
                               .proof = request->session.proof};
     struct op op = {.type = OP_SESSION_BIND,

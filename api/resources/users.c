@@ -195,7 +195,7 @@ static bool may_see(struct request *request)
 {
     struct problem problem = {0};
 
-    if (strcmp(request->asker.principal.name, request_path(request)) == 0 ||
+    if (strcmp(request->auth.principal.name, request_path(request)) == 0 ||
         access_is_admin(request))
         return true;
     access_refuse(request, "/", 1, LEVEL_ADMIN, &problem);

@@ -41,7 +41,8 @@ static enum error find_user(const struct request *request, struct view *view,
     if (error == ERROR_NOT_FOUND)
         return problem_set(problem, error, "there is no user %.100s", (const char *)name->data);
     if (error == ERROR_OK)
-        error = view_principal(view, &(struct who){.kind = WHO_USER, .user = user.id}, principal);
+        error = view_principal(view, &(struct requester){.kind = REQUESTER_USER, .user = user.id},
+                               principal);
     return problem->error = error;
 }
 
@@ -67,7 +68,7 @@ static void write_level(struct json_writer *json, const struct principal *princi
     json_member_string(json, "path", path);
     json_member_string(json, "may", level_name(level));
     json_key(json, "because");
-    if (principal->who.kind != WHO_USER)
+    if (principal->requester.kind != REQUESTER_USER)
         json_string(json, "/");
     else if (because.path != NULL)
         json_text(json, because.path, because.path_length);
@@ -92,15 +93,16 @@ static void write_permissions(const struct request *request, struct json_writer 
     buffer_deinit(&text);
 }
 
-static void reply_who(struct request *request, struct view *view, const struct principal *principal)
+static void reply_identity(struct request *request, struct view *view,
+                           const struct principal *principal)
 {
     const char *path = (const char *)request->query.paths.data;
     struct json_writer json = reply_json(request, 200);
 
     json_open(&json, '{');
-    grants_json_write_asker(&json, principal);
-    write_token(&json, principal->who.token);
-    json_member_string(&json, "access", request->service->entry->closed ? "closed" : "open");
+    grants_json_write_principal(&json, principal);
+    write_token(&json, principal->requester.token);
+    json_member_string(&json, "access", request->service->access_mode->closed ? "closed" : "open");
     if (query_has(&request->query, QUERY_PATH)) {
         write_level(&json, principal, path);
         write_permissions(request, &json, view, principal, path);
@@ -115,9 +117,9 @@ static void answer(struct request *request, struct view *view)
     struct problem problem = {0};
 
     if (!query_has(&request->query, QUERY_USER))
-        reply_who(request, view, &request->asker.principal);
+        reply_identity(request, view, &request->auth.principal);
     else if (find_user(request, view, &other, &problem) == ERROR_OK)
-        reply_who(request, view, &other);
+        reply_identity(request, view, &other);
     else
         reply_problem(request, &problem);
     principal_deinit(&other);

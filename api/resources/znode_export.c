@@ -107,7 +107,7 @@ static enum error first_piece(struct lines *lines, const struct request *request
     lines->encoding = (enum encoding_kind)query->value[QUERY_ENCODING];
     enum error error = view_get(view, request_path(request), request->path_length, false, &top);
     if (error == ERROR_OK)
-        error = view_principal(view, &request->asker.principal.who, &lines->reader);
+        error = view_principal(view, &request->auth.principal.requester, &lines->reader);
     return error == ERROR_OK ? next_piece(lines) : error;
 }
 

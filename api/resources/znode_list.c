@@ -283,7 +283,7 @@ static enum error walk_tree(struct page *page, struct view *view, struct znode *
     const struct request *request = page->request;
     const struct query *query = &request->query;
     const struct visible_tree tree = {
-        .principal = &request->asker.principal,
+        .principal = &request->auth.principal,
         .top = request_path(request),
         .top_length = request->path_length,
         .depth = query_has(query, QUERY_DEPTH) ? (uint32_t)query->value[QUERY_DEPTH] : UINT32_MAX,

@@ -111,7 +111,7 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
         return watch_reset(watch, "future", zxid);
     if (view_history_start(view) > watch->since.zxid)
         return watch_reset(watch, "history", zxid);
-    if (visible_grants_since(&watch->request->asker.principal, view) > watch->since.zxid)
+    if (visible_grants_since(&watch->request->auth.principal, view) > watch->since.zxid)
         return watch_reset(watch, "access", zxid);
     watch->position = watch->since.zxid;
     watch->phase = WATCH_FOLLOW;
@@ -123,7 +123,7 @@ static enum stream_step begin_resumed(struct watch *watch, struct view *view)
 // No snapshot follows, because a client that starts by time does not keep a copy of the state.
 static enum stream_step begin_at_time(struct watch *watch, struct view *view)
 {
-    uint64_t start = visible_past_start(&watch->request->asker.principal, view);
+    uint64_t start = visible_past_start(&watch->request->auth.principal, view);
     bool complete;
 
     enum error error = view_history_since(view, watch->since_ms, &watch->position, &complete);
@@ -211,7 +211,7 @@ static enum stream_step advance(struct watch *watch, bool tick)
         return begin(watch, tick);
     if (watch->phase == WATCH_SNAPSHOT)
         return watch_snapshot(watch);
-    if (tick && watch->request->asker.principal.who.kind != WHO_OPEN)
+    if (tick && watch->request->auth.principal.requester.kind != REQUESTER_OPEN)
         step = watch_with_view(watch, NULL);
     return step == STREAM_IDLE ? watch_follow(watch) : step;
 }

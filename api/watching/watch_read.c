@@ -151,8 +151,8 @@ enum stream_step watch_reset(struct watch *watch, const char *reason, uint64_t z
 // A stream that has started is reset when its user's rights change.
 enum stream_step watch_with_view(struct watch *watch, watch_step look)
 {
-    const struct asker *asker = &watch->request->asker;
-    uint32_t changes = asker->changes;
+    const struct auth *auth = &watch->request->auth;
+    uint32_t changes = auth->changes;
     enum stream_step step = STREAM_IDLE;
     struct problem problem = {0};
     struct live_view live;
@@ -164,7 +164,7 @@ enum stream_step watch_with_view(struct watch *watch, watch_step look)
     error = access_renew(watch->request, view, &problem);
     if (error != ERROR_OK)
         step = watch_fail(watch, error, problem.detail[0] != '\0' ? problem.detail : NULL);
-    else if (watch->phase != WATCH_START && changes != asker->changes)
+    else if (watch->phase != WATCH_START && changes != auth->changes)
         step = watch_reset(watch, "access", view_position(view)->zxid);
     else if (look != NULL)
         step = look(watch, view);
@@ -188,7 +188,7 @@ static bool needs_event(const struct watch *watch, const char *path, size_t leng
     const struct buffer *cursor = &watch->cursor;
     long root = filter_find(&watch->filter, path, length);
 
-    if (root == FILTER_NONE || visible_is_hidden(&watch->request->asker.principal,
+    if (root == FILTER_NONE || visible_is_hidden(&watch->request->auth.principal,
                                                  watch->filter.paths[root].length, path, length))
         return false;
     if (watch->phase == WATCH_FOLLOW)
@@ -338,7 +338,7 @@ static bool visit_node(void *context, const struct znode *node, bool denied)
 static enum error list_tree(struct watch *watch, struct view *view, bool *more)
 {
     const struct filter_path *root = &watch->filter.paths[watch->root];
-    const struct visible_tree tree = {.principal = &watch->request->asker.principal,
+    const struct visible_tree tree = {.principal = &watch->request->auth.principal,
                                       .top = root->path,
                                       .top_length = root->length,
                                       .depth = watch->filter.recursive ? UINT32_MAX : 0,

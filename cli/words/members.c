@@ -75,17 +75,17 @@ static enum status send(struct call *call, const char *method, const char *targe
     return status;
 }
 
-static enum status change(struct call *call, const char *what, const char *who, const char *role)
+static enum status change(struct call *call, const char *what, const char *member, const char *role)
 {
     struct buffer target = {0};
     enum status status = STATUS_USAGE;
 
-    target_path(&target, MEMBERS, who);
-    if (!call_permits(call, strcmp(what, "remove") == 0, "%s %s%s%s", what, who,
+    target_path(&target, MEMBERS, member);
+    if (!call_permits(call, strcmp(what, "remove") == 0, "%s %s%s%s", what, member,
                       role != NULL ? " " : "", role != NULL ? role : ""))
         status = call_declined(call);
     else if (strcmp(what, "add") == 0 && role == NULL)
-        status = send(call, "POST", MEMBERS, "peer", who);
+        status = send(call, "POST", MEMBERS, "peer", member);
     else if (strcmp(what, "remove") == 0 && role == NULL)
         status = send(call, "DELETE", target_text(&target), NULL, NULL);
     else if (strcmp(what, "wish") == 0 && role != NULL)

@@ -257,7 +257,7 @@ enum error draft_leave_out(struct draft *draft, const struct note *note, struct 
 struct draft_list draft_read_list(struct draft *draft, struct reader *reader)
 {
     static const struct acl_words nothing = {0, "world", 5, "anyone", 6};
-    static const struct principal guest = {.who.kind = WHO_GUEST};
+    static const struct principal anonymous = {.requester.kind = REQUESTER_ANONYMOUS};
     struct draft_list list = {0};
     enum error error = ERROR_OK;
     const char *reason;
@@ -269,12 +269,12 @@ struct draft_list draft_read_list(struct draft *draft, struct reader *reader)
         struct acl_words words = {permissions, (const char *)scheme.data, scheme.length,
                                   (const char *)id.data, id.length};
         if (error == ERROR_OK)
-            error = acl_add(&draft->list, &words, &guest, &list.fault);
+            error = acl_add(&draft->list, &words, &anonymous, &list.fault);
     }
     if (error == ERROR_OK && acl_take(&draft->list, &list.acl, &list.fault) == ERROR_OK)
         return list;
     buffer_clear(&draft->list);
-    acl_add(&draft->list, &nothing, &guest, &reason);
+    acl_add(&draft->list, &nothing, &anonymous, &reason);
     acl_take(&draft->list, &list.acl, &reason);
     return list;
 }

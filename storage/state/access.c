@@ -16,19 +16,19 @@ struct step {
 
 // Whether the requester may manage all users and tokens. A dependent token never may, even if its
 // user got `admin` later.
-static bool administers(const struct principal *asker)
+static bool administers(const struct principal *principal)
 {
-    return !asker->dependent && principal_level(asker, "/", 1, NULL) == LEVEL_ADMIN;
+    return !principal->dependent && principal_level(principal, "/", 1, NULL) == LEVEL_ADMIN;
 }
 
 static bool is_own_user(const struct step *step)
 {
-    const struct principal *asker = step->stamp->asker;
+    const struct principal *principal = step->stamp->principal;
     const struct access_op *access = &step->op->access;
 
-    return asker->who.kind == WHO_USER && principal_owner(asker) != 0 &&
-           strlen(asker->name) == access->user_length &&
-           memcmp(asker->name, access->user, access->user_length) == 0;
+    return principal->requester.kind == REQUESTER_USER && principal_owner(principal) != 0 &&
+           strlen(principal->name) == access->user_length &&
+           memcmp(principal->name, access->user, access->user_length) == 0;
 }
 
 static enum error find_user(const struct step *step, struct user *user)
@@ -105,12 +105,12 @@ static struct token token_of(const struct step *step, const struct user *user)
 static enum error make_dependent(const struct step *step, struct token *token,
                                  struct buffer *merged)
 {
-    const struct who *who = &step->stamp->asker->who;
+    const struct requester *requester = &step->stamp->principal->requester;
     struct token maker = {0};
     enum error error = ERROR_OK;
 
-    if (who->token != 0)
-        error = token_read(step->transaction, who->user, who->token, &maker);
+    if (requester->token != 0)
+        error = token_read(step->transaction, requester->user, requester->token, &maker);
     if (error != ERROR_OK)
         return error == ERROR_NOT_FOUND ? ERROR_CORRUPT : error; // the requester was just looked up
     token->dependent = true;
@@ -148,14 +148,14 @@ static enum error add_token(const struct step *step, struct user *user, const st
 static enum error make_token(const struct step *step)
 {
     const struct access_op *access = &step->op->access;
-    const struct principal *asker = step->stamp->asker;
-    bool self_service = !administers(asker), exists;
+    const struct principal *principal = step->stamp->principal;
+    bool self_service = !administers(principal), exists;
     struct token token, existing;
     struct buffer merged = {0};
     struct user user;
 
-    if (self_service && (asker->dependent || !is_own_user(step)))
-        return principal_refusal(asker);
+    if (self_service && (principal->dependent || !is_own_user(step)))
+        return principal_refusal(principal);
     if (self_service && access->ttl_ms == 0)
         return ERROR_BAD_ARGUMENTS;
     enum error error = find_user(step, &user);
@@ -222,16 +222,16 @@ static enum error drop_token(const struct step *step, const struct token *token)
 // delete only itself and the tokens that it created.
 static enum error check_own(const struct step *step, uint64_t maker)
 {
-    const struct principal *asker = step->stamp->asker;
-    const struct who *who = &asker->who;
+    const struct principal *principal = step->stamp->principal;
+    const struct requester *requester = &principal->requester;
     uint64_t id = step->op->access.token;
     struct token used = {0};
 
     if (!is_own_user(step))
-        return principal_refusal(asker);
-    if (who->token == 0 || who->token == id || who->token == maker)
+        return principal_refusal(principal);
+    if (requester->token == 0 || requester->token == id || requester->token == maker)
         return ERROR_OK;
-    enum error error = token_read(step->transaction, who->user, who->token, &used);
+    enum error error = token_read(step->transaction, requester->user, requester->token, &used);
     if (error == ERROR_OK && (used.dependent || used.narrowed))
         error = ERROR_NO_AUTH;
     return error == ERROR_NOT_FOUND ? ERROR_CORRUPT : error;
@@ -239,16 +239,16 @@ static enum error check_own(const struct step *step, uint64_t maker)
 
 static enum error delete_token(const struct step *step)
 {
-    const struct principal *asker = step->stamp->asker;
+    const struct principal *principal = step->stamp->principal;
     struct token token = {0};
     struct user user;
 
-    if (!administers(asker) && !is_own_user(step))
-        return principal_refusal(asker);
+    if (!administers(principal) && !is_own_user(step))
+        return principal_refusal(principal);
     enum error error = find_user(step, &user);
     if (error == ERROR_OK)
         error = token_read(step->transaction, user.id, step->op->access.token, &token);
-    if (error == ERROR_OK && !administers(asker))
+    if (error == ERROR_OK && !administers(principal))
         error = check_own(step, token.maker);
     return error != ERROR_OK ? error : drop_token(step, &token);
 }
@@ -334,8 +334,8 @@ static enum error put_user(const struct step *step)
     struct user user;
     bool created, exists = false;
 
-    if (!administers(step->stamp->asker))
-        return principal_refusal(step->stamp->asker);
+    if (!administers(step->stamp->principal))
+        return principal_refusal(step->stamp->principal);
     enum error error = prepare_user(step, &user, &created);
     if (error == ERROR_OK && strcmp(user.name, USER_ANONYMOUS) == 0 &&
         (access->hash != NULL || access->subject_length > 0))
@@ -370,8 +370,8 @@ static enum error delete_user(const struct step *step)
     struct token token;
     struct user user;
 
-    if (!administers(step->stamp->asker))
-        return principal_refusal(step->stamp->asker);
+    if (!administers(step->stamp->principal))
+        return principal_refusal(step->stamp->principal);
     enum error error = find_user(step, &user);
     if (error == ERROR_OK)
         error = check_match(step->op, &user);

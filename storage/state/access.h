@@ -84,7 +84,7 @@ enum error view_expired_tokens(struct view *view, uint64_t log_time_us, token_vi
 
 // A requester with its permissions, valid for one generation. Zero it before the first lookup.
 struct principal {
-    struct who who;               // the requester that was looked up
+    struct requester requester;   // the requester that was looked up
     bool dependent;               // the token is dependent (see struct token)
     uint32_t requests_per_s;      // the user's rate limit
     char name[USER_NAME_MAX + 1]; // the user's name, or "root"; "" if the requester is neither
@@ -94,8 +94,9 @@ struct principal {
 };
 
 // Looks up the requester that a command names, and reuses the memory of `principal`. Reads the
-// state only for WHO_USER. Errors: UNAUTHENTICATED (the user or the token does not exist), CORRUPT.
-enum error view_principal(struct view *view, const struct who *who, struct principal *principal);
+// state only for REQUESTER_USER. Errors: UNAUTHENTICATED (the user or the token does not exist), CORRUPT.
+enum error view_principal(struct view *view, const struct requester *requester,
+                          struct principal *principal);
 void principal_deinit(struct principal *principal);
 
 // Returns the access level at a path. Root has LEVEL_ADMIN, and a client of an open node has

@@ -42,7 +42,7 @@ bool access_row_plausible(struct bytes key, struct bytes value, bool *user);
 bool access_due_plausible(struct bytes key, struct bytes value);
 
 // Like view_principal, but in any transaction.
-enum error principal_read(struct transaction *transaction, const struct who *who,
+enum error principal_read(struct transaction *transaction, const struct requester *requester,
                           struct principal *principal);
 
 // Executes an operation on users or tokens; like operation_execute.

@@ -192,8 +192,9 @@ bool acl_plausible(struct acl acl)
 // `anonymous`.
 static bool has_name(const struct principal *principal)
 {
-    return principal->who.kind == WHO_ROOT ||
-           (principal->who.kind == WHO_USER && strcmp(principal->name, USER_ANONYMOUS) != 0);
+    return principal->requester.kind == REQUESTER_ROOT ||
+           (principal->requester.kind == REQUESTER_USER &&
+            strcmp(principal->name, USER_ANONYMOUS) != 0);
 }
 
 // Takes the next digest that a ZooKeeper client has presented. Each is a u16 length and its bytes.
@@ -212,7 +213,7 @@ static bool next_digest(struct acl *rest, const char **id, size_t *length)
 
 static struct acl digests_of(const struct principal *principal)
 {
-    return (struct acl){principal->who.digests, principal->who.digests_length};
+    return (struct acl){principal->requester.digests, principal->requester.digests_length};
 }
 
 // ---- Building a list ---------------------------------------------------------------------------
@@ -223,18 +224,18 @@ static enum error refuse(const char **reason, const char *text)
     return ERROR_INVALID_ACL;
 }
 
-void acl_add_asker(struct buffer *list, uint32_t permissions, const struct principal *asker)
+void acl_add_principal(struct buffer *list, uint32_t permissions, const struct principal *principal)
 {
-    const struct buffer *subject = &asker->subject;
-    struct acl digests = digests_of(asker);
+    const struct buffer *subject = &principal->subject;
+    struct acl digests = digests_of(principal);
     const char *id;
     size_t length;
 
     while (next_digest(&digests, &id, &length))
         append_once(list, &(struct acl_entry){permissions, SCHEME_DIGEST, id, length});
-    if (has_name(asker))
-        append_once(
-            list, &(struct acl_entry){permissions, SCHEME_SASL, asker->name, strlen(asker->name)});
+    if (has_name(principal))
+        append_once(list, &(struct acl_entry){permissions, SCHEME_SASL, principal->name,
+                                              strlen(principal->name)});
     if (subject->length > 0)
         append_once(list, &(struct acl_entry){permissions, SCHEME_X509, (const char *)subject->data,
                                               subject->length});
@@ -254,7 +255,7 @@ static enum error explain_id(uint8_t scheme, const char **reason)
 }
 
 enum error acl_add(struct buffer *list, const struct acl_words *words,
-                   const struct principal *asker, const char **reason)
+                   const struct principal *principal, const char **reason)
 {
     struct acl_entry entry = {
         .permissions = words->permissions, .id = words->id, .id_length = words->id_length};
@@ -262,10 +263,10 @@ enum error acl_add(struct buffer *list, const struct acl_words *words,
     if (list->length > ACL_BYTES_MAX)
         return ERROR_OK; // acl_take refuses it
     if (is_text(words->scheme, words->scheme_length, "auth")) {
-        if (!has_name(asker) && asker->who.digests_length == 0)
+        if (!has_name(principal) && principal->requester.digests_length == 0)
             return refuse(reason,
                           "the scheme \"auth\" needs an authenticated client: authenticate first");
-        acl_add_asker(list, words->permissions, asker);
+        acl_add_principal(list, words->permissions, principal);
         return ERROR_OK;
     }
     while (entry.scheme < SCHEME_COUNT &&
@@ -341,16 +342,16 @@ bool acl_read_words(const char *text, size_t length, struct acl_words *words)
 
 // ---- Evaluating a list -------------------------------------------------------------------------
 
-static bool address_matches(const struct who *who, const struct acl_entry *entry)
+static bool address_matches(const struct requester *requester, const struct acl_entry *entry)
 {
     struct network network;
 
     if (!read_network(entry->id, entry->id_length, &network) ||
-        who->address_length != network.bytes)
+        requester->address_length != network.bytes)
         return false;
     unsigned whole = network.bits / 8, rest = network.bits % 8;
-    return memcmp(who->address, network.address, whole) == 0 &&
-           (rest == 0 || (who->address[whole] ^ network.address[whole]) >> (8 - rest) == 0);
+    return memcmp(requester->address, network.address, whole) == 0 &&
+           (rest == 0 || (requester->address[whole] ^ network.address[whole]) >> (8 - rest) == 0);
 }
 
 static bool has_digest(const struct principal *principal, const struct acl_entry *entry)
@@ -374,7 +375,7 @@ static bool entry_matches(const struct principal *principal, const struct acl_en
     case SCHEME_WORLD:
         return true;
     case SCHEME_IP:
-        return address_matches(&principal->who, entry);
+        return address_matches(&principal->requester, entry);
     case SCHEME_DIGEST:
         return has_digest(principal, entry);
     case SCHEME_SASL:

@@ -52,11 +52,12 @@ struct acl_words {
     size_t id_length;
 };
 // Adds an entry to a list under construction, unless the list already has it. The scheme "auth"
-// expands to all identities of `asker`. Errors: INVALID_ACL, with *reason set.
+// expands to all identities of `principal`. Errors: INVALID_ACL, with *reason set.
 enum error acl_add(struct buffer *list, const struct acl_words *words,
-                   const struct principal *asker, const char **reason);
+                   const struct principal *principal, const char **reason);
 // Adds an entry for each identity of the requester: digests, user name and certificate subject.
-void acl_add_asker(struct buffer *list, uint32_t permissions, const struct principal *asker);
+void acl_add_principal(struct buffer *list, uint32_t permissions,
+                       const struct principal *principal);
 // Finishes a list and points *acl at it. *acl is empty if the list is just world:anyone with all
 // permissions. Errors: INVALID_ACL (the list is empty or too long).
 enum error acl_take(const struct buffer *list, struct acl *acl, const char **reason);

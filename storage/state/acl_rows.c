@@ -60,15 +60,16 @@ enum error acl_read(struct transaction *transaction, uint32_t id, struct acl *ac
     return id == ACL_ALL ? ERROR_OK : read_row(transaction, id, &znodes, acl);
 }
 
-enum error acl_check(struct transaction *transaction, uint32_t id, const struct principal *asker,
-                     const char *path, size_t length, uint32_t permissions)
+enum error acl_check(struct transaction *transaction, uint32_t id,
+                     const struct principal *principal, const char *path, size_t length,
+                     uint32_t permissions)
 {
     struct acl acl;
     enum error error = acl_read(transaction, id, &acl);
 
-    if (error != ERROR_OK || acl_permits(acl, asker, path, length, permissions))
+    if (error != ERROR_OK || acl_permits(acl, principal, path, length, permissions))
         return error;
-    return principal_refusal(asker);
+    return principal_refusal(principal);
 }
 
 // Looks up the id for a hash. Returns MISSING if there is none.

@@ -14,8 +14,9 @@
 enum error acl_read(struct transaction *transaction, uint32_t id, struct acl *acl);
 // Checks that the requester has at least one of these permissions for the znode with this list and
 // path (acl_permits). Errors: NO_AUTH; UNAUTHENTICATED if the client gave no credential; CORRUPT.
-enum error acl_check(struct transaction *transaction, uint32_t id, const struct principal *asker,
-                     const char *path, size_t length, uint32_t permissions);
+enum error acl_check(struct transaction *transaction, uint32_t id,
+                     const struct principal *principal, const char *path, size_t length,
+                     uint32_t permissions);
 // Adds a reference to the list, stores the list if it is new, and sets *id. `acl` may point into
 // the tables.
 enum error acl_hold(struct tree *tree, struct acl acl, uint32_t *id);

@@ -25,7 +25,7 @@ struct adoption {
     struct buffer scratch;
 };
 
-static const struct principal root = {.who.kind = WHO_ROOT};
+static const struct principal root = {.requester.kind = REQUESTER_ROOT};
 
 // ---- The transaction ---------------------------------------------------------------------------
 
@@ -218,7 +218,7 @@ static enum error remove_leaf(struct adoption *adoption, const struct spot *spot
         error = owned_remove(adoption->transaction, spot->node.owner, spot->node.id);
     if (error != ERROR_OK)
         return error;
-    struct stamp stamp = {.asker = &root,
+    struct stamp stamp = {.principal = &root,
                           .zxid = zxid > parent.node.pzxid ? zxid : parent.node.pzxid,
                           .log_time_us = parent.node.mtime * 1000};
     error = tree_remove(adoption->tree, &parent, spot, path, length, &stamp);
@@ -264,8 +264,8 @@ static enum error find_session(struct adoption *adoption, uint64_t id)
 enum error adoption_open_session(struct adoption *adoption, uint64_t id, uint64_t time_ms,
                                  const struct session_op *session)
 {
-    static const struct principal guest = {.who.kind = WHO_GUEST};
-    struct stamp stamp = {.asker = &guest, .zxid = id, .time_ms = time_ms};
+    static const struct principal anonymous = {.requester.kind = REQUESTER_ANONYMOUS};
+    struct stamp stamp = {.principal = &anonymous, .zxid = id, .time_ms = time_ms};
     enum error error = id != 0 ? find_session(adoption, id) : ERROR_BAD_ARGUMENTS;
 
     return error == ERROR_MISSING ? session_open(adoption->tree, session, &stamp) : error;
@@ -276,7 +276,7 @@ enum error adoption_close_session(struct adoption *adoption, uint64_t id)
     struct op op = {.type = OP_SESSION_CLOSE, .session.id = id};
     struct op_result result = {0};
     enum error error =
-        session_execute(adoption->tree, &op, &(struct stamp){.asker = &root}, &result);
+        session_execute(adoption->tree, &op, &(struct stamp){.principal = &root}, &result);
 
     return error == ERROR_SESSION_EXPIRED ? ERROR_OK : error;
 }
@@ -347,7 +347,7 @@ static enum error renew_reserved(struct adoption *adoption)
 
 static enum error add_anonymous(struct adoption *adoption, const struct adopted_start *start)
 {
-    struct stamp stamp = {.asker = &root, .zxid = start->zxid, .time_ms = start->wall_ms};
+    struct stamp stamp = {.principal = &root, .zxid = start->zxid, .time_ms = start->wall_ms};
     struct grant all = {.path = "/", .path_length = 1, .level = LEVEL_WRITE};
     struct op_result result = {0};
     struct buffer grants = {0};

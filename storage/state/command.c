@@ -45,41 +45,41 @@ enum {
                       RESULT_NO_EFFECT | RESULT_HAS_ACCESS | RESULT_HAS_NUMBER,
 };
 
-static void write_who(struct buffer *into, const struct who *who)
+static void write_requester(struct buffer *into, const struct requester *requester)
 {
-    buffer_u8(into, who->kind);
-    buffer_u8(into, who->address_length);
-    buffer_append(into, who->address, who->address_length);
-    buffer_u16(into, (uint16_t)who->digests_length);
-    buffer_append(into, who->digests, who->digests_length);
-    if (who->kind == WHO_USER) {
-        buffer_u64(into, who->user);
-        buffer_u64(into, who->token);
+    buffer_u8(into, requester->kind);
+    buffer_u8(into, requester->address_length);
+    buffer_append(into, requester->address, requester->address_length);
+    buffer_u16(into, (uint16_t)requester->digests_length);
+    buffer_append(into, requester->digests, requester->digests_length);
+    if (requester->kind == REQUESTER_USER) {
+        buffer_u64(into, requester->user);
+        buffer_u64(into, requester->token);
     }
 }
 
-static void read_who(struct reader *reader, struct who *who)
+static void read_requester(struct reader *reader, struct requester *requester)
 {
-    who->kind = reader_u8(reader);
-    who->address_length = reader_u8(reader);
-    const uint8_t *address = reader_bytes(reader, who->address_length);
-    bool plausible = who->kind >= WHO_OPEN && who->kind <= WHO_GUEST &&
-                     who->address_length <= sizeof who->address;
+    requester->kind = reader_u8(reader);
+    requester->address_length = reader_u8(reader);
+    const uint8_t *address = reader_bytes(reader, requester->address_length);
+    bool plausible = requester->kind >= REQUESTER_OPEN && requester->kind <= REQUESTER_ANONYMOUS &&
+                     requester->address_length <= sizeof requester->address;
     if (!plausible || address == NULL) {
-        *who = (struct who){0};
+        *requester = (struct requester){0};
         reader_fail(reader);
         return;
     }
-    memcpy(who->address, address, who->address_length);
-    who->digests_length = reader_u16(reader);
-    who->digests = reader_bytes(reader, who->digests_length);
-    if (who->digests_length > DIGESTS_BYTES_MAX)
+    memcpy(requester->address, address, requester->address_length);
+    requester->digests_length = reader_u16(reader);
+    requester->digests = reader_bytes(reader, requester->digests_length);
+    if (requester->digests_length > DIGESTS_BYTES_MAX)
         reader_fail(reader);
     if (reader->failed)
-        who->digests_length = 0;
-    if (who->kind == WHO_USER) {
-        who->user = reader_u64(reader);
-        who->token = reader_u64(reader);
+        requester->digests_length = 0;
+    if (requester->kind == REQUESTER_USER) {
+        requester->user = reader_u64(reader);
+        requester->token = reader_u64(reader);
     }
 }
 
@@ -104,7 +104,7 @@ static void write_fence(struct buffer *into, const struct command *command)
 void command_encode_begin(struct buffer *into, const struct command *command)
 {
     bool keyed = command->key != NULL, acted = command->proof != NULL;
-    bool fenced = command->fence_count > 0, asked = command->who.kind != WHO_NODE;
+    bool fenced = command->fence_count > 0, asked = command->requester.kind != REQUESTER_NODE;
 
     buffer_u8(into, (uint8_t)((command->multi ? COMMAND_MULTI : 0) | (keyed ? COMMAND_KEYED : 0) |
                               (acted ? COMMAND_ACTOR : 0) | (fenced ? COMMAND_FENCED : 0) |
@@ -112,7 +112,7 @@ void command_encode_begin(struct buffer *into, const struct command *command)
     buffer_u32(into, command->op_count);
     buffer_u32(into, command->work_max);
     if (asked)
-        write_who(into, &command->who);
+        write_requester(into, &command->requester);
     if (keyed)
         write_key(into, command);
     if (acted) {
@@ -594,7 +594,7 @@ enum error command_decode(const void *data, size_t length, struct command *comma
         command->op_count > COMMAND_OPS_MAX || (!command->multi && command->op_count != 1))
         return ERROR_BAD_ARGUMENTS;
     if ((flags & COMMAND_ASKED) != 0)
-        read_who(&reader, &command->who);
+        read_requester(&reader, &command->requester);
     if ((flags & COMMAND_KEYED) != 0)
         read_key(&reader, command);
     if ((flags & COMMAND_ACTOR) != 0) {

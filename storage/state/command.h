@@ -191,21 +191,21 @@ struct op {
 };
 
 // The kind of requester. Its permissions are looked up when the command is executed.
-enum who_kind {
-    WHO_NODE, // a node itself; client operations are refused with UNAUTHENTICATED
-    WHO_OPEN, // a client of an open node without a credential: an operator with `write` on /
-    WHO_USER,
-    WHO_ROOT, // with a root token
+enum requester_kind {
+    REQUESTER_NODE, // a node itself; client operations are refused with UNAUTHENTICATED
+    REQUESTER_OPEN, // a client of an open node without a credential: an operator with `write` on /
+    REQUESTER_USER,
+    REQUESTER_ROOT, // with a root token
     // An anonymous client of a closed node, whose protocol authenticates only after it has a
     // session. It may only open, take over and close that session.
-    WHO_GUEST,
+    REQUESTER_ANONYMOUS,
 };
-struct who {
-    uint8_t kind;           // enum who_kind
+struct requester {
+    uint8_t kind;           // enum requester_kind
     uint8_t address_length; // 4, 16; 0: unknown
     uint8_t address[16];    // of the client, in network order
-    uint64_t user;          // WHO_USER: id
-    uint64_t token;         // WHO_USER: id; 0 if no token was used (a certificate, or `anonymous`)
+    uint64_t user;          // REQUESTER_USER: id
+    uint64_t token; // REQUESTER_USER: id; 0 if no token was used (a certificate, or `anonymous`)
     const uint8_t
         *digests; // the client's ids of the scheme `digest`, each a u16 length and bytes; borrowed
     size_t digests_length;
@@ -232,7 +232,7 @@ struct command {
     uint8_t fence_count; // the number of tokens in `fence`
     // Curlew-Lock: tokens of lock entries that must all exist at execution, or else LOCK_LOST.
     uint64_t fence[COMMAND_FENCE_MAX];
-    struct who who;
+    struct requester requester;
     uint32_t format;   // decoded commands: the first format that can execute it
     struct reader ops; // decoded commands: the encoded ops, read with command_next_op
 };

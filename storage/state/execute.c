@@ -102,8 +102,8 @@ static enum error refresh_stat(struct state *state, const struct op *op, struct 
         return ERROR_OK;
     enum error error = tree_find(&state->writer, op->path, op->path_length, &spot);
     if (error == ERROR_OK)
-        error = acl_check(&state->writer, spot.node.acl, &state->asker, op->path, op->path_length,
-                          PERMISSION_READ);
+        error = acl_check(&state->writer, spot.node.acl, &state->principal, op->path,
+                          op->path_length, PERMISSION_READ);
     if (error == ERROR_OK)
         failed->stat = node_stat(&spot.node);
     else
@@ -175,14 +175,14 @@ static enum error run(struct state *state, const struct command *command, struct
         .actor = command->proof != NULL ? command->actor : 0,
         .work_max = command->work_max,
         .ballot = entry->origin,
-        .asker = &state->asker,
+        .principal = &state->principal,
     };
     struct state_position before = state->position;
     bool undoable = command->op_count > 1 || state->position.quota_count > 0;
     struct op_result failed;
 
     state->tree.work = 0;
-    state->tree.changes.user = state->asker.name;
+    state->tree.changes.user = state->principal.name;
     if (undoable)
         transaction_mark(&state->writer);
     enum error error = run_within_quotas(state, command, &stamp, result, &failed);
@@ -244,24 +244,24 @@ static enum error admit(struct state *state, const struct command *command,
 
 // Looks up the requester. Skips the lookup if the previous command had the same one, and no user or
 // token has changed since. Errors: UNAUTHENTICATED.
-static enum error identify(struct state *state, const struct who *who)
+static enum error identify(struct state *state, const struct requester *requester)
 {
-    const struct who *last = &state->asker.who;
-    bool same = who->kind == last->kind && who->user == last->user && who->token == last->token &&
-                state->asker_zxid == state->position.access_zxid;
+    const struct requester *last = &state->principal.requester;
+    bool same = requester->kind == last->kind && requester->user == last->user &&
+                requester->token == last->token && state->auth_zxid == state->position.access_zxid;
 
-    state->asker.who = *who; // the address and digests can differ between commands
+    state->principal.requester = *requester; // the address and digests can differ between commands
     if (same)
         return ERROR_OK;
-    enum error error = principal_read(&state->writer, who, &state->asker);
-    state->asker_zxid = error == ERROR_OK ? state->position.access_zxid : UINT64_MAX;
+    enum error error = principal_read(&state->writer, requester, &state->principal);
+    state->auth_zxid = error == ERROR_OK ? state->position.access_zxid : UINT64_MAX;
     return error;
 }
 
 static enum error check_actor(struct state *state, const struct command *command)
 {
     return command->proof == NULL ? ERROR_OK
-                                  : session_check(&state->writer, command, &state->asker);
+                                  : session_check(&state->writer, command, &state->principal);
 }
 
 static enum error check_fence(struct state *state, const struct command *command)
@@ -288,11 +288,11 @@ static enum error execute_command(struct state *state, const struct entry *entry
                             .zxid = state->position.zxid,
                             .failed_op = UINT32_MAX,
                             .op_count = command.op_count};
-    enum error who = identify(state, &command.who);
-    if (who == ERROR_UNAUTHENTICATED)
-        *blob = refuse(state, &result, who);
-    if (who != ERROR_OK)
-        return who == ERROR_UNAUTHENTICATED ? ERROR_OK : who;
+    enum error requester = identify(state, &command.requester);
+    if (requester == ERROR_UNAUTHENTICATED)
+        *blob = refuse(state, &result, requester);
+    if (requester != ERROR_OK)
+        return requester == ERROR_UNAUTHENTICATED ? ERROR_OK : requester;
     enum error actor = check_actor(state, &command);
     if (operation_error_is_fatal(actor))
         return actor;

@@ -247,7 +247,7 @@ static enum error make_entry(struct new_entry *new_entry, struct op_result *resu
     result->flags |= RESULT_HAS_PATH | RESULT_HAS_STAT;
     result->stat = node_stat(&entry.node);
     return owned ? session_own(transaction, &new_entry->queue, &entry.node, result->path,
-                               result->path_length, new_entry->stamp->asker)
+                               result->path_length, new_entry->stamp->principal)
                  : owned_add(transaction, entry.node.czxid, &new_entry->queue, &entry.node,
                              result->path, result->path_length);
 }
@@ -269,7 +269,7 @@ enum error lock_entry_enter(struct tree *tree, const struct op *op, const struct
     bool missing = error == ERROR_NO_NODE;
     if (error != ERROR_OK && !missing)
         return error;
-    error = acl_check(tree->transaction, new_entry.queue.node.acl, stamp->asker, op->path,
+    error = acl_check(tree->transaction, new_entry.queue.node.acl, stamp->principal, op->path,
                       new_entry.reached, PERMISSION_CREATE);
     if (error != ERROR_OK)
         return error;
@@ -278,7 +278,8 @@ enum error lock_entry_enter(struct tree *tree, const struct op *op, const struct
         return ERROR_NO_CHILDREN_FOR_EPHEMERALS;
     if (missing) {
         new_entry.name_length = lock_entry_name_write(new_entry.name, &new_entry.entry);
-        error = principal_permits_path(stamp->asker, op->path, new_entry.reached, op->path_length);
+        error =
+            principal_permits_path(stamp->principal, op->path, new_entry.reached, op->path_length);
     } else {
         error = check_existing_queue(&new_entry);
     }

@@ -23,7 +23,7 @@ enum op_subject {
 };
 
 // Which users may ask for an operation.
-enum op_asker {
+enum op_permission {
     BY_GRANT,    // a client whose grants allow it at the operation's path
     BY_CLIENT,   // any client; the code for the subject decides
     BY_OPERATOR, // a client with `admin` on /, or any client of a node that requires no tokens
@@ -112,7 +112,7 @@ enum op_type {
 
 struct op_entry {
     uint8_t subject;     // enum op_subject
-    uint8_t asker;       // enum op_asker
+    uint8_t permission;  // enum op_permission
     uint8_t since;       // the first format that has the operation
     uint8_t multi_since; // the first format that allows it in a multi, or OP_ALONE
     bool takes_data;
@@ -123,8 +123,8 @@ struct op_entry {
 static inline const struct op_entry *op_entry(uint8_t type)
 {
     static const struct op_entry entries[OP_LAST + 1] = {
-#define OP_ROW(number, name, subject, asker, since, multi_since, takes_data)                       \
-    [number] = {ON_##subject, BY_##asker, since, multi_since, takes_data},
+#define OP_ROW(number, name, subject, permission, since, multi_since, takes_data)                  \
+    [number] = {ON_##subject, BY_##permission, since, multi_since, takes_data},
         OP_TABLE(OP_ROW)
 #undef OP_ROW
     };

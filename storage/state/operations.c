@@ -36,8 +36,8 @@ bool operation_error_is_fatal(enum error error)
 static enum error may(const struct step *step, const struct node *node, size_t length,
                       uint32_t permissions)
 {
-    return acl_check(step->tree->transaction, node->acl, step->stamp->asker, step->op->path, length,
-                     permissions);
+    return acl_check(step->tree->transaction, node->acl, step->stamp->principal, step->op->path,
+                     length, permissions);
 }
 
 // ---- Shared checks -----------------------------------------------------------------------------
@@ -199,7 +199,7 @@ static enum error insert(struct step *step, struct spot *parent, size_t reached,
                         step->stamp, &child);
     if (error == ERROR_OK && child.node.kind == ZNODE_EPHEMERAL)
         error = session_own(step->tree->transaction, parent, &child.node, result->path,
-                            result->path_length, step->stamp->asker);
+                            result->path_length, step->stamp->principal);
     if (error == ERROR_OK)
         set_stat(step, &child.node);
     return error;
@@ -335,7 +335,7 @@ static enum error create(struct step *step)
     else if (error == ERROR_OK)
         error = make_final_path(step, 0);
     if (error == ERROR_OK)
-        error = principal_permits_path(step->stamp->asker, step->result->path, reached,
+        error = principal_permits_path(step->stamp->principal, step->result->path, reached,
                                        step->result->path_length);
     if (error == ERROR_OK && !missing)
         error = check_free(step, &parent);
@@ -456,7 +456,7 @@ static enum error put(struct step *step)
         return ERROR_NO_AUTH;
     error = may(step, &spot.node, reached, PERMISSION_CREATE);
     if (error == ERROR_OK)
-        error = principal_permits_path(step->stamp->asker, op->path, reached, parent_length);
+        error = principal_permits_path(step->stamp->principal, op->path, reached, parent_length);
     if (error == ERROR_OK)
         error = check_new(step, &spot.node);
     if (error == ERROR_OK)
@@ -563,11 +563,11 @@ static enum error may_empty(const struct step *step, const struct node *node)
     struct acl acl;
 
     if (node->num_children == 0 || node->acl == ACL_ALL ||
-        principal_lowest(step->stamp->asker, op->path, op->path_length, NULL) == LEVEL_ADMIN)
+        principal_lowest(step->stamp->principal, op->path, op->path_length, NULL) == LEVEL_ADMIN)
         return ERROR_OK;
     enum error error = acl_read(step->tree->transaction, node->acl, &acl);
-    bool may = (acl_given(acl, step->stamp->asker) & PERMISSION_DELETE) != 0;
-    return error != ERROR_OK || may ? error : principal_refusal(step->stamp->asker);
+    bool may = (acl_given(acl, step->stamp->principal) & PERMISSION_DELETE) != 0;
+    return error != ERROR_OK || may ? error : principal_refusal(step->stamp->principal);
 }
 
 // Sums the work of a subtree until it exceeds `limit`, and checks the permission to delete it. The
@@ -720,18 +720,18 @@ static enum error reap(struct step *step)
 // ---- Dispatch ----------------------------------------------------------------------------------
 
 // Without a requester, only a node's operations run. So a handler that forgets it fails safely.
-static enum error check_asker(const struct step *step)
+static enum error check_permission(const struct step *step)
 {
-    const struct principal *asker = step->stamp->asker;
-    enum op_asker allowed = op_entry(step->op->type)->asker;
+    const struct principal *principal = step->stamp->principal;
+    enum op_permission allowed = op_entry(step->op->type)->permission;
 
     if (allowed == BY_NODE)
         return ERROR_OK;
-    if (asker->who.kind == WHO_NODE)
+    if (principal->requester.kind == REQUESTER_NODE)
         return ERROR_UNAUTHENTICATED;
     if (allowed == BY_OPERATOR)
-        return principal_operates(asker) ? ERROR_OK : principal_refusal(asker);
-    return allowed == BY_GRANT ? principal_permits(asker, step->op) : ERROR_OK;
+        return principal_operates(principal) ? ERROR_OK : principal_refusal(principal);
+    return allowed == BY_GRANT ? principal_permits(principal, step->op) : ERROR_OK;
 }
 
 static enum error znode_execute(struct step *step)
@@ -760,7 +760,7 @@ static enum error znode_execute(struct step *step)
 
 static enum error execute(struct step *step)
 {
-    enum error error = check_asker(step);
+    enum error error = check_permission(step);
 
     if (error != ERROR_OK)
         return error;

@@ -12,18 +12,18 @@
 
 static enum error read_user(struct transaction *transaction, struct principal *principal)
 {
-    const struct who *who = &principal->who;
+    const struct requester *requester = &principal->requester;
     struct token token = {0};
     struct user user;
 
-    enum error error = user_read(transaction, who->user, &user);
-    if (error == ERROR_OK && who->token != 0)
-        error = token_read(transaction, who->user, who->token, &token);
+    enum error error = user_read(transaction, requester->user, &user);
+    if (error == ERROR_OK && requester->token != 0)
+        error = token_read(transaction, requester->user, requester->token, &token);
     if (error != ERROR_OK)
         return error == ERROR_NOT_FOUND ? ERROR_UNAUTHENTICATED : error;
     memcpy(principal->name, user.name, sizeof user.name);
     principal->dependent = token.dependent;
-    if (who->token == 0)
+    if (requester->token == 0)
         buffer_append(&principal->subject, user.subject, user.subject_length);
     principal->requests_per_s = user.requests_per_s;
     if (token.label_length > 0)
@@ -36,26 +36,27 @@ static enum error read_user(struct transaction *transaction, struct principal *p
     return ERROR_OK;
 }
 
-enum error principal_read(struct transaction *transaction, const struct who *who,
+enum error principal_read(struct transaction *transaction, const struct requester *requester,
                           struct principal *principal)
 {
-    principal->who = *who;
+    principal->requester = *requester;
     principal->dependent = false;
     principal->requests_per_s = 0;
     memset(principal->name, 0, sizeof principal->name);
     principal->label[0] = '\0';
     buffer_clear(&principal->grants);
     buffer_clear(&principal->subject);
-    if (who->kind == WHO_USER)
+    if (requester->kind == REQUESTER_USER)
         return read_user(transaction, principal);
-    if (who->kind == WHO_ROOT)
+    if (requester->kind == REQUESTER_ROOT)
         memcpy(principal->name, USER_ROOT, sizeof USER_ROOT);
     return ERROR_OK;
 }
 
-enum error view_principal(struct view *view, const struct who *who, struct principal *principal)
+enum error view_principal(struct view *view, const struct requester *requester,
+                          struct principal *principal)
 {
-    return principal_read(&view->transaction, who, principal);
+    return principal_read(&view->transaction, requester, principal);
 }
 
 void principal_deinit(struct principal *principal)
@@ -72,13 +73,13 @@ static struct grants grants_of(const struct principal *principal)
 }
 
 // Returns the level of a requester that is not a user, and so has no grants.
-static enum level level_of_kind(enum who_kind kind)
+static enum level level_of_kind(enum requester_kind kind)
 {
-    static const uint8_t levels[] = {[WHO_NODE] = LEVEL_NONE,
-                                     [WHO_OPEN] = LEVEL_WRITE,
-                                     [WHO_USER] = LEVEL_NONE,
-                                     [WHO_ROOT] = LEVEL_ADMIN,
-                                     [WHO_GUEST] = LEVEL_NONE};
+    static const uint8_t levels[] = {[REQUESTER_NODE] = LEVEL_NONE,
+                                     [REQUESTER_OPEN] = LEVEL_WRITE,
+                                     [REQUESTER_USER] = LEVEL_NONE,
+                                     [REQUESTER_ROOT] = LEVEL_ADMIN,
+                                     [REQUESTER_ANONYMOUS] = LEVEL_NONE};
 
     return (enum level)levels[kind];
 }
@@ -88,8 +89,8 @@ enum level principal_level(const struct principal *principal, const char *path, 
 {
     if (because != NULL)
         *because = (struct grant){0};
-    if (principal->who.kind != WHO_USER)
-        return level_of_kind((enum who_kind)principal->who.kind);
+    if (principal->requester.kind != REQUESTER_USER)
+        return level_of_kind((enum requester_kind)principal->requester.kind);
     enum level level = grants_level(grants_of(principal), path, length, because);
     return level == LEVEL_NONE && path_is_reserved(path, length) ? LEVEL_READ : level;
 }
@@ -99,14 +100,15 @@ enum level principal_lowest(const struct principal *principal, const char *path,
 {
     if (because != NULL)
         *because = (struct grant){0};
-    if (principal->who.kind != WHO_USER)
-        return level_of_kind((enum who_kind)principal->who.kind);
+    if (principal->requester.kind != REQUESTER_USER)
+        return level_of_kind((enum requester_kind)principal->requester.kind);
     return grants_lowest(grants_of(principal), path, length, because);
 }
 
 enum error principal_refusal(const struct principal *principal)
 {
-    bool anonymous = principal->who.kind == WHO_NODE || principal->who.kind == WHO_GUEST ||
+    bool anonymous = principal->requester.kind == REQUESTER_NODE ||
+                     principal->requester.kind == REQUESTER_ANONYMOUS ||
                      strcmp(principal->name, USER_ANONYMOUS) == 0;
 
     return anonymous ? ERROR_UNAUTHENTICATED : ERROR_NO_AUTH;
@@ -129,7 +131,7 @@ enum error principal_permits(const struct principal *principal, const struct op 
 enum error principal_permits_path(const struct principal *principal, const char *path,
                                   size_t reached, size_t length)
 {
-    while (reached < length && principal->who.kind == WHO_USER) {
+    while (reached < length && principal->requester.kind == REQUESTER_USER) {
         size_t start = reached + (reached > 1); // the root's path already includes the slash
         const char *slash = memchr(path + start, '/', length - start);
         reached = slash != NULL ? (size_t)(slash - path) : length;
@@ -143,7 +145,7 @@ bool principal_writes(const struct principal *principal)
 {
     struct grants rest = grants_of(principal);
     struct grant grant;
-    bool writes = level_of_kind((enum who_kind)principal->who.kind) >= LEVEL_WRITE;
+    bool writes = level_of_kind((enum requester_kind)principal->requester.kind) >= LEVEL_WRITE;
 
     while (!writes && grants_next(&rest, &grant))
         writes = grant.level >= LEVEL_WRITE;
@@ -152,12 +154,13 @@ bool principal_writes(const struct principal *principal)
 
 bool principal_operates(const struct principal *principal)
 {
-    return principal->who.kind == WHO_OPEN || principal_level(principal, TOP, NULL) == LEVEL_ADMIN;
+    return principal->requester.kind == REQUESTER_OPEN ||
+           principal_level(principal, TOP, NULL) == LEVEL_ADMIN;
 }
 
 uint64_t principal_owner(const struct principal *principal)
 {
-    if (principal->who.kind == WHO_ROOT)
+    if (principal->requester.kind == REQUESTER_ROOT)
         return UINT64_MAX;
-    return strcmp(principal->name, USER_ANONYMOUS) == 0 ? 0 : principal->who.user;
+    return strcmp(principal->name, USER_ANONYMOUS) == 0 ? 0 : principal->requester.user;
 }

@@ -65,8 +65,8 @@ static enum error end_first_entry(struct state *state, const struct stamp *stamp
 
 static enum error end_sessions(struct state *state, uint64_t *ended)
 {
-    static const struct principal root = {.who.kind = WHO_ROOT};
-    struct stamp stamp = {.asker = &root,
+    static const struct principal root = {.requester.kind = REQUESTER_ROOT};
+    struct stamp stamp = {.principal = &root,
                           .zxid = state->position.zxid,
                           .time_ms = state->position.wall_ms,
                           .log_time_us = state->position.log_time_us};

@@ -110,13 +110,14 @@ bool ephemeral_row_plausible(struct bytes key, struct bytes value)
            ((const char *)value.data)[ANCESTORS_BYTES] == '/';
 }
 
-bool session_belongs(const struct session_info *info, const struct principal *asker)
+bool session_belongs(const struct session_info *info, const struct principal *principal)
 {
-    return info->owner == 0 || asker->who.kind == WHO_ROOT || info->owner == principal_owner(asker);
+    return info->owner == 0 || principal->requester.kind == REQUESTER_ROOT ||
+           info->owner == principal_owner(principal);
 }
 
 enum error session_check(struct transaction *transaction, const struct command *command,
-                         const struct principal *asker)
+                         const struct principal *principal)
 {
     struct session_info info;
 
@@ -124,7 +125,7 @@ enum error session_check(struct transaction *transaction, const struct command *
     if (error != ERROR_OK)
         return error;
     if (memcmp(info.proof, command->proof, SESSION_PROOF_BYTES) != 0 ||
-        !session_belongs(&info, asker))
+        !session_belongs(&info, principal))
         return ERROR_SESSION_DENIED;
     return command->tenure == 0 || command->tenure == info.generation + 1 ? ERROR_OK
                                                                           : ERROR_SESSION_EXPIRED;
@@ -191,12 +192,13 @@ enum error owned_remove(struct transaction *transaction, uint64_t owner, uint64_
 
 enum error session_own(struct transaction *transaction, const struct spot *parent,
                        const struct node *node, const char *path, size_t length,
-                       const struct principal *asker)
+                       const struct principal *principal)
 {
     enum error error = owned_add(transaction, node->owner, parent, node, path, length);
     uint32_t work = node_work(node->data_length) + path_stems(path, length);
 
-    return error != ERROR_OK ? error : count(transaction, node->owner, 1, work, asker->who.user);
+    return error != ERROR_OK ? error
+                             : count(transaction, node->owner, 1, work, principal->requester.user);
 }
 
 enum error session_disown(struct transaction *transaction, const struct node *node,
@@ -300,11 +302,12 @@ enum error session_open(struct tree *tree, const struct session_op *op, const st
         .grace_ms = op->grace_ms,
         .binding = op->binding,
         .created_ms = stamp->time_ms,
-        .owner = principal_owner(stamp->asker),
+        .owner = principal_owner(stamp->principal),
     };
 
-    if (stamp->asker->who.kind != WHO_GUEST && !principal_writes(stamp->asker))
-        return principal_refusal(stamp->asker);
+    if (stamp->principal->requester.kind != REQUESTER_ANONYMOUS &&
+        !principal_writes(stamp->principal))
+        return principal_refusal(stamp->principal);
 
     if (op->timeout_ms < SESSION_TIMEOUT_MIN_MS || op->timeout_ms > SESSION_TIMEOUT_MAX_MS)
         return ERROR_BAD_ARGUMENTS;
@@ -348,9 +351,9 @@ static enum error extend_session(struct tree *tree, const struct session_op *op,
 // Only the session itself or an operator may close it.
 static enum error check_closer(const struct session_op *op, const struct stamp *stamp)
 {
-    return stamp->actor == op->id || principal_operates(stamp->asker)
+    return stamp->actor == op->id || principal_operates(stamp->principal)
                ? ERROR_OK
-               : principal_refusal(stamp->asker);
+               : principal_refusal(stamp->principal);
 }
 
 static bool same_binding(const struct session_binding *a, const struct session_binding *b)

@@ -38,7 +38,7 @@ struct session_info {
 struct principal;
 
 // Returns whether the requester may use the session, provided that it has the session's credential.
-bool session_belongs(const struct session_info *info, const struct principal *asker);
+bool session_belongs(const struct session_info *info, const struct principal *principal);
 // Reads a session. Errors: SESSION_EXPIRED (no session has this id).
 enum error view_session(struct view *view, uint64_t id, struct session_info *info);
 // Visits the sessions with an id above `after`, in ascending order, until `visit` returns false.

@@ -19,7 +19,7 @@ enum {
 // the session. Also checks that no newer connection has taken it over (`tenure`). Errors:
 // SESSION_EXPIRED, SESSION_DENIED.
 enum error session_check(struct transaction *transaction, const struct command *command,
-                         const struct principal *asker);
+                         const struct principal *principal);
 // Checks that the session may own `work` more, up to a total of `most` (0: no limit). The limit
 // exists because one transaction deletes all its ephemerals. Errors: TOO_MANY_NODES.
 enum error session_admit(struct transaction *transaction, uint64_t id, uint32_t work,
@@ -36,7 +36,7 @@ enum error owned_remove(struct transaction *transaction, uint64_t owner, uint64_
 // These add a new ephemeral to its session, and remove one that is deleted before the session ends.
 enum error session_own(struct transaction *transaction, const struct spot *parent,
                        const struct node *node, const char *path, size_t length,
-                       const struct principal *asker);
+                       const struct principal *principal);
 enum error session_disown(struct transaction *transaction, const struct node *node,
                           const char *path, size_t length);
 // A row of TABLE_EPHEMERAL. owned_first reads an owner's first row, or returns MISSING if it has

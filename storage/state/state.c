@@ -91,7 +91,7 @@ void state_close(struct state *state)
     buffer_deinit(&state->results);
     buffer_deinit(&state->row);
     buffer_deinit(&state->sessions);
-    principal_deinit(&state->asker);
+    principal_deinit(&state->principal);
     pthread_mutex_destroy(&state->lock);
     free(state);
 }
@@ -149,7 +149,7 @@ enum error state_begin(struct state *state)
     state->committed = state->position;
     buffer_clear(&state->sessions);
     state->members_changed = false;
-    state->asker_zxid = UINT64_MAX; // the cached requester may have been rolled back
+    state->auth_zxid = UINT64_MAX; // the cached requester may have been rolled back
     past_forget(&state->tree.past);
     state->writer.digest = state->position.digest;
     state->writer.bytes = state->position.data_bytes;

@@ -16,12 +16,12 @@ struct state {
     struct state_position position;  // inside the open write transaction, else the visible one
     struct state_position committed; // the position that state_abort restores
     struct tree tree;
-    struct buffer results;  // scratch: the op results of a command
-    struct buffer sessions; // u64 ids of the sessions changed since state_begin
-    bool members_changed;   // since state_begin
-    struct principal asker; // the requester of the current command
-    // The generation in which `asker` was looked up; UINT64_MAX: look it up again.
-    uint64_t asker_zxid;
+    struct buffer results;      // scratch: the op results of a command
+    struct buffer sessions;     // u64 ids of the sessions changed since state_begin
+    bool members_changed;       // since state_begin
+    struct principal principal; // the requester of the current command
+    // The generation in which `principal` was looked up; UINT64_MAX: look it up again.
+    uint64_t auth_zxid;
     struct buffer row;     // scratch: a row of a table other than TABLE_NODE
     pthread_mutex_t lock;  // guards idle
     struct view *idle;     // closed views, ready for reuse

@@ -70,7 +70,7 @@ struct stamp {
     uint64_t actor;       // the requester's session; 0: none
     uint32_t work_max;    // of the command
     struct ballot ballot; // in which the command was proposed
-    const struct principal *asker;
+    const struct principal *principal;
 };
 
 // A subtree whose replaced values are recorded (past.h).

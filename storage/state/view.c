@@ -126,7 +126,7 @@ const struct state_position *view_position(const struct view *view)
 // ---- Access lists -------------------------------------------------------------------------------
 
 static const struct principal unauthenticated;
-static const struct principal node_itself = {.who.kind = WHO_ROOT};
+static const struct principal node_itself = {.requester.kind = REQUESTER_ROOT};
 
 void view_read_for(struct view *view, const struct principal *reader)
 {

@@ -23,7 +23,7 @@ struct harness {
     struct fixture *fixture;
     struct zk_service service;
     struct lobby lobby;
-    struct entry_policy entry;
+    struct access_mode access_mode;
     struct zk_watches watches;
     struct zk_long_read long_read;
     struct turn turn;
@@ -312,7 +312,7 @@ static void begin(struct harness *harness)
                                                             .container_ms = 1000,
                                                             .timeout_least_ms = 4000,
                                                             .timeout_most_ms = 40000,
-                                                            .entry = &harness->entry};
+                                                            .access_mode = &harness->access_mode};
     harness->service.backend = (struct backend){.context = harness,
                                                 .status = get_status,
                                                 .read_at_once = read_at_once,

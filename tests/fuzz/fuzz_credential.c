@@ -42,7 +42,7 @@ struct stage {
     struct fixture *fixture;
     struct view *view;
     struct service service;
-    struct entry_policy entry;
+    struct access_mode access_mode;
     char directory[SCRATCH_PATH_MAX];
     char given[SCRATCH_PATH_MAX + 16];
     char own[SCRATCH_PATH_MAX + 16];
@@ -57,7 +57,7 @@ static void clear_stage(void)
 
     view_close(stage.view);
     fixture_teardown(&fixture);
-    root_token_close(stage.entry.root);
+    root_token_close(stage.access_mode.root);
     unlink(stage.given);
     unlink(stage.own);
     rmdir(stage.directory);
@@ -88,7 +88,7 @@ static void make_root_token(void)
     FILE *file = fopen(stage.given, "w");
     ASSERT(file != NULL && chmod(stage.given, 0600) == 0);
     ASSERT(fputs(holders[0].token, file) >= 0 && fclose(file) == 0);
-    ASSERT(root_token_open(1, stage.directory, stage.given, &stage.entry.root, &failure) ==
+    ASSERT(root_token_open(1, stage.directory, stage.given, &stage.access_mode.root, &failure) ==
            ERROR_OK);
 }
 
@@ -112,13 +112,13 @@ static void set_stage(const struct client_address *client)
         return;
     ASSERT(fixture_setup(&fixture) == 0);
     stage.fixture = fixture;
-    stage.fixture->who.kind = WHO_ROOT;
+    stage.fixture->requester.kind = REQUESTER_ROOT;
     make_user(holders[1].name, holders[1].token, NULL);
     make_user(certified, NULL, subject);
     ASSERT(view_open(stage.fixture->state, &stage.view) == ERROR_OK);
     make_root_token();
-    stage.entry.closed = true;
-    stage.service.entry = &stage.entry;
+    stage.access_mode.closed = true;
+    stage.service.access_mode = &stage.access_mode;
     stage.service.cluster_tag = 0x1234;
     atomic_store(&stage.service.open, true);
     learn_name_of_cookie(client);
@@ -176,37 +176,36 @@ static bool find_cookie(const char *text, char value[LINE_MAX_BYTES])
 // ---- Requests ----------------------------------------------------------------------------------
 
 // Authenticates a request as access.c does, and checks the result.
-static void ask(struct asker *asker, const char *authorization, const char *expected, bool silent)
+static void ask(struct auth *auth, const char *authorization, const char *expected, bool silent)
 {
     struct problem problem = {0};
     enum error error;
 
-    if (asker_matches(asker, &stage.entry, authorization))
-        error = asker_renew(asker, &stage.entry, stage.view, &problem);
+    if (auth_matches(auth, &stage.access_mode, authorization))
+        error = auth_renew(auth, &stage.access_mode, stage.view, &problem);
     else
-        error = asker_find(asker, &stage.entry, authorization, &guest, stage.view, &problem);
+        error = auth_find(auth, &stage.access_mode, authorization, &guest, stage.view, &problem);
     if (expected == NULL) {
         ASSERT(error == ERROR_UNAUTHENTICATED && problem.detail[0] != '\0');
-        ASSERT(!asker_matches(asker, &stage.entry, authorization));
+        ASSERT(!auth_matches(auth, &stage.access_mode, authorization));
         return;
     }
-    ASSERT(error == ERROR_OK && asker->found && !asker->stranger && asker->silent == silent);
-    ASSERT(strcmp(asker->principal.name, expected) == 0);
-    ASSERT(asker_matches(asker, &stage.entry, authorization));
+    ASSERT(error == ERROR_OK && auth->found && !auth->anonymous && auth->silent == silent);
+    ASSERT(strcmp(auth->principal.name, expected) == 0);
+    ASSERT(auth_matches(auth, &stage.access_mode, authorization));
 }
 
-static void ask_with(struct asker *asker, const char *scheme, const char *text,
-                     const char *expected)
+static void ask_with(struct auth *auth, const char *scheme, const char *text, const char *expected)
 {
     struct buffer header = {0};
 
     buffer_printf(&header, "%s %s", scheme, text);
     buffer_u8(&header, '\0');
-    ask(asker, (const char *)header.data, expected, false);
+    ask(auth, (const char *)header.data, expected, false);
     buffer_deinit(&header);
 }
 
-static void ask_by_name(struct asker *asker, const char *text, size_t length)
+static void ask_by_name(struct auth *auth, const char *text, size_t length)
 {
     const gnutls_datum_t source = {(unsigned char *)(uintptr_t)text, (unsigned)length};
     gnutls_datum_t encoded = {0};
@@ -214,26 +213,26 @@ static void ask_by_name(struct asker *asker, const char *text, size_t length)
     if (length == 0)
         return;
     ASSERT(gnutls_base64_encode2(&source, &encoded) == 0);
-    ask_with(asker, "Basic", (const char *)encoded.data, named_by(text, length));
+    ask_with(auth, "Basic", (const char *)encoded.data, named_by(text, length));
     gnutls_free(encoded.data);
 }
 
 // Uses `text` as the whole header. If it is accepted, the user must own the token that was parsed
 // from it.
-static void ask_as_it_is(struct asker *asker, const char *text)
+static void ask_as_it_is(struct auth *auth, const char *text)
 {
     struct problem problem = {0};
     struct buffer token = {0};
 
-    if (asker_find(asker, &stage.entry, text, &guest, stage.view, &problem) == ERROR_OK) {
-        asker_token(asker, &token);
+    if (auth_find(auth, &stage.access_mode, text, &guest, stage.view, &problem) == ERROR_OK) {
+        auth_token(auth, &token);
         const char *holder = holder_of(NULL, 0, (const char *)token.data, token.length);
-        ASSERT(holder != NULL && strcmp(asker->principal.name, holder) == 0);
+        ASSERT(holder != NULL && strcmp(auth->principal.name, holder) == 0);
     }
     buffer_deinit(&token);
 }
 
-static void ask_by_cookie(struct asker *asker, const struct client_address *client, enum way way,
+static void ask_by_cookie(struct auth *auth, const struct client_address *client, enum way way,
                           const char *text)
 {
     struct request request = {.service = &stage.service, .client = client, .method = METHOD_GET};
@@ -252,32 +251,32 @@ static void ask_by_cookie(struct asker *asker, const struct client_address *clie
     ASSERT(error == (shown && way == AS_COOKIE_WITHOUT_ORIGIN ? ERROR_CROSS_ORIGIN : ERROR_OK));
     ASSERT(error != ERROR_OK || shown == (request.cookie.length > 0));
     if (error == ERROR_OK)
-        ask(asker, shown ? (const char *)request.cookie.data : NULL,
+        ask(auth, shown ? (const char *)request.cookie.data : NULL,
             shown ? bearer_of(value) : certified, !shown);
     buffer_deinit(&request.cookie);
 }
 
-static void ask_in_a_way(struct asker *asker, const struct client_address *client, char way,
+static void ask_in_a_way(struct auth *auth, const struct client_address *client, char way,
                          const char *text, size_t length)
 {
     switch (way) {
     case AS_IT_IS:
-        ask_as_it_is(asker, text);
+        ask_as_it_is(auth, text);
         break;
     case AS_BEARER:
-        ask_with(asker, "Bearer", text, bearer_of(text));
+        ask_with(auth, "Bearer", text, bearer_of(text));
         break;
     case AS_BASIC:
-        ask_by_name(asker, text, length);
+        ask_by_name(auth, text, length);
         break;
     case AS_COOKIE:
     case AS_COOKIE_OF_A_CHANGE:
     case AS_COOKIE_WITHOUT_ORIGIN:
     case AS_COOKIE_FROM_ELSEWHERE:
-        ask_by_cookie(asker, client, (enum way)way, text);
+        ask_by_cookie(auth, client, (enum way)way, text);
         break;
     default:
-        ask(asker, NULL, certified, true);
+        ask(auth, NULL, certified, true);
         break;
     }
 }
@@ -285,7 +284,7 @@ static void ask_in_a_way(struct asker *asker, const struct client_address *clien
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const uint8_t *end = data + size;
-    struct asker asker = {0};
+    struct auth auth = {0};
     char line[LINE_MAX_BYTES];
 
     set_stage(&guest);
@@ -295,10 +294,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (length > 0 && length < sizeof line) {
             memcpy(line, data, length);
             line[length] = '\0';
-            ask_in_a_way(&asker, &guest, line[0], line + 1, length - 1);
+            ask_in_a_way(&auth, &guest, line[0], line + 1, length - 1);
         }
         data += length + (newline != NULL);
     }
-    asker_deinit(&asker);
+    auth_deinit(&auth);
     return 0;
 }

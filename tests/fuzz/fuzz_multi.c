@@ -24,9 +24,9 @@ static void check_op(const struct multi *multi, const struct multi_op *op)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct principal asker = {.who.kind = WHO_OPEN};
+    static const struct principal principal = {.requester.kind = REQUESTER_OPEN};
     static const struct multi_limits limits = {
-        .json_depth = 8, .ops = 16, .value_bytes = 1000, .asker = &asker};
+        .json_depth = 8, .ops = 16, .value_bytes = 1000, .principal = &principal};
     struct problem problem = {0};
     struct multi multi;
 

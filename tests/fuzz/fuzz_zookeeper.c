@@ -37,8 +37,9 @@ static void reply(const struct zk_written *written, uint32_t count, enum error e
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const uint8_t proof[SESSION_PROOF_BYTES];
-    static const struct principal asker = {.who = {.kind = WHO_OPEN}};
-    const struct zk_writer writer = {.asker = &asker, .session = 1, .tenure = 1, .proof = proof};
+    static const struct principal principal = {.requester = {.kind = REQUESTER_OPEN}};
+    const struct zk_writer writer = {
+        .principal = &principal, .session = 1, .tenure = 1, .proof = proof};
     struct buffer bytes = {0};
     struct zk_written written;
     struct command command;

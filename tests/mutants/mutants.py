@@ -186,7 +186,7 @@ MUTANTS = [
      'table_remove(tree->transaction, TABLE_SESSION, session_key(key, id))', 'ERROR_OK'),
     ('ended_session_may_send_commands', 'storage/state/execute.c', E, 'actor == ERROR_SESSION_DENIED', None),
     ('deleted_token_may_write', 'storage/state/principal.c', E,
-     'error == ERROR_OK && who->token != 0', 'false'),
+     'error == ERROR_OK && requester->token != 0', 'false'),
     ('token_outlives_its_maker', 'storage/state/access.c', E,
      'remove_dependent(step, id, maker, &removed)', 'ERROR_OK'),
     ('token_ends_before_its_time', 'storage/state/access.c', E,
@@ -219,9 +219,9 @@ MUTANTS = [
     # Watches.
     ('watcher_keeps_revoked_permissions', 'api/watching/watch_read.c', E, 'access_renew(watch->request, view, &problem)', 'ERROR_OK'),
     ('resumed_watch_ignores_new_grants', 'api/watching/watch.c', E,
-     'visible_grants_since(&watch->request->asker.principal, view) > watch->since.zxid', 'false'),
+     'visible_grants_since(&watch->request->auth.principal, view) > watch->since.zxid', 'false'),
     ('hidden_changes_are_sent', 'api/watching/watch_read.c', E,
-     'visible_is_hidden(&watch->request->asker.principal,\n'
+     'visible_is_hidden(&watch->request->auth.principal,\n'
      '                                                 watch->filter.paths[root].length, path, length)', 'false'),
     ('history_begins_one_too_early', 'storage/state/history.c', S, 'position->history_start = zxid;\n    return error;\n}\n\nenum error history_trim', None),
     ('erased_value_stays_in_a_kept_history', 'storage/state/past.c', E, 'change->before.stat.data_length > 0', 'false'),

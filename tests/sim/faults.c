@@ -75,11 +75,11 @@ void faults_heal_later(struct world *world)
                    (struct event){.kind = EVENT_HEAL, .node = NODE_NONE});
 }
 
-void faults_isolate(struct world *world, uint16_t who, uint16_t but)
+void faults_isolate(struct world *world, uint16_t isolated, uint16_t but)
 {
     for (uint16_t i = 0; i < world->swarm.nodes; i++) {
         if (i != but)
-            cut_or_join(world, who, i, true);
+            cut_or_join(world, isolated, i, true);
     }
     faults_heal_later(world);
 }

@@ -51,7 +51,7 @@ struct node *faults_leader(struct world *world);
 // Schedules the healing of all cut links.
 void faults_heal_later(struct world *world);
 // Cuts all links of a node for a while, except those to `but` (`NODE_NONE`: no exception).
-void faults_isolate(struct world *world, uint16_t who, uint16_t but);
+void faults_isolate(struct world *world, uint16_t isolated, uint16_t but);
 void faults_on_due(struct world *world, struct event *event);
 void faults_on_power(struct world *world, struct event *event);
 void faults_on_heal(struct world *world, struct event *event);

@@ -17,11 +17,11 @@ struct text {
     uint8_t hash[TOKEN_HASH_BYTES];
 };
 
-static const struct who root = {.kind = WHO_ROOT};
+static const struct requester root = {.kind = REQUESTER_ROOT};
 
-static void encode(struct operation *operation, struct who who, const struct op *op)
+static void encode(struct operation *operation, struct requester requester, const struct op *op)
 {
-    const struct command command = {.op_count = 1, .who = who};
+    const struct command command = {.op_count = 1, .requester = requester};
     struct buffer encoded = {0};
 
     command_encode_begin(&encoded, &command);
@@ -70,7 +70,7 @@ static void put_user(struct world *world, const struct user_client *user_client,
     buffer_deinit(&list);
 }
 
-static void write(struct world *world, struct who who, struct operation *operation)
+static void write(struct world *world, struct requester requester, struct operation *operation)
 {
     uint8_t number[8];
     char path[NAME_BYTES];
@@ -83,11 +83,12 @@ static void write(struct world *world, struct who who, struct operation *operati
                           .data = number,
                           .data_length = sizeof number,
                           .version = -1};
-    encode(operation, who, &op);
+    encode(operation, requester, &op);
 }
 
 static void ask_about_tokens(struct world *world, const struct user_client *user_client,
-                             struct who who, enum op_type type, struct operation *operation)
+                             struct requester requester, enum op_type type,
+                             struct operation *operation)
 {
     struct text text;
     struct op op = access_op(world, user_client, type, &text);
@@ -104,17 +105,18 @@ static void ask_about_tokens(struct world *world, const struct user_client *user
     if (type == OP_TOKEN_EXPIRE) {
         op.access.user_length = 0;
         op.access.user_id = user_client->user;
-        who = (struct who){.kind = WHO_NODE};
+        requester = (struct requester){.kind = REQUESTER_NODE};
     } else if (!by_himself) {
-        who = root;
+        requester = root;
     }
-    encode(operation, who, &op);
+    encode(operation, requester, &op);
 }
 
 bool user_client_begin(struct world *world, struct user_client *user_client,
                        struct operation *operation)
 {
-    struct who who = {.kind = WHO_USER, .user = user_client->user, .token = user_client->token};
+    struct requester requester = {
+        .kind = REQUESTER_USER, .user = user_client->user, .token = user_client->token};
 
     if (world->swarm.user_requests == 0 ||
         !choose_chance(&world->choices, world->swarm.user_requests))
@@ -128,13 +130,13 @@ bool user_client_begin(struct world *world, struct user_client *user_client,
     }
     uint32_t kind = choose(&world->choices, 32);
     if (kind < 20)
-        write(world, who, operation);
+        write(world, requester, operation);
     else if (kind < 24)
-        ask_about_tokens(world, user_client, who, OP_TOKEN_MAKE, operation);
+        ask_about_tokens(world, user_client, requester, OP_TOKEN_MAKE, operation);
     else if (kind < 26)
-        ask_about_tokens(world, user_client, who, OP_TOKEN_DELETE, operation);
+        ask_about_tokens(world, user_client, requester, OP_TOKEN_DELETE, operation);
     else if (kind < 29)
-        ask_about_tokens(world, user_client, who, OP_TOKEN_EXPIRE, operation);
+        ask_about_tokens(world, user_client, requester, OP_TOKEN_EXPIRE, operation);
     else if (kind < 31)
         put_user(world, user_client, operation, false);
     else

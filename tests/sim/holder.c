@@ -58,7 +58,8 @@ static void encode_as(struct operation *operation, const struct command *command
 static void encode(struct operation *operation, const struct session_client *session_client,
                    bool as_actor, const struct op *ops, uint32_t count)
 {
-    struct command command = {.op_count = count, .multi = count > 1, .who.kind = WHO_OPEN};
+    struct command command = {
+        .op_count = count, .multi = count > 1, .requester.kind = REQUESTER_OPEN};
 
     if (as_actor) {
         command.actor = session_client->id;
@@ -75,7 +76,7 @@ static void encode_keyed(struct world *world, struct operation *operation,
 {
     struct command command = {.op_count = count,
                               .multi = count > 1,
-                              .who.kind = WHO_OPEN,
+                              .requester.kind = REQUESTER_OPEN,
                               .actor = session_client->id,
                               .proof = session_client->proof};
     uint8_t key[8];

@@ -19,23 +19,23 @@ static bool has_expected_incarnation(const struct node *receiver, uint16_t by)
                                    sizeof known->incarnation) == 0;
 }
 
-bool handshake_accepts(struct node *receiver, const struct node_met *who, bool disk_replaced)
+bool handshake_accepts(struct node *receiver, const struct node_met *peer, bool disk_replaced)
 {
     struct world *world = receiver->world;
     struct failure failure = {0};
 
-    if (receiver->disk_replaced && !has_expected_incarnation(receiver, who->node)) {
+    if (receiver->disk_replaced && !has_expected_incarnation(receiver, peer->node)) {
         world_count(world, COUNT_REFUSED_PEERS);
         return false;
     }
-    enum error error = identity_meet(receiver->disk, &receiver->identity, who, &failure);
+    enum error error = identity_meet(receiver->disk, &receiver->identity, peer, &failure);
 
     if (error == ERROR_OK && disk_replaced && !receiver->disk_replaced)
         world_fail(world, SIM_CORRECTNESS, "introductions",
-                   "node %u accepts node %u, whose disk was replaced", receiver->id, who->node);
+                   "node %u accepts node %u, whose disk was replaced", receiver->id, peer->node);
     if (error == ERROR_FOREIGN && !disk_replaced && !receiver->disk_replaced)
         world_fail(world, SIM_CORRECTNESS, "introductions", "node %u refuses node %u: %s",
-                   receiver->id, who->node, failure.text);
+                   receiver->id, peer->node, failure.text);
     if (error == ERROR_FOREIGN)
         world_count(world, COUNT_REFUSED_PEERS);
     else if (error != ERROR_OK)
@@ -45,11 +45,11 @@ bool handshake_accepts(struct node *receiver, const struct node_met *who, bool d
 
 struct node_met handshake_of(const struct node *node)
 {
-    struct node_met who = {
+    struct node_met peer = {
         .node = node->id, .boot = node->identity.boot_count, .runs = node->identity.runs};
 
-    memcpy(who.incarnation, node->identity.incarnation, sizeof who.incarnation);
-    return who;
+    memcpy(peer.incarnation, node->identity.incarnation, sizeof peer.incarnation);
+    return peer;
 }
 
 // ---- Replaced disks ----------------------------------------------------------------------------

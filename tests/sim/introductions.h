@@ -7,7 +7,7 @@
 // Checks the sender when the first packet of one of its runs arrives, and returns whether the
 // receiver accepts it. Fails the run if a node with a replaced disk is accepted, or any other node
 // is refused.
-bool handshake_accepts(struct node *receiver, const struct node_met *who, bool disk_replaced);
+bool handshake_accepts(struct node *receiver, const struct node_met *peer, bool disk_replaced);
 struct node_met handshake_of(const struct node *node);
 // Sometimes copies the node's disk, to restore it later. Call it before the node starts.
 void handshake_copy_disk(struct node *node);

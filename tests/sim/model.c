@@ -478,7 +478,7 @@ static void execute_op(struct model *model, const struct entry *entry,
         break;
     default:
         if (op_subject(op->type) == ON_ACCESS)
-            access_model_execute(model->access, entry, &command->who, op, done, model->zxid);
+            access_model_execute(model->access, entry, &command->requester, op, done, model->zxid);
         else if (op_subject(op->type) != ON_MEMBER) // the model ignores members
             execute_session_op(model, entry, op, done);
         break;

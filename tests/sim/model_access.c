@@ -124,29 +124,30 @@ static uint8_t level_at(const struct access_model *model, uint64_t user, uint64_
     return level;
 }
 
-bool access_model_may_read(const struct access_model *model, const struct who *who, uint64_t zxid,
-                           const char *path, size_t length)
+bool access_model_may_read(const struct access_model *model, const struct requester *requester,
+                           uint64_t zxid, const char *path, size_t length)
 {
-    if (who->kind != WHO_USER)
+    if (requester->kind != REQUESTER_USER)
         return true;
-    const struct model_token *token = token_of(model, who->token);
+    const struct model_token *token = token_of(model, requester->token);
     return (token->ended == 0 || token->ended > zxid) &&
-           level_at(model, who->user, zxid, path, length) >= LEVEL_READ;
+           level_at(model, requester->user, zxid, path, length) >= LEVEL_READ;
 }
 
-bool access_model_grants_set(const struct access_model *model, const struct who *who,
+bool access_model_grants_set(const struct access_model *model, const struct requester *requester,
                              uint64_t after, uint64_t until)
 {
-    return who->kind == WHO_USER && grants_of(model, who->user, until)->zxid > after;
+    return requester->kind == REQUESTER_USER &&
+           grants_of(model, requester->user, until)->zxid > after;
 }
 
-bool access_model_has_changed(const struct access_model *model, const struct who *who,
+bool access_model_has_changed(const struct access_model *model, const struct requester *requester,
                               uint64_t after, uint64_t until)
 {
-    if (!access_model_grants_set(model, who, after, until))
+    if (!access_model_grants_set(model, requester, after, until))
         return false;
-    const struct model_grants *before = grants_of(model, who->user, after);
-    const struct model_grants *now = grants_of(model, who->user, until);
+    const struct model_grants *before = grants_of(model, requester->user, after);
+    const struct model_grants *now = grants_of(model, requester->user, until);
     return before == NULL || before->count != now->count ||
            memcmp(before->all, now->all, sizeof now->all) != 0;
 }
@@ -166,13 +167,13 @@ static void check_write(const struct access_model *model, const struct model_use
 void access_model_check(const struct access_model *model, struct command command,
                         const struct result *result)
 {
-    const struct who *who = &command.who;
+    const struct requester *requester = &command.requester;
     struct op op;
 
-    if (who->kind != WHO_USER)
+    if (requester->kind != REQUESTER_USER)
         return;
-    const struct model_user *user = user_of(model, who->user);
-    const struct model_token *token = token_of(model, who->token);
+    const struct model_user *user = user_of(model, requester->user);
+    const struct model_token *token = token_of(model, requester->token);
     bool good = token->ended == 0 && user->ended == 0;
     if (good == (result->error == ERROR_UNAUTHENTICATED))
         DIFFERS(
@@ -217,8 +218,9 @@ static void put_user(struct access_model *model, const struct access_op *op,
     put_grants(model, op, user->id, zxid);
 }
 
-static void add_token(struct access_model *model, const struct entry *entry, const struct who *who,
-                      const struct access_op *op, const struct access_result *left)
+static void add_token(struct access_model *model, const struct entry *entry,
+                      const struct requester *requester, const struct access_op *op,
+                      const struct access_result *left)
 {
     struct model_token token = {.id = left->token, .user = left->user};
 
@@ -226,10 +228,10 @@ static void add_token(struct access_model *model, const struct entry *entry, con
         token.due_us = entry->log_time_us + op->ttl_ms * 1000;
     // A token that a user creates depends on the token used for the request, unless that one is
     // independent and the user has `admin` on /.
-    if (who->kind == WHO_USER) {
-        const struct model_token *maker = token_of(model, who->token);
-        bool admin =
-            maker->maker == 0 && level_at(model, who->user, UINT64_MAX, "/", 1) == LEVEL_ADMIN;
+    if (requester->kind == REQUESTER_USER) {
+        const struct model_token *maker = token_of(model, requester->token);
+        bool admin = maker->maker == 0 &&
+                     level_at(model, requester->user, UINT64_MAX, "/", 1) == LEVEL_ADMIN;
         if (!admin) {
             token.maker = maker->id;
             if (maker->due_us != 0 && maker->due_us < token.due_us)
@@ -276,20 +278,20 @@ static void expire_perhaps(struct access_model *model, const struct entry *entry
 }
 
 void access_model_execute(struct access_model *model, const struct entry *entry,
-                          const struct who *who, const struct op *op, const struct op_result *done,
-                          uint64_t zxid)
+                          const struct requester *requester, const struct op *op,
+                          const struct op_result *done, uint64_t zxid)
 {
     switch (op->type) {
     case OP_USER_PUT:
         put_user(model, &op->access, &done->access, zxid);
         if (done->access.token != 0)
-            add_token(model, entry, who, &op->access, &done->access);
+            add_token(model, entry, requester, &op->access, &done->access);
         break;
     case OP_USER_DELETE:
         end_user(model, &op->access, zxid);
         break;
     case OP_TOKEN_MAKE:
-        add_token(model, entry, who, &op->access, &done->access);
+        add_token(model, entry, requester, &op->access, &done->access);
         break;
     case OP_TOKEN_DELETE:
         end_token(model, op->access.token, zxid);

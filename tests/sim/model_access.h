@@ -16,17 +16,17 @@ void access_model_check(const struct access_model *model, struct command command
                         const struct result *result);
 // Applies an operation on a user or token that was executed at `zxid`.
 void access_model_execute(struct access_model *model, const struct entry *entry,
-                          const struct who *who, const struct op *op, const struct op_result *done,
-                          uint64_t zxid);
+                          const struct requester *requester, const struct op *op,
+                          const struct op_result *done, uint64_t zxid);
 // Returns whether the requester could read `path` at `zxid`: its token was valid and a grant
 // allowed it.
-bool access_model_may_read(const struct access_model *model, const struct who *who, uint64_t zxid,
-                           const char *path, size_t length);
+bool access_model_may_read(const struct access_model *model, const struct requester *requester,
+                           uint64_t zxid, const char *path, size_t length);
 // The first function returns whether the user's grants were set at a zxid in (after, until]. The
 // second returns whether they also differ from those at `after`.
-bool access_model_grants_set(const struct access_model *model, const struct who *who,
+bool access_model_grants_set(const struct access_model *model, const struct requester *requester,
                              uint64_t after, uint64_t until);
-bool access_model_has_changed(const struct access_model *model, const struct who *who,
+bool access_model_has_changed(const struct access_model *model, const struct requester *requester,
                               uint64_t after, uint64_t until);
 // Fails the run if the state has the wrong number of users or tokens.
 void access_model_compare(const struct access_model *model, struct view *view);

@@ -56,7 +56,7 @@ struct trial {
     struct tenancy *now;
     const struct entry *entry;
     uint32_t format;
-    const struct who *who;
+    const struct requester *requester;
     uint64_t zxid;
     const struct op *op;
     size_t at;     // index of its path
@@ -141,12 +141,12 @@ static bool is_too_long(const struct trial *trial)
 
 // ---- Permissions --------------------------------------------------------------------------------
 
-static bool entry_matches(const struct who *who, const struct acl_entry *entry)
+static bool entry_matches(const struct requester *requester, const struct acl_entry *entry)
 {
     if (entry->scheme == SCHEME_DIGEST)
-        return who->digests_length == entry->id_length + 2 &&
-               memcmp(who->digests + 2, entry->id, entry->id_length) == 0;
-    return entry->scheme == SCHEME_WORLD || who->address_length > 0;
+        return requester->digests_length == entry->id_length + 2 &&
+               memcmp(requester->digests + 2, entry->id, entry->id_length) == 0;
+    return entry->scheme == SCHEME_WORLD || requester->address_length > 0;
 }
 
 static bool may(const struct trial *trial, size_t at, uint32_t permission)
@@ -154,11 +154,11 @@ static bool may(const struct trial *trial, size_t at, uint32_t permission)
     const struct tenant_znode *znode = &trial->now->znodes[at];
     struct acl_entry entry;
 
-    if (at == ROOT || trial->who->kind == WHO_ROOT || znode->list_length == 0)
+    if (at == ROOT || trial->requester->kind == REQUESTER_ROOT || znode->list_length == 0)
         return true;
     struct acl list = {znode->list, znode->list_length};
     while (acl_next(&list, &entry)) {
-        if ((entry.permissions & permission) != 0 && entry_matches(trial->who, &entry))
+        if ((entry.permissions & permission) != 0 && entry_matches(trial->requester, &entry))
             return true;
     }
     return false;
@@ -637,7 +637,7 @@ void tenant_model_execute(struct tenant_model *model, const struct entry *entry,
                           .now = &model->now,
                           .entry = entry,
                           .format = format,
-                          .who = &command.who,
+                          .requester = &command.requester,
                           .deferred = format >= FORMAT_19,
                           .zxid = result->zxid};
     const struct tenancy before = model->now;

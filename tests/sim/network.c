@@ -24,7 +24,7 @@ struct packet {
     uint32_t to_run;
     enum peer_channel channel;
     uint32_t connection; // number of the connection that carries it
-    struct node_met who;
+    struct node_met peer;
     struct release_hello release;
     bool disk_replaced; // the sender's disk was replaced
     bool arrived;       // a replay of a delivered packet: it passes cut links
@@ -167,7 +167,7 @@ static struct packet *wrap(const struct world *world, uint16_t from, uint16_t to
                               .to_run = world->nodes[to].run,
                               .channel = channel,
                               .connection = world->network->connections[from][to][channel],
-                              .who = handshake_of(&world->nodes[from]),
+                              .peer = handshake_of(&world->nodes[from]),
                               .release = releases_hello(&world->nodes[from]),
                               .disk_replaced = world->nodes[from].disk_replaced,
                               .length = length};
@@ -273,7 +273,7 @@ void network_deliver(struct world *world, struct event *event)
     }
     if (*known_run != packet->from_run &&
         (!releases_meet(node, packet->release) ||
-         !handshake_accepts(node, &packet->who, packet->disk_replaced)))
+         !handshake_accepts(node, &packet->peer, packet->disk_replaced)))
         return;
     *known_run = packet->from_run;
     if (world->swarm.replays > 0) {
@@ -296,29 +296,29 @@ void network_deliver(struct world *world, struct event *event)
     node_wake(node);
 }
 
-static void report_down(struct world *world, uint16_t who, uint16_t about)
+static void report_down(struct world *world, uint16_t peer, uint16_t about)
 {
-    const struct node *node = &world->nodes[who];
+    const struct node *node = &world->nodes[peer];
 
     if (node->up)
         world_schedule(
             world, delay_of(world),
             (struct event){
-                .kind = EVENT_PEER_DOWN, .node = who, .run = node->run, .a = (uint64_t)about + 1});
+                .kind = EVENT_PEER_DOWN, .node = peer, .run = node->run, .a = (uint64_t)about + 1});
 }
 
 // Reports to a node that its connection to peer `about` is established again.
-static void report_up(struct world *world, uint16_t who, uint16_t about)
+static void report_up(struct world *world, uint16_t peer, uint16_t about)
 {
     enum { REDIALS = 4 };
-    const struct node *node = &world->nodes[who];
+    const struct node *node = &world->nodes[peer];
 
-    if (!node->up || !world->nodes[about].up || is_cut(world->network, who, about, PEER_CONTROL))
+    if (!node->up || !world->nodes[about].up || is_cut(world->network, peer, about, PEER_CONTROL))
         return;
     world_schedule(
         world, delay_of(world) * REDIALS,
         (struct event){
-            .kind = EVENT_PEER_UP, .node = who, .run = node->run, .a = (uint64_t)about + 1});
+            .kind = EVENT_PEER_UP, .node = peer, .run = node->run, .a = (uint64_t)about + 1});
 }
 
 void network_end(struct world *world, uint16_t from, uint16_t to, enum peer_channel channel,

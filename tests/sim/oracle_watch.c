@@ -23,11 +23,11 @@ struct checking {
     size_t change_count;
     const uint64_t *starts; // start of the history, by zxid
     uint64_t last_zxid;
-    size_t at;         // index of the next expected change
-    uint64_t position; // the watcher has all changes up to this zxid
-    struct who who;    // the requester that received the current group
-    uint64_t as_of;    // zxid of the state in which its permissions were checked
-    uint64_t rights;   // zxid of the permissions that applied up to `position`
+    size_t at;                  // index of the next expected change
+    uint64_t position;          // the watcher has all changes up to this zxid
+    struct requester requester; // the requester that received the current group
+    uint64_t as_of;             // zxid of the state in which its permissions were checked
+    uint64_t rights;            // zxid of the permissions that applied up to `position`
 };
 
 // One znode in a copy of the watched data.
@@ -74,7 +74,8 @@ static bool is_watched(const struct received *received, const char *path, size_t
 static bool is_visible(const struct checking *checking, const char *path, size_t length)
 {
     return is_watched(&checking->received, path, length) &&
-           access_model_may_read(checking->access, &checking->who, checking->as_of, path, length);
+           access_model_may_read(checking->access, &checking->requester, checking->as_of, path,
+                                 length);
 }
 
 static bool is_of_child(const struct checking *checking, const struct model_change *change)
@@ -136,7 +137,7 @@ static void check_changes(struct checking *checking, size_t from, size_t to)
     const struct received_event *last = &checking->received.events[to - 1];
     size_t end = last->kind == RECEIVED_BOOKMARK ? to - 1 : to;
 
-    if (access_model_has_changed(checking->access, &checking->who, checking->rights,
+    if (access_model_has_changed(checking->access, &checking->requester, checking->rights,
                                  checking->as_of))
         FAILS(checking, "access",
               "continues at zxid %" PRIu64 " although its permissions changed after %" PRIu64,
@@ -261,8 +262,8 @@ static void check_snapshot(struct checking *checking, size_t from, size_t to)
 // Checks that a reset was justified. That depends only on its zxid, not on the node that sent it.
 static void check_reset(const struct checking *checking, const struct received_event *reset)
 {
-    bool other =
-        access_model_grants_set(checking->access, &reset->who, checking->position, reset->zxid);
+    bool other = access_model_grants_set(checking->access, &reset->requester, checking->position,
+                                         reset->zxid);
 
     if (reset->zxid > checking->last_zxid || checking->starts[reset->zxid] == UINT64_MAX)
         FAILS(checking, "resumable", "a reset has zxid %" PRIu64 ", which no state had",
@@ -279,12 +280,12 @@ static void check_reset(const struct checking *checking, const struct received_e
 static void check_secrets(const struct checking *checking, const struct received_event *event)
 {
     if (event->path[0] != '\0' && !is_initial(event->path) &&
-        !access_model_may_read(checking->access, &event->who, event->as_of, event->path,
+        !access_model_may_read(checking->access, &event->requester, event->as_of, event->path,
                                strlen(event->path)))
         FAILS(checking, "secret",
               "received an event for %s at zxid %" PRIu64 ", which user %" PRIu64
               " could not read at zxid %" PRIu64,
-              event->path, event->zxid, event->who.user, event->as_of);
+              event->path, event->zxid, event->requester.user, event->as_of);
 }
 
 // Checks a group: a series of events in which only the last has an id.
@@ -293,11 +294,11 @@ static void check_group(struct checking *checking, size_t from, size_t to)
     const struct received_event *events = checking->received.events;
     const struct received_event *last = &events[to - 1];
     bool snapshot = from == 0 && checking->received.snapshot;
-    bool same_token = last->who.token == checking->who.token;
+    bool same_token = last->requester.token == checking->requester.token;
 
     checking->rights =
         same_token && checking->as_of > checking->position ? checking->as_of : checking->position;
-    checking->who = last->who;
+    checking->requester = last->requester;
     checking->as_of = last->as_of;
     for (size_t i = from; i < to; i++) {
         check_secrets(checking, &events[i]);

@@ -149,8 +149,10 @@ static void entered(struct submission *submission, enum error error, struct blob
 
 static struct blob *encode(const struct op *op, uint64_t token)
 {
-    struct command command = {
-        .op_count = 1, .who.kind = WHO_OPEN, .fence_count = token != 0, .fence = {token}};
+    struct command command = {.op_count = 1,
+                              .requester.kind = REQUESTER_OPEN,
+                              .fence_count = token != 0,
+                              .fence = {token}};
     struct buffer encoded = {0};
 
     command_encode_begin(&encoded, &command);

@@ -304,18 +304,18 @@ static struct op make_alone(struct world *world, struct text *text)
 
 // Root bypasses access lists. The other two identities have a digest, and one also has an IP
 // address.
-static struct who asker(struct world *world, uint32_t client, uint8_t digest[6])
+static struct requester principal(struct world *world, uint32_t client, uint8_t digest[6])
 {
-    struct who who = {.kind = WHO_OPEN, .digests = digest, .digests_length = 6};
+    struct requester requester = {.kind = REQUESTER_OPEN, .digests = digest, .digests_length = 6};
 
     if (choose(&world->choices, 8) == 7)
-        return (struct who){.kind = WHO_ROOT};
+        return (struct requester){.kind = REQUESTER_ROOT};
     memcpy(digest, client % 2 == 0 ? "\4\0t0:x" : "\4\0t1:x", 6);
     if (client % 2 == 1) {
-        who.address_length = 4;
-        memcpy(who.address, (const uint8_t[]){10, 1, 2, 3}, 4);
+        requester.address_length = 4;
+        memcpy(requester.address, (const uint8_t[]){10, 1, 2, 3}, 4);
     }
-    return who;
+    return requester;
 }
 
 bool tenant_begin(struct world *world, uint32_t client, struct operation *operation)
@@ -331,7 +331,7 @@ bool tenant_begin(struct world *world, uint32_t client, struct operation *operat
     operation->asks = ASKS_WRITE;
     operation->key = NO_KEY;
     operation->keyed = true;
-    command.who = asker(world, client, digest);
+    command.requester = principal(world, client, digest);
     command.tries = choose(&world->choices, 2) == 1;
     workload_key(world, &command, key);
     uint32_t kind = choose(&world->choices, 4);

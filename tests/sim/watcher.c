@@ -127,7 +127,7 @@ static struct received_event parse(const struct watcher *watcher, const char *li
     event.mzxid = number_of(line, "\"mzxid\":");
     event.has_id = id != NULL;
     event.of_access = strstr(line, "\"reason\":\"access\"") != NULL;
-    event.who = watcher->request.asker.principal.who;
+    event.requester = watcher->request.auth.principal.requester;
     event.as_of = watcher->as_of;
     if (id != NULL) {
         const char *dot = strchr(id, '.');
@@ -149,8 +149,9 @@ static void take(struct watcher *watcher, const struct received_event *event)
     if (event->kind == RECEIVED_RESET)
         world_count(watcher->world, COUNT_WATCH_RESETS);
     if (event->kind <= RECEIVED_CHILDREN)
-        world_count(watcher->world,
-                    event->who.kind == WHO_USER ? COUNT_USER_WATCH_EVENTS : COUNT_WATCH_EVENTS);
+        world_count(watcher->world, event->requester.kind == REQUESTER_USER
+                                        ? COUNT_USER_WATCH_EVENTS
+                                        : COUNT_WATCH_EVENTS);
     if (!event->has_id)
         return;
     watcher->has_id = true;
@@ -166,7 +167,7 @@ static void take_line(struct watcher *watcher, const char *line)
     if (strncmp(line, heartbeat, sizeof heartbeat - 1) == 0)
         return;
     struct received_event event = parse(watcher, line);
-    if (event.kind == RECEIVED_PROBLEM && event.who.kind != WHO_USER)
+    if (event.kind == RECEIVED_PROBLEM && event.requester.kind != REQUESTER_USER)
         malformed(watcher, line);
     world_log(watcher->world, watcher->node, "watcher %u: %.120s", watcher->index, line);
     take(watcher, &event);
@@ -202,7 +203,7 @@ static void detach(struct watcher *watcher)
     watcher->asleep = false;
     stream_unref(stream);
     buffer_deinit(&watcher->request.query.paths);
-    asker_deinit(&watcher->request.asker);
+    auth_deinit(&watcher->request.auth);
     buffer_clear(&watcher->line);
     watcher->unread = 0;
     watcher->count = watcher->confirmed;
@@ -248,18 +249,18 @@ static void set_resume_position(const struct watcher *watcher, struct request *r
 }
 
 // Looks up the requester and checks its permissions, as the API does.
-static bool authorize(struct request *request, const struct who *who)
+static bool authorize(struct request *request, const struct requester *requester)
 {
-    struct asker *asker = &request->asker;
+    struct auth *auth = &request->auth;
     struct live *live = request->service->live;
     struct problem problem = {0};
     struct live_view view;
 
     ASSERT(live_acquire(live, &view) == ERROR_OK);
-    asker->found = asker->made = true;
-    asker->changes = 1; // makes access_renew check the permissions
-    asker->as_of = view_position(view.view)->access_zxid;
-    bool known = view_principal(view.view, who, &asker->principal) == ERROR_OK;
+    auth->found = auth->made = true;
+    auth->changes = 1; // makes access_renew check the permissions
+    auth->as_of = view_position(view.view)->access_zxid;
+    bool known = view_principal(view.view, requester, &auth->principal) == ERROR_OK;
     bool may = known && access_renew(request, view.view, &problem) == ERROR_OK;
     live_release(live, &view);
     return may;
@@ -280,10 +281,11 @@ static void prepare(const struct watcher *watcher, struct request *request)
 }
 
 // After the faults end, watchers no longer connect as users, so that the run can finish.
-static struct who choose_who(struct world *world)
+static struct requester choose_requester(struct world *world)
 {
-    return world->swarm.user_requests == 0 || world->healing ? (struct who){.kind = WHO_OPEN}
-                                                             : workload_any_requester(world);
+    return world->swarm.user_requests == 0 || world->healing
+               ? (struct requester){.kind = REQUESTER_OPEN}
+               : workload_any_requester(world);
 }
 
 static void attach(struct watcher *watcher)
@@ -297,12 +299,12 @@ static void attach(struct watcher *watcher)
         later(watcher, 10 * MILLISECOND_NS);
         return;
     }
-    const struct who who = choose_who(world);
+    const struct requester requester = choose_requester(world);
     prepare(watcher, request);
     request->service = notifier_service(node);
-    if (!authorize(request, &who)) {
+    if (!authorize(request, &requester)) {
         buffer_deinit(&request->query.paths);
-        asker_deinit(&request->asker);
+        auth_deinit(&request->auth);
         later(watcher, 10 * MILLISECOND_NS);
         return;
     }
@@ -314,7 +316,8 @@ static void attach(struct watcher *watcher)
     watcher->stream = request->reply.stream;
     watcher->has_event = false;
     watcher->leave_ns =
-        world->now_ns + choose_delay(&world->choices, who.kind == WHO_USER ? STAY_NS / 4 : STAY_NS);
+        world->now_ns +
+        choose_delay(&world->choices, requester.kind == REQUESTER_USER ? STAY_NS / 4 : STAY_NS);
     stream_attach(watcher->stream, resume, watcher);
     notifier_wake(node);
     later(watcher, READ_NS);

@@ -30,11 +30,11 @@ enum { WATCHED_PATH_BYTES = 1100 };
 struct received_event {
     enum received_kind kind;
     uint64_t zxid;
-    uint64_t mzxid; // from the event's stat; 0 if it has none
-    bool has_id;    // the stream is complete up to `zxid`
-    bool of_access; // for RESET: the reason is a change of permissions
-    struct who who; // the requester that received it
-    uint64_t as_of; // zxid of the node's state when it wrote the event
+    uint64_t mzxid;             // from the event's stat; 0 if it has none
+    bool has_id;                // the stream is complete up to `zxid`
+    bool of_access;             // for RESET: the reason is a change of permissions
+    struct requester requester; // the requester that received it
+    uint64_t as_of;             // zxid of the node's state when it wrote the event
     char path[WATCHED_PATH_BYTES];
 };
 

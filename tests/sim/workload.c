@@ -195,7 +195,8 @@ static struct blob *make_command(struct world *world, struct operation *operatio
     struct buffer encoded = {0};
     uint8_t key[8];
     uint32_t count = make_ops(world, operation, ops, texts);
-    struct command command = {.multi = count > 1, .op_count = count, .who.kind = WHO_OPEN};
+    struct command command = {
+        .multi = count > 1, .op_count = count, .requester.kind = REQUESTER_OPEN};
 
     if (operation->keyed)
         workload_key(world, &command, key);
@@ -669,15 +670,15 @@ void workload_free(struct world *world)
     free(world->workload);
 }
 
-struct who workload_any_requester(struct world *world)
+struct requester workload_any_requester(struct world *world)
 {
     uint32_t index = choose(&world->choices, (uint32_t)world->swarm.clients);
     const struct user_client *user_client = &world->workload->clients[index].user_client;
 
-    return user_client->token != 0 ? (struct who){.kind = WHO_USER,
-                                                  .user = user_client->user,
-                                                  .token = user_client->token}
-                                   : (struct who){.kind = WHO_OPEN};
+    return user_client->token != 0 ? (struct requester){.kind = REQUESTER_USER,
+                                                        .user = user_client->user,
+                                                        .token = user_client->token}
+                                   : (struct requester){.kind = REQUESTER_OPEN};
 }
 
 void workload_finish(struct world *world)

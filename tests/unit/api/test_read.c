@@ -20,7 +20,7 @@ struct fixture {
     struct live_view taken;
 };
 
-static const struct entry_policy closed_node = {.closed = true};
+static const struct access_mode closed_node = {.closed = true};
 static const struct route route = {.pattern = "/v1/whoami", .needs = NEEDS_ANYBODY};
 
 static struct fixture *fixture_of(struct request *request)
@@ -70,7 +70,7 @@ static int setup(void **state)
     service->backend.read_at_once = has_peers;
     service->backend.read = hold;
     service->lobby = &fixture->lobby;
-    service->entry = &closed_node;
+    service->access_mode = &closed_node;
     service->live = fixture->backend.live;
     service->open = true;
     service->park = park;
@@ -148,7 +148,7 @@ static void a_local_read_waits_once_for_its_position(void **state)
 static bool may_if_found(struct request *request)
 {
     fixture_of(request)->checks++;
-    return request->asker.found;
+    return request->auth.found;
 }
 
 // The client was authenticated as the user `anonymous`, which does not exist in the view.
@@ -156,12 +156,12 @@ static void rights_are_checked_again_in_the_view(void **state)
 {
     struct fixture *fixture = *state;
 
-    fixture->request.asker = (struct asker){.principal.who.kind = WHO_USER,
-                                            .found = true,
-                                            .silent = true,
-                                            .closed = true,
-                                            .made = true,
-                                            .as_of = UINT64_MAX};
+    fixture->request.auth = (struct auth){.principal.requester.kind = REQUESTER_USER,
+                                          .found = true,
+                                          .silent = true,
+                                          .closed = true,
+                                          .made = true,
+                                          .as_of = UINT64_MAX};
     read_if(&fixture->request, may_if_found, answer);
     assert_int_equal(fixture->checks, 1);
     end_wait(fixture, ERROR_OK);

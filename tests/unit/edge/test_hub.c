@@ -64,7 +64,8 @@ static uint64_t position(struct fixture *fixture)
 static uint64_t change_all(struct fixture *fixture, enum op_type type, const char *const *paths,
                            uint32_t count)
 {
-    struct command command = {.multi = count > 1, .op_count = count, .who.kind = WHO_OPEN};
+    struct command command = {
+        .multi = count > 1, .op_count = count, .requester.kind = REQUESTER_OPEN};
     struct writing writing = {.submission = {.complete = complete}};
     struct buffer encoded = {0};
 

@@ -4,8 +4,8 @@ tests_unit_server_test_options_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 REPLICA_FIXTURE = tests/unit/server/replication/replica_fixture.c tests/unit/server/replication/replica_fixture.h
 tests_unit_server_replication_test_replica_SOURCES = tests/unit/server/replication/test_replica.c $(REPLICA_FIXTURE)
 tests_unit_server_replication_test_replica_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
-check_PROGRAMS += tests/unit/server/test_entrance
-tests_unit_server_test_entrance_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/test_access_setup
+tests_unit_server_test_access_setup_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/test_prefault
 tests_unit_server_test_prefault_SOURCES = tests/unit/server/test_prefault.c $(STATE_FIXTURE)

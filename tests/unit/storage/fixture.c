@@ -19,7 +19,7 @@ int fixture_setup(void **context)
     assert_int_equal(state_open(fixture->directory, 1 << 30, &fixture->state, &failure), ERROR_OK);
     fixture->log_time_us = 1000;
     fixture->wall_ms = 5000;
-    fixture->who.kind = WHO_OPEN;
+    fixture->requester.kind = REQUESTER_OPEN;
     fixture->format = FORMAT_FIRST;
     *context = fixture;
     return 0;
@@ -202,7 +202,7 @@ void encode(struct buffer *into, const struct fixture *fixture, bool multi, cons
 
     command.multi = multi;
     command.op_count = count;
-    command.who = fixture->who;
+    command.requester = fixture->requester;
     buffer_clear(into);
     command_encode_begin(into, &command);
     for (uint32_t i = 0; i < count; i++)

@@ -24,12 +24,12 @@ struct answer {
 struct fixture {
     char directory[SCRATCH_PATH_MAX];
     struct state *state;
-    uint64_t sequence;    // of the next command
-    uint32_t format;      // of the next entry; set it to switch the state's format
-    uint64_t log_time_us; // of the next entry
-    uint64_t wall_ms;     // of the next entry
-    struct command keyed; // key, identity, retention, capacity, actor of the next command
-    struct who who;       // the requester; initially a client of an open node
+    uint64_t sequence;          // of the next command
+    uint32_t format;            // of the next entry; set it to switch the state's format
+    uint64_t log_time_us;       // of the next entry
+    uint64_t wall_ms;           // of the next entry
+    struct command keyed;       // key, identity, retention, capacity, actor of the next command
+    struct requester requester; // the requester; initially a client of an open node
     struct answer last;
     struct buffer batch;
     struct buffer command;

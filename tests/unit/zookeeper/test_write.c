@@ -8,8 +8,8 @@
 #include "tests/unit/cmocka_test.h"
 
 static const uint8_t proof[SESSION_PROOF_BYTES] = {1, 2, 3};
-static const struct principal asker = {.who = {.kind = WHO_OPEN}};
-static const struct zk_writer writer = {.asker = &asker,
+static const struct principal principal = {.requester = {.kind = REQUESTER_OPEN}};
+static const struct zk_writer writer = {.principal = &principal,
                                         .session = 7,
                                         .tenure = 3,
                                         .proof = proof,

@@ -26,12 +26,12 @@ struct fixture {
     char reply[REPLY_MAX];
 };
 
-static const struct entry_policy open_node = {.closed = false};
+static const struct access_mode open_node = {.closed = false};
 
 static struct api_options usual_options(void)
 {
     return (struct api_options){
-        .entry = &open_node,
+        .access_mode = &open_node,
         .limits = {.workers = 2,
                    .stream_workers = 1,
                    .url_bytes = 4096,

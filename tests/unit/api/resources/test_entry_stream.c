@@ -83,7 +83,8 @@ static void execute(const struct op *op)
     struct submission submission = {.complete = executed};
     struct buffer encoded = {0};
 
-    command_encode_begin(&encoded, &(struct command){.op_count = 1, .who.kind = WHO_OPEN});
+    command_encode_begin(&encoded,
+                         &(struct command){.op_count = 1, .requester.kind = REQUESTER_OPEN});
     command_encode_op(&encoded, op);
     submission.command = blob_copy(encoded.data, encoded.length);
     fixture.backend.port.submit(&fixture.backend, &submission);

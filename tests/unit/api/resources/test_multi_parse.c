@@ -7,9 +7,9 @@
 
 #include "api/resources/multi_parse.h"
 
-static const struct principal asker = {.who.kind = WHO_OPEN};
+static const struct principal principal = {.requester.kind = REQUESTER_OPEN};
 static const struct multi_limits limits = {
-    .json_depth = 16, .ops = 3, .value_bytes = 100, .asker = &asker};
+    .json_depth = 16, .ops = 3, .value_bytes = 100, .principal = &principal};
 
 static enum error parse(const char *text, struct multi *multi, struct problem *problem)
 {

@@ -97,7 +97,8 @@ static void add_entry(struct directory *directory, uint8_t type, struct blob *va
 static void add_command(struct directory *directory, const struct op *ops, uint32_t count)
 {
     const struct origin origin = {.node = 1, .boot = 1, .sequence = directory->sequence++};
-    const struct fixture unkeyed = {.who.kind = ops->type < OP_MEMBER_FOUND ? WHO_OPEN : WHO_NODE};
+    const struct fixture unkeyed = {.requester.kind = ops->type < OP_MEMBER_FOUND ? REQUESTER_OPEN
+                                                                                  : REQUESTER_NODE};
     struct buffer command = {0}, batch = {0};
 
     encode(&command, &unkeyed, count > 1, ops, count);

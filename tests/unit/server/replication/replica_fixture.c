@@ -174,7 +174,7 @@ void settle(struct fixture *fixture, struct test_submission *tests, size_t count
 void receive_forwarded_of(struct fixture *fixture, uint16_t node, uint64_t sequence, size_t length)
 {
     struct origin origin = {.node = node, .boot = 1, .sequence = sequence};
-    struct command header = {.op_count = 1, .who.kind = WHO_OPEN};
+    struct command header = {.op_count = 1, .requester.kind = REQUESTER_OPEN};
     struct buffer frame = {0}, command = {0};
     struct paxos_status status;
     struct blob *data = blob_new(length);

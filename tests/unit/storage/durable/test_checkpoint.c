@@ -335,7 +335,7 @@ static void tell_lists(struct fixture *fixture, struct buffer *into)
 static void make_user(struct fixture *fixture)
 {
     static const uint8_t grants[] = {2, 1, 0, '/'}, hash[TOKEN_HASH_BYTES];
-    const struct who asker = fixture->who;
+    const struct requester principal = fixture->requester;
     struct op op = {.type = OP_USER_PUT,
                     .access = {.user = "he",
                                .user_length = 2,
@@ -346,9 +346,9 @@ static void make_user(struct fixture *fixture)
                                .subject_length = 5,
                                .ttl_ms = 1000}};
 
-    fixture->who.kind = WHO_ROOT;
+    fixture->requester.kind = REQUESTER_ROOT;
     assert_int_equal(run(fixture, op), ERROR_OK);
-    fixture->who = asker;
+    fixture->requester = principal;
 }
 
 static void checkpoint_keeps_sessions_deadlines_and_history(void **context)

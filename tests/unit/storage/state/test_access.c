@@ -9,7 +9,8 @@
 #include "storage/state/restart.h"
 #include "storage/state/session.h"
 
-static const struct who root = {.kind = WHO_ROOT}, open_client = {.kind = WHO_OPEN};
+static const struct requester root = {.kind = REQUESTER_ROOT},
+                              open_client = {.kind = REQUESTER_OPEN};
 
 // ---- Helpers -----------------------------------------------------------------------------------
 
@@ -91,11 +92,11 @@ static struct op token_delete(const char *user, uint64_t token)
     return op;
 }
 
-static enum error run_as(struct fixture *fixture, struct who who, struct op op)
+static enum error run_as(struct fixture *fixture, struct requester requester, struct op op)
 {
-    fixture->who = who;
+    fixture->requester = requester;
     enum error error = run(fixture, op);
-    fixture->who = open_client;
+    fixture->requester = open_client;
     return error;
 }
 
@@ -106,21 +107,21 @@ static const struct access_result *answered(const struct fixture *fixture)
 }
 
 // Creates a user with a token that never expires. The token's text is the user's name.
-static struct who enter(struct fixture *fixture, const char *name, const char *grants)
+static struct requester enter(struct fixture *fixture, const char *name, const char *grants)
 {
     struct op op = user_put(name, grants);
 
     op.access.hash = hash_of(name);
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
     assert_int_not_equal(answered(fixture)->token, 0);
-    return (struct who){
-        .kind = WHO_USER, .user = answered(fixture)->user, .token = answered(fixture)->token};
+    return (struct requester){
+        .kind = REQUESTER_USER, .user = answered(fixture)->user, .token = answered(fixture)->token};
 }
 
-static struct who with_token(struct who who, const struct fixture *fixture)
+static struct requester with_token(struct requester requester, const struct fixture *fixture)
 {
-    who.token = answered(fixture)->token;
-    return who;
+    requester.token = answered(fixture)->token;
+    return requester;
 }
 
 static struct token read_token(struct fixture *fixture, const char *text, enum error expected)
@@ -142,14 +143,14 @@ struct decision {
     enum level needs; // LEVEL_COUNT: not even admin is enough
 };
 
-static void check_decision(struct fixture *fixture, const struct decision *decision, struct who who,
-                           enum level level, enum error refusal)
+static void check_decision(struct fixture *fixture, const struct decision *decision,
+                           struct requester requester, enum level level, enum error refusal)
 {
     assert_int_equal(run(fixture, op_tree("/t", 1000, 0)), ERROR_OK);
     assert_int_equal(run(fixture, op_create("/t", "")), ERROR_OK);
     assert_int_equal(run(fixture, op_create("/t/a", "")), ERROR_OK);
     uint64_t before = position_of(fixture).zxid;
-    enum error error = run_as(fixture, who, decision->op);
+    enum error error = run_as(fixture, requester, decision->op);
     enum error expected = level >= decision->needs ? ERROR_OK : refusal;
     if (error != expected)
         print_error("%s with %s: %d, not %d\n", decision->what, level_name(level), error, expected);
@@ -179,9 +180,9 @@ static void each_operation_needs_its_level(void **context)
 
     run(fixture, op_create("/t", ""));
     enter(fixture, "other", "");
-    struct who he = enter(fixture, "he", "");
+    struct requester he = enter(fixture, "he", "");
     run_as(fixture, root, user_put("anonymous", ""));
-    struct who anonymous = {.kind = WHO_USER, .user = answered(fixture)->user};
+    struct requester anonymous = {.kind = REQUESTER_USER, .user = answered(fixture)->user};
     for (unsigned level = LEVEL_NONE; level < LEVEL_COUNT; level++) {
         char grants[16];
         snprintf(grants, sizeof grants, "/=%s", level_name((enum level)level));
@@ -199,7 +200,7 @@ static void each_operation_needs_its_level(void **context)
 static void admin_of_a_subtree_manages_no_users(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/t=admin /=write");
+    struct requester he = enter(fixture, "he", "/t=admin /=write");
 
     assert_int_equal(run_as(fixture, he, user_put("he", "/=admin")), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, he, on_access(OP_USER_DELETE, "he")), ERROR_NO_AUTH);
@@ -210,7 +211,7 @@ static void admin_of_a_subtree_manages_no_users(void **context)
 static void longest_matching_grant_decides_for_every_affected_znode(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/a=write /a/secret=read /b/c=write");
+    struct requester he = enter(fixture, "he", "/a=write /a/secret=read /b/c=write");
 
     run(fixture, op_create("/a", ""));
     run(fixture, op_create("/a/open", ""));
@@ -235,7 +236,7 @@ static void longest_matching_grant_decides_for_every_affected_znode(void **conte
 static void grants_apply_to_the_generated_sequential_name(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/q=write /q/n-0000000001=none");
+    struct requester he = enter(fixture, "he", "/q=write /q/n-0000000001=none");
 
     run(fixture, op_create("/q", ""));
     assert_int_equal(run_as(fixture, he, op_sequential("/q/n-")), ERROR_OK);
@@ -247,7 +248,7 @@ static void a_multi_with_one_forbidden_operation_changes_nothing(void **context)
 {
     struct fixture *fixture = *context;
 
-    fixture->who = enter(fixture, "he", "/a=write");
+    fixture->requester = enter(fixture, "he", "/a=write");
     assert_int_equal(RUN_MULTI(fixture, op_create("/a", ""), op_create("/b", "")), ERROR_NO_AUTH);
     assert_int_equal(fixture->last.result.failed_op, 1);
     assert_false(exists(fixture, "/a"));
@@ -257,7 +258,7 @@ static void a_multi_with_one_forbidden_operation_changes_nothing(void **context)
 static void command_without_a_requester_can_only_do_maintenance(void **context)
 {
     struct fixture *fixture = *context;
-    const struct who nobody = {0};
+    const struct requester nobody = {0};
     uint64_t session = open_session(fixture);
     const struct op asked[] = {op_check("/", -1),
                                op_create("/a", ""),
@@ -280,17 +281,17 @@ static void command_without_a_requester_can_only_do_maintenance(void **context)
 static void write_after_its_token_is_revoked_is_refused(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
     struct origin origin = {.node = 9, .boot = 1};
     const struct op ops[] = {op_create("/before", ""), token_delete("he", he.token),
                              op_create("/behind", "")};
-    const struct who askers[] = {he, root, he};
+    const struct requester principals[] = {he, root, he};
 
     buffer_clear(&fixture->batch);
     batch_begin(&fixture->batch, FORMAT_FIRST);
     batch_begin_part(&fixture->batch, &origin, 3);
     for (unsigned i = 0; i < 3; i++) {
-        fixture->who = askers[i];
+        fixture->requester = principals[i];
         encode(&fixture->command, fixture, false, &ops[i], 1);
         batch_add_command(&fixture->batch, fixture->command.data, fixture->command.length);
     }
@@ -306,7 +307,7 @@ static void write_after_its_token_is_revoked_is_refused(void **context)
 static void changed_grants_apply_immediately(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
 
     assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_OK);
     uint64_t generation = position_of(fixture).access_zxid;
@@ -318,13 +319,13 @@ static void changed_grants_apply_immediately(void **context)
 static void token_made_by_a_user_has_no_more_rights_than_its_maker(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/a=write /b=write");
+    struct requester he = enter(fixture, "he", "/a=write /b=write");
 
     assert_int_equal(run_as(fixture, he, token_make("he", "endless", 0)), ERROR_BAD_ARGUMENTS);
     assert_int_equal(run_as(fixture, he, narrowed(token_make("he", "build", 1000), "/a=admin")),
                      ERROR_OK);
     assert_int_equal(answered(fixture)->expires_ms, fixture->wall_ms + 1000);
-    struct who build = with_token(he, fixture);
+    struct requester build = with_token(he, fixture);
     assert_int_equal(run_as(fixture, build, op_create("/a", "")), ERROR_OK);
     assert_int_equal(run_as(fixture, build, op_create("/b", "")), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, build, token_make("he", "more", 10)), ERROR_NO_AUTH);
@@ -339,15 +340,15 @@ static void token_made_by_a_user_has_no_more_rights_than_its_maker(void **contex
 static void a_token_ends_with_the_one_that_made_it(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
 
     assert_int_equal(run_as(fixture, root, narrowed(token_make("he", "day", 5000), "/a=write")),
                      ERROR_OK);
-    struct who day = with_token(he, fixture);
+    struct requester day = with_token(he, fixture);
     assert_int_equal(run_as(fixture, day, token_make("he", "hour", 9000)), ERROR_OK);
     // The new token expires no later than the one that made it.
     assert_int_equal(answered(fixture)->expires_ms, fixture->wall_ms + 5000);
-    struct who hour = with_token(he, fixture);
+    struct requester hour = with_token(he, fixture);
     assert_int_equal(run_as(fixture, hour, op_create("/b", "")), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, day, token_delete("he", he.token)), ERROR_NO_AUTH);
     assert_int_equal(run_as(fixture, he, token_delete("he", day.token)), ERROR_OK);
@@ -364,7 +365,7 @@ static void tokens_made_with_a_certificate_end_when_the_subject_changes(void **c
     op.access.subject = "CN=he";
     op.access.subject_length = 5;
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
-    struct who he = {.kind = WHO_USER, .user = answered(fixture)->user};
+    struct requester he = {.kind = REQUESTER_USER, .user = answered(fixture)->user};
     op.access.user = "it";
     assert_int_equal(run_as(fixture, root, op), ERROR_CREDENTIAL_TAKEN);
     op.access.user = "he";
@@ -386,7 +387,7 @@ static void tokens_made_with_a_certificate_end_when_the_subject_changes(void **c
 static void the_same_text_again_is_the_same_token(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
     struct op op = user_put("he", "/=write");
 
     enter(fixture, "other", "");
@@ -429,26 +430,26 @@ static uint64_t first_expired(struct fixture *fixture, uint64_t log_time_us)
 static void token_is_valid_until_it_expires(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
 
     run_as(fixture, root, token_make("he", "late", 3000));
     run_as(fixture, root, token_make("he", "soon", 2000));
-    struct who soon = with_token(he, fixture);
+    struct requester soon = with_token(he, fixture);
     uint64_t due_us = read_token(fixture, "soon", ERROR_OK).due_us;
     struct op expire = {.type = OP_TOKEN_EXPIRE,
                         .access = {.user_id = soon.user, .token = soon.token}};
     assert_int_equal(first_expired(fixture, due_us - 1), 0);
     assert_int_equal(first_expired(fixture, due_us), soon.token);
     fixture->log_time_us = due_us - 1;
-    assert_int_equal(run_as(fixture, (struct who){0}, expire), ERROR_OK);
+    assert_int_equal(run_as(fixture, (struct requester){0}, expire), ERROR_OK);
     assert_true((fixture->last.ops[0].flags & RESULT_NO_EFFECT) != 0);
-    assert_int_equal(run_as(fixture, (struct who){0}, expire), ERROR_OK);
+    assert_int_equal(run_as(fixture, (struct requester){0}, expire), ERROR_OK);
     assert_int_equal(fixture->last.ops[0].flags & RESULT_NO_EFFECT, 0);
     assert_int_equal(run_as(fixture, soon, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(first_expired(fixture, due_us), 0);
     expire.access.token = he.token; // this token never expires
     fixture->log_time_us = UINT64_MAX / 2;
-    assert_int_equal(run_as(fixture, (struct who){0}, expire), ERROR_OK);
+    assert_int_equal(run_as(fixture, (struct requester){0}, expire), ERROR_OK);
     assert_true((fixture->last.ops[0].flags & RESULT_NO_EFFECT) != 0);
 }
 
@@ -457,7 +458,7 @@ static void token_is_valid_until_it_expires(void **context)
 static void nothing_is_left_of_a_deleted_user(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
     struct op op = user_put("gone", "/=write");
 
     uint64_t bytes = bytes_of(fixture);
@@ -465,8 +466,8 @@ static void nothing_is_left_of_a_deleted_user(void **context)
     op.access.subject = "CN=gone";
     op.access.subject_length = 7;
     run_as(fixture, root, op);
-    struct who gone =
-        with_token((struct who){.kind = WHO_USER, .user = answered(fixture)->user}, fixture);
+    struct requester gone = with_token(
+        (struct requester){.kind = REQUESTER_USER, .user = answered(fixture)->user}, fixture);
     assert_int_equal(run_as(fixture, gone, token_make("gone", "made", 1000)), ERROR_OK);
     assert_int_equal(run_as(fixture, root, token_make("gone", "late", 1000)), ERROR_OK);
     assert_int_equal(run_as(fixture, root, on_access(OP_USER_DELETE, "gone")), ERROR_OK);
@@ -474,7 +475,7 @@ static void nothing_is_left_of_a_deleted_user(void **context)
     assert_int_equal(run_as(fixture, gone, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(run_as(fixture, root, on_access(OP_USER_DELETE, "gone")), ERROR_NOT_FOUND);
     // A new user with the same name is a different user.
-    struct who next = enter(fixture, "gone", "/=write");
+    struct requester next = enter(fixture, "gone", "/=write");
     assert_int_not_equal(next.user, gone.user);
     assert_int_equal(run_as(fixture, gone, op_create("/a", "")), ERROR_UNAUTHENTICATED);
     assert_int_equal(run_as(fixture, he, op_create("/a", "")), ERROR_OK);
@@ -510,7 +511,7 @@ static void anonymous_has_no_credentials(void **context)
     struct op op = user_put("anonymous", "/=write");
 
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
-    struct who anonymous = {.kind = WHO_USER, .user = answered(fixture)->user};
+    struct requester anonymous = {.kind = REQUESTER_USER, .user = answered(fixture)->user};
     assert_int_equal(run_as(fixture, root, token_make("anonymous", "a", 5)), ERROR_BAD_ARGUMENTS);
     assert_int_equal(run_as(fixture, anonymous, token_make("anonymous", "a", 5)),
                      ERROR_UNAUTHENTICATED);
@@ -537,7 +538,7 @@ static void user_names_have_limited_characters_and_length(void **context)
 static void numbers_of_users_and_tokens_are_limited(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write");
+    struct requester he = enter(fixture, "he", "/=write");
     char name[16];
 
     for (unsigned i = 1; i < USER_TOKENS_MAX; i++) {
@@ -558,7 +559,8 @@ static void numbers_of_users_and_tokens_are_limited(void **context)
 static void a_restored_state_can_leave_out_the_tokens(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write"), other = enter(fixture, "other", "/=write");
+    struct requester he = enter(fixture, "he", "/=write"),
+                     other = enter(fixture, "other", "/=write");
 
     run_as(fixture, root, token_make("he", "late", 1000));
     assert_int_equal(state_drop_tokens(fixture->state), ERROR_OK);
@@ -576,7 +578,8 @@ static void a_restored_state_can_leave_out_the_tokens(void **context)
 static void session_cannot_be_used_by_another_user(void **context)
 {
     struct fixture *fixture = *context;
-    struct who he = enter(fixture, "he", "/=write"), thief = enter(fixture, "thief", "/=write");
+    struct requester he = enter(fixture, "he", "/=write"),
+                     thief = enter(fixture, "thief", "/=write");
 
     assert_int_equal(run_as(fixture, he, op_open(10000)), ERROR_OK);
     uint64_t session = fixture->last.result.zxid;
@@ -629,7 +632,7 @@ static void listings_resume_after_a_cursor(void **context)
     enter(fixture, "b", "");
     enter(fixture, "b-1", "");
     enter(fixture, "a", "");
-    struct who c = enter(fixture, "c", "");
+    struct requester c = enter(fixture, "c", "");
     run_as(fixture, root, token_make("c", "2", 0));
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_users(view, NULL, 0, see_user, &all), ERROR_OK);

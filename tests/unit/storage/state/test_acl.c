@@ -15,18 +15,19 @@
 
 static const uint8_t shown[] = "\x21\0" DIGEST; // a u16 length, then the id
 
-static const struct who root = {.kind = WHO_ROOT}, open_client = {.kind = WHO_OPEN};
+static const struct requester root = {.kind = REQUESTER_ROOT},
+                              open_client = {.kind = REQUESTER_OPEN};
 
 // ---- Helpers -----------------------------------------------------------------------------------
 
-static enum error add_text(struct buffer *list, const char *text, const struct principal *asker)
+static enum error add_text(struct buffer *list, const char *text, const struct principal *principal)
 {
     struct acl_words words;
     const char *reason = "";
 
     if (!acl_read_words(text, strlen(text), &words))
         return ERROR_BAD_ARGUMENTS;
-    return acl_add(list, &words, asker, &reason);
+    return acl_add(list, &words, principal, &reason);
 }
 
 // Parses entries separated by spaces. The fourth later call overwrites the result.
@@ -48,11 +49,11 @@ static struct acl list_of(const char *text)
     return acl;
 }
 
-static enum error run_as(struct fixture *fixture, struct who who, struct op op)
+static enum error run_as(struct fixture *fixture, struct requester requester, struct op op)
 {
-    fixture->who = who;
+    fixture->requester = requester;
     enum error error = run(fixture, op);
-    fixture->who = open_client;
+    fixture->requester = open_client;
     return error;
 }
 
@@ -70,8 +71,8 @@ static void protect(struct fixture *fixture, const char *path, const char *list)
     assert_int_equal(run_as(fixture, root, op_acl(path, list_of(list), -1)), ERROR_OK);
 }
 
-static struct who user_with(struct fixture *fixture, const char *name, const char *path,
-                            enum level level, const char *subject)
+static struct requester user_with(struct fixture *fixture, const char *name, const char *path,
+                                  enum level level, const char *subject)
 {
     struct grant grant = {.path = path, .path_length = strlen(path), .level = (uint8_t)level};
     struct op op = {.type = OP_USER_PUT,
@@ -87,7 +88,7 @@ static struct who user_with(struct fixture *fixture, const char *name, const cha
     op.access.grants_length = grants.length;
     assert_int_equal(run_as(fixture, root, op), ERROR_OK);
     buffer_deinit(&grants);
-    return (struct who){.kind = WHO_USER, .user = fixture->last.ops[0].access.user};
+    return (struct requester){.kind = REQUESTER_USER, .user = fixture->last.ops[0].access.user};
 }
 
 // ---- Valid entries -----------------------------------------------------------------------------
@@ -121,9 +122,10 @@ static void entries_are_checked_as_zookeeper_does(void **context)
 
 static void auth_scheme_expands_to_the_identities_of_the_requester(void **context)
 {
-    struct principal web = {.who = {.kind = WHO_USER, .digests = shown, .digests_length = 35},
-                            .name = "web"};
-    struct principal anonymous = {.who = {.kind = WHO_USER}, .name = USER_ANONYMOUS};
+    struct principal web = {
+        .requester = {.kind = REQUESTER_USER, .digests = shown, .digests_length = 35},
+        .name = "web"};
+    struct principal anonymous = {.requester = {.kind = REQUESTER_USER}, .name = USER_ANONYMOUS};
     struct buffer list = {0}, text = {0};
     struct acl_entry entry;
 
@@ -493,7 +495,7 @@ static void a_change_in_a_multi_keeps_the_list_of_its_operation(void **context)
 enum { ACTORS = 5, NODES = 4, ROUNDS = 6000 };
 
 struct actor {
-    struct who who;
+    struct requester requester;
     const char *administers; // a subtree; NULL: none
 };
 
@@ -553,7 +555,7 @@ static void look(struct fixture *fixture, const struct actor *actor, const char 
     uint32_t told;
 
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
-    assert_int_equal(view_principal(view, &actor->who, &principal), ERROR_OK);
+    assert_int_equal(view_principal(view, &actor->requester, &principal), ERROR_OK);
     view_read_for(view, &principal);
     assert_int_equal(view_get(view, path, strlen(path), true, &node) == ERROR_OK,
                      (permissions & PERMISSION_READ) != 0);
@@ -592,7 +594,7 @@ static void change(struct fixture *fixture, const struct actor *actor, const cha
         op = op_check(path, -1);
         needed = PERMISSION_READ;
     }
-    enum error error = run_as(fixture, actor->who, op);
+    enum error error = run_as(fixture, actor->requester, op);
     assert_int_equal(error, (permissions & needed) != 0 ? ERROR_OK : ERROR_NO_AUTH);
     run_as(fixture, root, op_delete(child, -1));
 }
@@ -602,21 +604,21 @@ static void random_lists_answer_as_the_naive_evaluator(void **context)
     struct fixture *fixture = *context;
     struct expected expected;
     struct actor actors[ACTORS] = {
-        {.who = {.kind = WHO_OPEN,
-                 .address_length = 4,
-                 .address = {10, 0, 0, 7},
-                 .digests = shown,
-                 .digests_length = 35}},
-        {.who = user_with(fixture, "web", "/r", LEVEL_WRITE, "")},
-        {.who = user_with(fixture, "certified", "/r", LEVEL_WRITE, "CN=web,O=E")},
-        {.who = user_with(fixture, "boss", "/r/a", LEVEL_ADMIN, ""), .administers = "/r/a"},
-        {.who = root, .administers = "/"},
+        {.requester = {.kind = REQUESTER_OPEN,
+                       .address_length = 4,
+                       .address = {10, 0, 0, 7},
+                       .digests = shown,
+                       .digests_length = 35}},
+        {.requester = user_with(fixture, "web", "/r", LEVEL_WRITE, "")},
+        {.requester = user_with(fixture, "certified", "/r", LEVEL_WRITE, "CN=web,O=E")},
+        {.requester = user_with(fixture, "boss", "/r/a", LEVEL_ADMIN, ""), .administers = "/r/a"},
+        {.requester = root, .administers = "/"},
     };
 
-    actors[1].who.address_length = 4;
-    memcpy(actors[1].who.address, "\x0a\x01\x02\x03", 4);
-    actors[2].who.address_length = 16;
-    actors[2].who.address[15] = 1;
+    actors[1].requester.address_length = 4;
+    memcpy(actors[1].requester.address, "\x0a\x01\x02\x03", 4);
+    actors[2].requester.address_length = 16;
+    actors[2].requester.address[15] = 1;
     srand(7);
     for (unsigned i = 0; i < NODES; i++) {
         run_as(fixture, root, op_create(paths[i], ""));

@@ -227,7 +227,7 @@ static void bad_commands_erase_nothing(void **context)
     run(fixture, op_create("/a", "1"));
     assert_int_not_equal(run(fixture, op_erase(ERASE_VALUES, "/a/", 100)), ERROR_OK);
     assert_int_equal(run(fixture, op_erase(ERASE_CHANGES, "/a", 100)), ERROR_BAD_ARGUMENTS);
-    fixture->who.kind = WHO_GUEST;
+    fixture->requester.kind = REQUESTER_ANONYMOUS;
     assert_int_not_equal(run(fixture, op), ERROR_OK);
     check_changes(fixture, "1+/a:1 ");
 

@@ -238,9 +238,9 @@ static void changes_record_their_user(void **context)
     struct fixture *fixture = *context;
     struct view *view;
 
-    fixture->who.kind = WHO_ROOT;
+    fixture->requester.kind = REQUESTER_ROOT;
     run(fixture, op_put("/a", ""));
-    fixture->who.kind = WHO_OPEN;
+    fixture->requester.kind = REQUESTER_OPEN;
     run(fixture, op_put("/a", ""));
     assert_int_equal(view_open(fixture->state, &view), ERROR_OK);
     assert_int_equal(view_changes(view, 1, check_user, (void *)""), ERROR_OK);

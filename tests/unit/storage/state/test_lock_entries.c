@@ -325,7 +325,7 @@ static bool naively_holds(const struct standing *queue, size_t count, size_t whi
     return true;
 }
 
-static void arrive(struct fixture *fixture, struct standing *who, uint32_t number)
+static void arrive(struct fixture *fixture, struct standing *requester, uint32_t number)
 {
     static const char *const foreign[] = {
         "lock-",    "_c_5e-lock-", "ab__lock__", "ab__rlock__", "_c_5e-__READ__",
@@ -333,27 +333,27 @@ static void arrive(struct fixture *fixture, struct standing *who, uint32_t numbe
     };
     char name[100];
 
-    *who = (struct standing){.number = number, .counts = true};
+    *requester = (struct standing){.number = number, .counts = true};
     unsigned what = (unsigned)rand() % 24;
     if (what < sizeof foreign / sizeof *foreign) {
         snprintf(name, sizeof name, "/line/%s", foreign[what]);
-        who->reads = strstr(name, "READ") != NULL || strstr(name, "rlock") != NULL;
+        requester->reads = strstr(name, "READ") != NULL || strstr(name, "rlock") != NULL;
         assert_int_equal(run(fixture, op_flagged(op_create(name, ""), OP_SEQUENTIAL)), ERROR_OK);
     } else if (what == 23) {
         snprintf(name, sizeof name, "/line/x%u", number);
-        who->counts = false;
+        requester->counts = false;
         assert_int_equal(run(fixture, op_create(name, "")), ERROR_OK);
-        snprintf(who->path, sizeof who->path, "%s", name);
+        snprintf(requester->path, sizeof requester->path, "%s", name);
         return;
     } else {
         enum lock_entry_kind sort = what < 15   ? LOCK_ENTRY_READER
                                     : what < 21 ? LOCK_ENTRY_WRITER
                                                 : LOCK_ENTRY_MEMBER;
-        who->token = take(fixture, enter("/line", sort));
-        who->reads = sort == LOCK_ENTRY_READER;
-        who->counts = sort != LOCK_ENTRY_MEMBER;
+        requester->token = take(fixture, enter("/line", sort));
+        requester->reads = sort == LOCK_ENTRY_READER;
+        requester->counts = sort != LOCK_ENTRY_MEMBER;
     }
-    snprintf(who->path, sizeof who->path, "%.*s", (int)fixture->last.ops[0].path_length,
+    snprintf(requester->path, sizeof requester->path, "%.*s", (int)fixture->last.ops[0].path_length,
              fixture->last.ops[0].path);
 }
 

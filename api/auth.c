@@ -2,7 +2,7 @@
 // A token is looked up by its hash, which an attacker cannot control, and an unknown token gets the
 // same reply as a wrong user name. So neither the timing nor the message reveals how close a guess
 // was.
-#include "api/asker.h"
+#include "api/auth.h"
 
 #include <gnutls/gnutls.h>
 #include <string.h>
@@ -22,26 +22,25 @@ struct shown {
     char decoded[CREDENTIAL_BYTES_MAX];
 };
 
-void asker_deinit(struct asker *asker)
+void auth_deinit(struct auth *auth)
 {
-    if (asker->shown.data != NULL)
-        explicit_bzero(asker->shown.data, asker->shown.capacity);
-    buffer_deinit(&asker->shown);
-    principal_deinit(&asker->principal);
+    if (auth->shown.data != NULL)
+        explicit_bzero(auth->shown.data, auth->shown.capacity);
+    buffer_deinit(&auth->shown);
+    principal_deinit(&auth->principal);
 }
 
-bool asker_matches(const struct asker *asker, const struct entry_policy *entry,
-                   const char *authorization)
+bool auth_matches(const struct auth *auth, const struct access_mode *access_mode,
+                  const char *authorization)
 {
     size_t length = authorization != NULL ? strlen(authorization) : 0;
 
     // A root token is not checked again when a write is executed, so check here that it is current.
-    if (asker->principal.who.kind == WHO_ROOT &&
-        asker->root_generation != root_token_generation(entry->root))
+    if (auth->principal.requester.kind == REQUESTER_ROOT &&
+        auth->root_generation != root_token_generation(access_mode->root))
         return false;
-    return asker->made && asker->silent == (authorization == NULL) &&
-           length == asker->shown.length &&
-           (length == 0 || gnutls_memcmp(authorization, asker->shown.data, length) == 0);
+    return auth->made && auth->silent == (authorization == NULL) && length == auth->shown.length &&
+           (length == 0 || gnutls_memcmp(authorization, auth->shown.data, length) == 0);
 }
 
 // ---- Parsing Authorization ----------------------------------------------------------------------
@@ -93,23 +92,23 @@ static bool parse(const char *authorization, struct shown *shown)
     return true;
 }
 
-void asker_token(const struct asker *asker, struct buffer *into)
+void auth_token(const struct auth *auth, struct buffer *into)
 {
     struct shown shown;
 
-    if (asker->shown.length > 0 && parse((const char *)asker->shown.data, &shown))
+    if (auth->shown.length > 0 && parse((const char *)auth->shown.data, &shown))
         buffer_append(into, shown.token, shown.token_length);
     explicit_bzero(shown.decoded, sizeof shown.decoded);
 }
 
 // ---- Identifying the user -----------------------------------------------------------------------
 
-static void set_builtin_user(struct asker *asker, enum who_kind kind, const char *name)
+static void set_builtin_user(struct auth *auth, enum requester_kind kind, const char *name)
 {
-    struct principal *principal = &asker->principal;
+    struct principal *principal = &auth->principal;
 
-    principal->who.kind = (uint8_t)kind;
-    principal->who.user = principal->who.token = 0;
+    principal->requester.kind = (uint8_t)kind;
+    principal->requester.user = principal->requester.token = 0;
     principal->dependent = false;
     principal->requests_per_s = 0;
     memset(principal->name, 0, sizeof principal->name);
@@ -139,18 +138,18 @@ static enum error refuse(const struct shown *shown, struct problem *problem)
         "there is no such token, or it has expired or been revoked, or it belongs to another user");
 }
 
-static enum error look_up(struct asker *asker, const struct who *who, struct view *view)
+static enum error look_up(struct auth *auth, const struct requester *requester, struct view *view)
 {
-    struct principal *principal = &asker->principal;
-    struct who asked = *who;
+    struct principal *principal = &auth->principal;
+    struct requester asked = *requester;
 
-    memcpy(asked.address, principal->who.address, sizeof asked.address);
-    asked.address_length = principal->who.address_length;
-    asker->as_of = view_position(view)->access_zxid;
+    memcpy(asked.address, principal->requester.address, sizeof asked.address);
+    asked.address_length = principal->requester.address_length;
+    auth->as_of = view_position(view)->access_zxid;
     return view_principal(view, &asked, principal);
 }
 
-static enum error find_token(struct asker *asker, const struct shown *shown, struct view *view,
+static enum error find_token(struct auth *auth, const struct shown *shown, struct view *view,
                              struct problem *problem)
 {
     uint8_t hash[TOKEN_HASH_BYTES];
@@ -159,10 +158,11 @@ static enum error find_token(struct asker *asker, const struct shown *shown, str
     token_hash(shown->token, shown->token_length, hash);
     enum error error = view_token(view, hash, &token);
     if (error == ERROR_OK) {
-        struct who who = {.kind = WHO_USER, .user = token.user, .token = token.id};
-        error = look_up(asker, &who, view);
+        struct requester requester = {
+            .kind = REQUESTER_USER, .user = token.user, .token = token.id};
+        error = look_up(auth, &requester, view);
     }
-    if (error == ERROR_OK && !is_named(shown, asker->principal.name))
+    if (error == ERROR_OK && !is_named(shown, auth->principal.name))
         error = ERROR_UNAUTHENTICATED;
     if (error == ERROR_NOT_FOUND || error == ERROR_UNAUTHENTICATED)
         return refuse(shown, problem);
@@ -170,7 +170,7 @@ static enum error find_token(struct asker *asker, const struct shown *shown, str
     return error;
 }
 
-static enum error find_holder(struct asker *asker, const struct entry_policy *entry,
+static enum error find_holder(struct auth *auth, const struct access_mode *access_mode,
                               const char *authorization, struct view *view, struct problem *problem)
 {
     struct shown shown;
@@ -179,120 +179,119 @@ static enum error find_holder(struct asker *asker, const struct entry_policy *en
         return problem_set(problem, ERROR_UNAUTHENTICATED,
                            "Authorization must be \"Bearer TOKEN\", or \"Basic\" with a user name "
                            "and token, as curl -u NAME:TOKEN sends it");
-    bool root = root_token_is(entry->root, shown.token, shown.token_length);
+    bool root = root_token_is(access_mode->root, shown.token, shown.token_length);
     enum error error = ERROR_OK;
     if (root && is_named(&shown, USER_ROOT))
-        set_builtin_user(asker, WHO_ROOT, USER_ROOT);
+        set_builtin_user(auth, REQUESTER_ROOT, USER_ROOT);
     else if (root)
         error = refuse(&shown, problem);
     else if (view == NULL)
         error = problem->error = ERROR_STARTING;
     else
-        error = find_token(asker, &shown, view, problem);
+        error = find_token(auth, &shown, view, problem);
     explicit_bzero(shown.decoded, sizeof shown.decoded);
     return error;
 }
 
 // Finds the user whose subject equals the whole subject of the certificate. Returns NOT_FOUND if
 // there is none.
-static enum error find_by_certificate(struct asker *asker, struct view *view)
+static enum error find_by_certificate(struct auth *auth, struct view *view)
 {
     struct user user;
 
     if (view == NULL)
         return ERROR_STARTING;
-    asker->as_of = view_position(view)->access_zxid;
-    enum error error = view_user_of_subject(view, asker->subject, strlen(asker->subject), &user);
+    auth->as_of = view_position(view)->access_zxid;
+    enum error error = view_user_of_subject(view, auth->subject, strlen(auth->subject), &user);
     if (error != ERROR_OK)
         return error;
-    return look_up(asker, &(struct who){.kind = WHO_USER, .user = user.id}, view);
+    return look_up(auth, &(struct requester){.kind = REQUESTER_USER, .user = user.id}, view);
 }
 
 // Identifies a client without a credential. If the node is open to it, the client is admitted.
 // Otherwise it is the user `anonymous`, if that exists.
-static enum error find_anonymous(struct asker *asker, struct view *view, struct problem *problem)
+static enum error find_anonymous(struct auth *auth, struct view *view, struct problem *problem)
 {
     struct user user;
 
-    set_builtin_user(asker, asker->closed ? WHO_USER : WHO_OPEN,
-                     asker->closed ? USER_ANONYMOUS : "");
-    asker->found = !asker->closed;
-    if (!asker->closed)
+    set_builtin_user(auth, auth->closed ? REQUESTER_USER : REQUESTER_OPEN,
+                     auth->closed ? USER_ANONYMOUS : "");
+    auth->found = !auth->closed;
+    if (!auth->closed)
         return ERROR_OK;
     if (view == NULL)
         return problem->error = ERROR_STARTING;
-    asker->as_of = view_position(view)->access_zxid;
+    auth->as_of = view_position(view)->access_zxid;
     enum error error = view_user(view, USER_ANONYMOUS, strlen(USER_ANONYMOUS), &user);
     if (error == ERROR_NOT_FOUND)
         return ERROR_OK;
-    asker->found = error == ERROR_OK;
+    auth->found = error == ERROR_OK;
     if (error == ERROR_OK)
-        error = look_up(asker, &(struct who){.kind = WHO_USER, .user = user.id}, view);
+        error = look_up(auth, &(struct requester){.kind = REQUESTER_USER, .user = user.id}, view);
     return problem->error = error;
 }
 
-static void cache_credential(struct asker *asker, const char *authorization)
+static void cache_credential(struct auth *auth, const char *authorization)
 {
-    buffer_clear(&asker->shown);
+    buffer_clear(&auth->shown);
     if (authorization != NULL)
-        buffer_text(&asker->shown, authorization);
-    buffer_u8(&asker->shown, '\0');
-    asker->shown.length--;
+        buffer_text(&auth->shown, authorization);
+    buffer_u8(&auth->shown, '\0');
+    auth->shown.length--;
 }
 
-static enum error find_without_token(struct asker *asker, struct view *view,
-                                     struct problem *problem)
+static enum error find_without_token(struct auth *auth, struct view *view, struct problem *problem)
 {
-    enum error error = asker->subject != NULL ? find_by_certificate(asker, view) : ERROR_NOT_FOUND;
+    enum error error = auth->subject != NULL ? find_by_certificate(auth, view) : ERROR_NOT_FOUND;
 
-    asker->stranger = error == ERROR_NOT_FOUND;
-    asker->found = error == ERROR_OK;
-    return asker->stranger ? find_anonymous(asker, view, problem) : (problem->error = error);
+    auth->anonymous = error == ERROR_NOT_FOUND;
+    auth->found = error == ERROR_OK;
+    return auth->anonymous ? find_anonymous(auth, view, problem) : (problem->error = error);
 }
 
-enum error asker_find(struct asker *asker, const struct entry_policy *entry,
-                      const char *authorization, const struct client_address *client,
-                      struct view *view, struct problem *problem)
+enum error auth_find(struct auth *auth, const struct access_mode *access_mode,
+                     const char *authorization, const struct client_address *client,
+                     struct view *view, struct problem *problem)
 {
     enum error error;
 
-    asker->made = asker->stranger = false;
-    asker->silent = authorization == NULL;
-    asker->subject = client->subject;
-    asker->closed = authorization == NULL && entry_is_closed(entry, client);
-    asker->found = true;
-    asker->root_generation = root_token_generation(entry->root);
-    cache_credential(asker, authorization);
+    auth->made = auth->anonymous = false;
+    auth->silent = authorization == NULL;
+    auth->subject = client->subject;
+    auth->closed = authorization == NULL && access_mode_is_closed(access_mode, client);
+    auth->found = true;
+    auth->root_generation = root_token_generation(access_mode->root);
+    cache_credential(auth, authorization);
     if (authorization == NULL)
-        error = find_without_token(asker, view, problem);
+        error = find_without_token(auth, view, problem);
     else
-        error = find_holder(asker, entry, authorization, view, problem);
-    asker->made = error == ERROR_OK;
-    asker->changes++;
+        error = find_holder(auth, access_mode, authorization, view, problem);
+    auth->made = error == ERROR_OK;
+    auth->changes++;
     return error;
 }
 
 // ---- Revalidating the user ----------------------------------------------------------------------
 
-static enum error ended(struct asker *asker, struct problem *problem)
+static enum error ended(struct auth *auth, struct problem *problem)
 {
-    asker->made = false;
+    auth->made = false;
     return problem_set(problem, ERROR_UNAUTHENTICATED, "the token has expired or been revoked");
 }
 
-static enum error renew_root(struct asker *asker, const struct entry_policy *entry,
+static enum error renew_root(struct auth *auth, const struct access_mode *access_mode,
                              struct problem *problem)
 {
-    uint64_t generation = root_token_generation(entry->root);
+    uint64_t generation = root_token_generation(access_mode->root);
     struct shown shown;
 
-    if (asker->root_generation == generation)
+    if (auth->root_generation == generation)
         return ERROR_OK;
-    bool root = parse((const char *)asker->shown.data, &shown) &&
-                root_token_is(entry->root, shown.token, shown.token_length);
+    bool root = parse((const char *)auth->shown.data, &shown) &&
+                root_token_is(access_mode->root, shown.token, shown.token_length);
     explicit_bzero(shown.decoded, sizeof shown.decoded);
-    asker->root_generation = generation;
-    return root ? ERROR_OK : ended(asker, problem);
+    auth->root_generation = generation;
+    return root ? ERROR_OK : ended(auth, problem);
 }
 
 static bool same_bytes(const struct buffer *a, const struct buffer *b)
@@ -300,31 +299,32 @@ static bool same_bytes(const struct buffer *a, const struct buffer *b)
     return a->length == b->length && (a->length == 0 || memcmp(a->data, b->data, a->length) == 0);
 }
 
-enum error asker_renew(struct asker *asker, const struct entry_policy *entry, struct view *view,
-                       struct problem *problem)
+enum error auth_renew(struct auth *auth, const struct access_mode *access_mode, struct view *view,
+                      struct problem *problem)
 {
-    struct principal *principal = &asker->principal;
-    const struct who who = principal->who;
+    struct principal *principal = &auth->principal;
+    const struct requester requester = principal->requester;
     struct buffer grants = principal->grants;
-    bool found = asker->found;
+    bool found = auth->found;
 
-    bool depends = who.kind == WHO_USER || who.kind == WHO_ROOT || asker->subject != NULL;
+    bool depends = requester.kind == REQUESTER_USER || requester.kind == REQUESTER_ROOT ||
+                   auth->subject != NULL;
     if (!depends)
         return ERROR_OK;
-    if (!asker->made)
-        return ended(asker, problem); // an earlier check has already failed
-    if (who.kind == WHO_ROOT)
-        return renew_root(asker, entry, problem);
-    if (asker->as_of == view_position(view)->access_zxid)
+    if (!auth->made)
+        return ended(auth, problem); // an earlier check has already failed
+    if (requester.kind == REQUESTER_ROOT)
+        return renew_root(auth, access_mode, problem);
+    if (auth->as_of == view_position(view)->access_zxid)
         return ERROR_OK;
     principal->grants = (struct buffer){0};
     enum error error =
-        asker->silent ? find_without_token(asker, view, problem) : look_up(asker, &who, view);
-    if (found != asker->found || who.user != principal->who.user ||
+        auth->silent ? find_without_token(auth, view, problem) : look_up(auth, &requester, view);
+    if (found != auth->found || requester.user != principal->requester.user ||
         !same_bytes(&grants, &principal->grants))
-        asker->changes++;
+        auth->changes++;
     buffer_deinit(&grants);
     if (error == ERROR_UNAUTHENTICATED)
-        return ended(asker, problem);
+        return ended(auth, problem);
     return problem->error = error;
 }

@@ -6,18 +6,18 @@
 // and remote clients always need one.
 #pragma once
 
-#include "edge/entry.h"
+#include "edge/access_mode.h"
 #include "edge/listen_address.h"
 #include "server/members/peer_list.h"
 #include "server/options.h"
 
 // Room for the --allowed-host values, the peers' hosts, this machine's host name, the hosts of
 // --listen and --published, and the final NULL.
-enum { ENTRANCE_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 4 };
+enum { ACCESS_HOSTS_MAX = OPTION_VALUES_MAX + PAXOS_VOTERS_MAX + 4 };
 
-struct entrance {
-    struct entry_policy entry;
-    const char *hosts[ENTRANCE_HOSTS_MAX]; // NULL-terminated
+struct access_setup {
+    struct access_mode access_mode;
+    const char *hosts[ACCESS_HOSTS_MAX]; // NULL-terminated
     char own_host[HOST_MAX];
     struct listen_address listen;
     struct listen_address published;
@@ -27,17 +27,18 @@ struct entrance {
 // Returns whether only this machine can reach the node, judging by --published or, without it, by
 // --listen and the peer addresses. Any name other than localhost counts as another machine,
 // whatever it resolves to. For localhost the node binds only loopback addresses (edge/listener.h).
-bool entrance_is_local(const struct options *options, const struct peer_list *list);
+bool access_setup_is_local(const struct options *options, const struct peer_list *list);
 
 // Chooses the access mode, writes the root token into the live directory, and logs both. `options`
 // and `list` are borrowed. Errors: those of root_token_open.
-enum error entrance_open(const struct options *options, const struct peer_list *list, uint16_t node,
-                         struct entrance *entrance, struct failure *failure);
+enum error access_setup_open(const struct options *options, const struct peer_list *list,
+                             uint16_t node, struct access_setup *access_setup,
+                             struct failure *failure);
 // Compares this node's access mode with the one that `node` reports. Warns once if this node is
 // open and the other is closed, because clients can then bypass the tokens. Thread: always the same
 // one.
-void entrance_compare(struct entrance *entrance, uint16_t node, bool closed);
+void access_setup_compare(struct access_setup *access_setup, uint16_t node, bool closed);
 // Rereads the file of --root-token-file. Thread: always the same one.
-void entrance_refresh(struct entrance *entrance);
+void access_setup_refresh(struct access_setup *access_setup);
 // Accepts a zeroed struct.
-void entrance_close(struct entrance *entrance);
+void access_setup_close(struct access_setup *access_setup);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The options that decide the access mode are checked in a fixed order, and the deciding one is
 // logged.
-#include "server/entrance.h"
+#include "server/access_setup.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,7 +42,7 @@ static const char *exposing_option(const struct options *options, const struct p
     return has_remote_peer(options, list) ? "--peers" : NULL;
 }
 
-bool entrance_is_local(const struct options *options, const struct peer_list *list)
+bool access_setup_is_local(const struct options *options, const struct peer_list *list)
 {
     return exposing_option(options, list) == NULL;
 }
@@ -93,33 +93,35 @@ static bool address_shows_local_clients(void)
 // ---- Choosing the access mode ------------------------------------------------------------------
 
 static void decide(const struct options *options, const struct peer_list *list,
-                   struct entry_policy *entry)
+                   struct access_mode *access_mode)
 {
     const char *way_in = exposing_option(options, list);
 
-    entry->by_default = options->access[0] == '\0';
-    entry->closed = entry->by_default ? way_in != NULL : strcmp(options->access, "closed") == 0;
-    entry->only_near = entry->by_default && !entry->closed && options->published[0] != '\0' &&
-                       address_shows_local_clients();
-    if (!entry->by_default)
+    access_mode->by_default = options->access[0] == '\0';
+    access_mode->closed =
+        access_mode->by_default ? way_in != NULL : strcmp(options->access, "closed") == 0;
+    access_mode->only_near = access_mode->by_default && !access_mode->closed &&
+                             options->published[0] != '\0' && address_shows_local_clients();
+    if (!access_mode->by_default)
         way_in = "--access";
     else if (way_in == NULL && options->published[0] != '\0')
         way_in = "--published";
     log_write(LOG_INFO,
-              entry->closed ? "the node is closed: clients need a token"
-                            : "the node is open: clients need no token",
+              access_mode->closed ? "the node is closed: clients need a token"
+                                  : "the node is open: clients need no token",
               "because=%s", way_in != NULL ? way_in : "\"only this machine reaches it\"");
 }
 
 static void warn(const struct options *options, const struct peer_list *list,
-                 const struct entry_policy *entry)
+                 const struct access_mode *access_mode)
 {
-    if (entry->closed && options->tls_certificate[0] == '\0' && !entrance_is_local(options, list))
+    if (access_mode->closed && options->tls_certificate[0] == '\0' &&
+        !access_setup_is_local(options, list))
         log_write(LOG_WARNING, "tokens are sent unencrypted and can be read on the network",
                   "action=\"set --tls-certificate and --tls-key, or terminate TLS in a proxy\"");
     // Local clients need no --allowed-host, so the option suggests a proxy. Not every proxy
     // identifies itself in its requests.
-    if (entry->by_default && !entry->closed && options->published[0] == '\0' &&
+    if (access_mode->by_default && !access_mode->closed && options->published[0] == '\0' &&
         options->allowed_hosts.count > 0)
         log_write(LOG_WARNING,
                   "the node is open, and --allowed-host is given: if it is behind a proxy, every "
@@ -129,63 +131,65 @@ static void warn(const struct options *options, const struct peer_list *list,
 
 // ---- Allowed host names ------------------------------------------------------------------------
 
-static void add_host(struct entrance *entrance, size_t *count, const char *host)
+static void add_host(struct access_setup *access_setup, size_t *count, const char *host)
 {
     if (host[0] != '\0')
-        entrance->hosts[(*count)++] = host;
+        access_setup->hosts[(*count)++] = host;
 }
 
 static void collect_hosts(const struct options *options, const struct peer_list *list,
-                          struct entrance *entrance)
+                          struct access_setup *access_setup)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < options->allowed_hosts.count; i++)
-        add_host(entrance, &count, options->allowed_hosts.values[i]);
+        add_host(access_setup, &count, options->allowed_hosts.values[i]);
     for (size_t i = 0; i < list->count; i++)
-        add_host(entrance, &count, list->entries[i].host);
-    gethostname(entrance->own_host, sizeof entrance->own_host - 1);
-    add_host(entrance, &count, entrance->own_host);
-    if (listen_address_parse(options->listen, &entrance->listen))
-        add_host(entrance, &count, entrance->listen.host);
-    if (listen_address_parse(options->published, &entrance->published))
-        add_host(entrance, &count, entrance->published.host);
+        add_host(access_setup, &count, list->entries[i].host);
+    gethostname(access_setup->own_host, sizeof access_setup->own_host - 1);
+    add_host(access_setup, &count, access_setup->own_host);
+    if (listen_address_parse(options->listen, &access_setup->listen))
+        add_host(access_setup, &count, access_setup->listen.host);
+    if (listen_address_parse(options->published, &access_setup->published))
+        add_host(access_setup, &count, access_setup->published.host);
 }
 
 // ---- Public functions --------------------------------------------------------------------------
 
-enum error entrance_open(const struct options *options, const struct peer_list *list, uint16_t node,
-                         struct entrance *entrance, struct failure *failure)
+enum error access_setup_open(const struct options *options, const struct peer_list *list,
+                             uint16_t node, struct access_setup *access_setup,
+                             struct failure *failure)
 {
     const char *given = options->root_token_file[0] != '\0' ? options->root_token_file : NULL;
     char *directory = options_live_dir(options);
 
-    enum error error = root_token_open(node, directory, given, &entrance->entry.root, failure);
+    enum error error =
+        root_token_open(node, directory, given, &access_setup->access_mode.root, failure);
     free(directory);
     if (error != ERROR_OK)
         return error;
-    decide(options, list, &entrance->entry);
-    warn(options, list, &entrance->entry);
-    collect_hosts(options, list, entrance);
+    decide(options, list, &access_setup->access_mode);
+    warn(options, list, &access_setup->access_mode);
+    collect_hosts(options, list, access_setup);
     return ERROR_OK;
 }
 
-void entrance_compare(struct entrance *entrance, uint16_t node, bool closed)
+void access_setup_compare(struct access_setup *access_setup, uint16_t node, bool closed)
 {
-    if (entrance->differs || !closed || entrance->entry.closed)
+    if (access_setup->differs || !closed || access_setup->access_mode.closed)
         return;
-    entrance->differs = true;
+    access_setup->differs = true;
     log_write(LOG_WARNING,
               "this node is open while another node is closed: clients need no token here",
               "closed_node=%u action=\"start all nodes with the same --access\"", (unsigned)node);
 }
 
-void entrance_refresh(struct entrance *entrance)
+void access_setup_refresh(struct access_setup *access_setup)
 {
-    root_token_refresh(entrance->entry.root);
+    root_token_refresh(access_setup->access_mode.root);
 }
 
-void entrance_close(struct entrance *entrance)
+void access_setup_close(struct access_setup *access_setup)
 {
-    root_token_close(entrance->entry.root);
+    root_token_close(access_setup->access_mode.root);
 }

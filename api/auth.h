@@ -4,18 +4,18 @@
 #pragma once
 
 #include "api/problem.h"
-#include "edge/entry.h"
+#include "edge/access_mode.h"
 #include "storage/state/access.h"
 
 // A zeroed struct is ready for use.
-struct asker {
+struct auth {
     struct principal principal;
     // False if the client is no user: for example, it sent no credential to a closed node that has
     // no user `anonymous`.
     bool found;
-    bool silent;   // the client sent neither Authorization nor a cookie
-    bool stranger; // `silent`, and no certificate identifies a user either
-    bool closed;   // `silent`, although the node requires a token from this client
+    bool silent;    // the client sent neither Authorization nor a cookie
+    bool anonymous; // `silent`, and no certificate identifies a user either
+    bool closed;    // `silent`, although the node requires a token from this client
     // The subject of the client's certificate, or NULL if there is none. Borrowed for the life of
     // the connection.
     const char *subject;
@@ -26,20 +26,20 @@ struct asker {
     uint32_t changes;         // counts possible changes of the rights on this connection
 };
 
-void asker_deinit(struct asker *asker);
+void auth_deinit(struct auth *auth);
 // Appends the text of the client's token, if it sent one.
-void asker_token(const struct asker *asker, struct buffer *into);
+void auth_token(const struct auth *auth, struct buffer *into);
 // Returns whether the cached user belongs to this Authorization value (NULL if there is none). The
 // user's rights may have changed since the lookup. For root, true also means that the token is
 // still valid.
-bool asker_matches(const struct asker *asker, const struct entry_policy *entry,
-                   const char *authorization);
+bool auth_matches(const struct auth *auth, const struct access_mode *access_mode,
+                  const char *authorization);
 // Identifies the user by `authorization` or, if that is NULL, by the client's certificate. `view`
 // is NULL while the node is starting. Errors: UNAUTHENTICATED, STARTING (the lookup needs the
 // state), CORRUPT.
-enum error asker_find(struct asker *asker, const struct entry_policy *entry,
-                      const char *authorization, const struct client_address *client,
-                      struct view *view, struct problem *problem);
+enum error auth_find(struct auth *auth, const struct access_mode *access_mode,
+                     const char *authorization, const struct client_address *client,
+                     struct view *view, struct problem *problem);
 // Looks the user up again if users or tokens have changed. Errors: UNAUTHENTICATED, CORRUPT.
-enum error asker_renew(struct asker *asker, const struct entry_policy *entry, struct view *view,
-                       struct problem *problem);
+enum error auth_renew(struct auth *auth, const struct access_mode *access_mode, struct view *view,
+                      struct problem *problem);

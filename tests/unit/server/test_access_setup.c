@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Whether a node's options say that only its own machine can reach it.
-#include "server/entrance.h"
+#include "server/access_setup.h"
 
 #include "tests/unit/cmocka_test.h"
 
@@ -13,7 +13,7 @@ static bool is_local(const char *listen, const char *published, const char *peer
     struct failure failure = {0};
 
     assert_int_equal(peer_list_parse(peers, &list, &failure), ERROR_OK);
-    return entrance_is_local(&options, &list);
+    return access_setup_is_local(&options, &list);
 }
 
 static void a_loopback_address_is_local(void **state)

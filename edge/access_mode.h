@@ -8,7 +8,7 @@
 #include "edge/client_address.h"
 #include "edge/root_token.h"
 
-struct entry_policy {
+struct access_mode {
     // A client without a token is the user `anonymous`, which has no rights until it is created.
     bool closed;
     // --access was not given. An open node then refuses requests that a proxy has forwarded,
@@ -23,4 +23,5 @@ struct entry_policy {
 
 // Returns whether this client needs a token. Routes may change while the node runs, so call it once
 // for each connection.
-bool entry_is_closed(const struct entry_policy *entry, const struct client_address *client);
+bool access_mode_is_closed(const struct access_mode *access_mode,
+                           const struct client_address *client);
