@@ -389,7 +389,7 @@ static bool is_within_rate(const struct request *request)
     const struct principal *principal = principal_of(request);
 
     return principal->requests_per_s == 0 ||
-           rates_take(&request->service->lobby->rates, principal->requester.user,
+           rates_take(&request->service->frontend->rates, principal->requester.user,
                       principal->requests_per_s);
 }
 

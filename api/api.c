@@ -18,12 +18,12 @@ struct api {
 };
 
 static void init_service(struct service *service, const struct api_options *options,
-                         const struct backend *backend, struct lobby *lobby)
+                         const struct backend *backend, struct frontend *frontend)
 {
     struct node_status status = {0};
 
     service->backend = *backend;
-    service->lobby = lobby;
+    service->frontend = frontend;
     service->access_mode = options->access_mode;
     service->limits = options->limits;
     service->console = options->console;
@@ -37,18 +37,18 @@ static void init_service(struct service *service, const struct api_options *opti
     };
     backend->status(backend->context, &status);
     atomic_init(&service->node, status.node);
-    atomic_store(&lobby->audit.node, status.node);
+    atomic_store(&frontend->audit.node, status.node);
     snprintf(service->request_prefix, sizeof service->request_prefix, "%08" PRIx32,
              (uint32_t)random_u64());
     atomic_init(&service->requests, 1);
 }
 
 enum error api_start(const struct api_options *options, const struct backend *backend,
-                     struct lobby *lobby, struct api **api, struct failure *failure)
+                     struct frontend *frontend, struct api **api, struct failure *failure)
 {
     struct api *made = memory_zalloc(sizeof *made);
 
-    init_service(&made->service, options, backend, lobby);
+    init_service(&made->service, options, backend, frontend);
     enum error error = http_start(&made->service, &made->http, failure);
     if (error != ERROR_OK) {
         free(made);
@@ -65,7 +65,7 @@ void api_open(struct api *api, struct live *live)
 
     service->backend.status(service->backend.context, &status);
     atomic_store(&service->node, status.node);
-    atomic_store(&service->lobby->audit.node, status.node);
+    atomic_store(&service->frontend->audit.node, status.node);
     service->live = live;
     service->cluster_tag = event_id_tag(status.cluster);
     atomic_store(&service->open, true);
@@ -80,7 +80,7 @@ void api_stop(struct api *api)
 {
     if (api == NULL)
         return;
-    ASSERT(atomic_load(&api->service.lobby->draining));
+    ASSERT(atomic_load(&api->service.frontend->draining));
     http_stop(api->http);
     free(api);
 }

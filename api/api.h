@@ -9,11 +9,11 @@
 #include "base/failure.h"
 #include "edge/backend.h"
 #include "edge/access_mode.h"
-#include "edge/lobby.h"
+#include "edge/frontend.h"
 #include "edge/protocol.h"
 #include "storage/state/live.h"
 
-// Limits of the HTTP API. Those that all protocols share are in edge/lobby.h. Each limit is an
+// Limits of the HTTP API. Those that all protocols share are in edge/frontend.h. Each limit is an
 // option of the daemon; server/options.c has the names, defaults and bounds.
 struct api_limits {
     uint32_t workers;                // HTTP threads, >= 2
@@ -59,9 +59,9 @@ struct api;
 
 // Starts the workers, which immediately answer requests about the node itself (/livez, /readyz,
 // /v1/cluster, ...). Requests that need the state wait for api_open, and get 503 `starting` at
-// their deadline. `backend` and `lobby` must outlive the api. Errors: IO.
+// their deadline. `backend` and `frontend` must outlive the api. Errors: IO.
 enum error api_start(const struct api_options *options, const struct backend *backend,
-                     struct lobby *lobby, struct api **api, struct failure *failure);
+                     struct frontend *frontend, struct api **api, struct failure *failure);
 // Starts to serve all requests. Open the hub next: that wakes the requests that arrived earlier.
 // Reads use `live`, which must outlive the api. The backend's status must already contain the
 // cluster's ID. Call this once.

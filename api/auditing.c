@@ -50,13 +50,13 @@ static void note(const struct request *request, int status, enum error error, ui
         .refused = is_refusal(error_entry(error)->status, error),
     };
 
-    audit_note(&request->service->lobby->audit, &entry);
+    audit_note(&request->service->frontend->audit, &entry);
 }
 
 // Without an audit file only changes of access rules are logged, and /v1/znodes makes none.
 static bool is_logged(const struct request *request)
 {
-    return request->service->lobby->audit.file != NULL ||
+    return request->service->frontend->audit.file != NULL ||
            strncmp(request->route->pattern, "/v1/znodes", strlen("/v1/znodes")) != 0;
 }
 

@@ -77,7 +77,7 @@ static void write_watchers(struct buffer *text, struct service *service)
     struct hub_counts counts = {0};
 
     if (atomic_load(&service->open))
-        hub_count(service->lobby->hub, &counts);
+        hub_count(service->frontend->hub, &counts);
     exposition_family(text, "curlew_watchers", "gauge",
                       "Streams and long polls that wait for changes on this node.");
     exposition_number(text, "curlew_watchers", "kind=\"stream\"", counts.streams);
@@ -99,7 +99,7 @@ static void write_connections(struct buffer *text, const struct service *service
 
     exposition_gauge(text, "curlew_connections", "Open client connections.",
                      (opened > closed ? opened - closed : 0) +
-                         atomic_load(&service->lobby->undecided));
+                         atomic_load(&service->frontend->undecided));
     exposition_counter(text, "curlew_connections_total", "Client connections accepted.", opened);
     exposition_counter(text, "curlew_connections_refused_total",
                        "Connections refused by --max-connections or --max-connections-per-address.",
@@ -116,11 +116,11 @@ static void write_audit(struct buffer *text, const struct audit *audit)
                        audit->file != NULL ? line_queue_lost(audit->file) : 0);
 }
 
-static void write_certificate(struct buffer *text, const struct lobby *lobby)
+static void write_certificate(struct buffer *text, const struct frontend *frontend)
 {
     exposition_gauge(text, "curlew_tls_certificate_end_seconds",
                      "Unix time when the certificate shown to clients expires; 0 if there is none.",
-                     atomic_load(&lobby->certificate_end_s));
+                     atomic_load(&frontend->certificate_end_s));
 }
 
 static void write_own(struct buffer *text, struct service *service)
@@ -132,14 +132,14 @@ static void write_own(struct buffer *text, struct service *service)
                        counter_read(&service->metrics.replays));
     exposition_gauge(text, "curlew_bodies_bytes",
                      "Memory used by request bodies and unread replies.",
-                     atomic_load_explicit(&service->lobby->budget.held, memory_order_relaxed));
+                     atomic_load_explicit(&service->frontend->budget.held, memory_order_relaxed));
     exposition_gauge(text, "curlew_backup_last_success_seconds",
                      "Unix time when a client last read a backup to its end; 0 if none has since "
                      "the node started.",
                      atomic_load(&service->metrics.backup_s));
     write_connections(text, service);
-    write_audit(text, &service->lobby->audit);
-    write_certificate(text, service->lobby);
+    write_audit(text, &service->frontend->audit);
+    write_certificate(text, service->frontend);
     write_watchers(text, service);
 }
 

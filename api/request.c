@@ -146,7 +146,7 @@ enum error request_deadline(const struct request *request, uint64_t *deadline_ns
 
 void request_hold(struct request *request, uint64_t bytes)
 {
-    struct budget *budget = &request->service->lobby->budget;
+    struct budget *budget = &request->service->frontend->budget;
 
     if (bytes > request->held)
         budget_add(budget, bytes - request->held);
@@ -158,7 +158,7 @@ void request_hold(struct request *request, uint64_t bytes)
 static enum error take(struct request *request, uint64_t more, uint64_t whole,
                        struct problem *problem)
 {
-    struct budget *budget = &request->service->lobby->budget;
+    struct budget *budget = &request->service->frontend->budget;
 
     if (!budget_take(budget, more, whole))
         return problem_set(problem, ERROR_OVERLOADED,

@@ -32,7 +32,7 @@ typedef void (*read_answer)(struct request *request, struct view *view);
 // and the fields that api_open sets before `open`.
 struct service {
     struct backend backend;
-    struct lobby *lobby;                   // borrowed
+    struct frontend *frontend;             // borrowed
     const struct access_mode *access_mode; // borrowed
     struct api_limits limits;
     enum console_mode console;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Each iteration of the loop does a bounded amount of each kind of work. Hangups come first,
-// because they free locks, then accepts, then the door's connections (visitors.h).
+// because they free locks, then accepts, then the door's connections (door_connections.h).
 #include "edge/door.h"
 
 #include <errno.h>
@@ -21,7 +21,7 @@
 #include "base/memory.h"
 #include "edge/admission.h"
 #include "edge/listener.h"
-#include "edge/visitors.h"
+#include "edge/door_connections.h"
 
 enum {
     ACCEPT_BURST = 64,
@@ -34,7 +34,7 @@ enum {
     RECHECK_MS = 10,       // between checks whether a pause or a grace period is over
 };
 
-enum { POLL_WAKE, POLL_HANGUPS, POLL_VISITORS, POLL_LISTENER };
+enum { POLL_WAKE, POLL_HANGUPS, POLL_CONNECTIONS, POLL_LISTENER };
 
 enum door_state { OPEN, CLOSING, STOPPING };
 
@@ -42,11 +42,11 @@ static const uint64_t ns_per_ms = 1000000;
 
 struct door {
     struct door_settings settings;
-    struct lobby *lobby;
+    struct frontend *frontend;
     struct listener listener;
     struct tls_context *tls; // NULL: there is no TLS
-    struct visitors *visitors;
-    struct turn *turn;
+    struct door_connections *connections;
+    struct busy_timer *timer;
     pthread_t thread;
     atomic_int state; // enum door_state
     int wake;         // eventfd, written after `state` changes
@@ -94,8 +94,8 @@ static bool accept_one(struct door *door, int listen_fd)
         return errno == ECONNABORTED || errno == EINTR;
     }
     tune(fd);
-    enum error refusal = admission_enter(door->lobby->admission, &address.any);
-    visitors_add(door->visitors, fd, &address, refusal);
+    enum error refusal = admission_enter(door->frontend->admission, &address.any);
+    door_connections_add(door->connections, fd, &address, refusal);
     return true;
 }
 
@@ -108,13 +108,13 @@ static void accept_some(struct door *door, int listen_fd, int most)
 // ---- The thread --------------------------------------------------------------------------------
 
 // Runs one iteration: waits up to `most_ms` for work, then does a bounded part of it.
-static void take_turn(struct door *door, int most_ms)
+static void iterate(struct door *door, int most_ms)
 {
     const struct listener *listener = &door->listener;
     struct pollfd polled[POLL_LISTENER + LISTENER_SOCKETS_MAX] = {
         [POLL_WAKE] = {.fd = door->wake, .events = POLLIN},
-        [POLL_HANGUPS] = {.fd = hangups_fd(door->lobby->hangups), .events = POLLIN},
-        [POLL_VISITORS] = {.fd = visitors_fd(door->visitors), .events = POLLIN}};
+        [POLL_HANGUPS] = {.fd = hangups_fd(door->frontend->hangups), .events = POLLIN},
+        [POLL_CONNECTIONS] = {.fd = door_connections_fd(door->connections), .events = POLLIN}};
     size_t listening = clock_monotonic_ns() < door->paused_until_ns ? 0 : listener->count;
     eventfd_t ignored;
 
@@ -122,18 +122,18 @@ static void take_turn(struct door *door, int most_ms)
         polled[POLL_LISTENER + i] = (struct pollfd){.fd = listener->fds[i], .events = POLLIN};
     if (listening < listener->count && most_ms > RECHECK_MS)
         most_ms = RECHECK_MS;
-    turn_end(door->turn);
-    poll(polled, POLL_LISTENER + listening, visitors_wait_ms(door->visitors, most_ms));
-    turn_begin(door->turn);
+    busy_timer_end(door->timer);
+    poll(polled, POLL_LISTENER + listening, door_connections_wait_ms(door->connections, most_ms));
+    busy_timer_begin(door->timer);
     if (polled[POLL_WAKE].revents != 0)
         eventfd_read(door->wake, &ignored);
     if (polled[POLL_HANGUPS].revents != 0)
-        hangups_poll(door->lobby->hangups);
+        hangups_poll(door->frontend->hangups);
     for (size_t i = 0; i < listening; i++) {
         if (polled[POLL_LISTENER + i].revents != 0)
             accept_some(door, listener->fds[i], ACCEPT_BURST);
     }
-    visitors_serve(door->visitors);
+    door_connections_serve(door->connections);
 }
 
 static void refresh_certificate(struct door *door)
@@ -141,7 +141,7 @@ static void refresh_certificate(struct door *door)
     if (door->tls == NULL)
         return;
     tls_context_refresh(door->tls);
-    atomic_store(&door->lobby->certificate_end_s, tls_context_end_s(door->tls));
+    atomic_store(&door->frontend->certificate_end_s, tls_context_end_s(door->tls));
 }
 
 // Returns the milliseconds until the next tick is due.
@@ -167,7 +167,7 @@ static void serve(struct door *door)
         uint64_t now_ns = clock_monotonic_ns();
         if (now_ns >= tick_ns)
             tick_ns = now_ns + (uint64_t)tick(door) * ns_per_ms;
-        take_turn(door, (int)((tick_ns - now_ns) / ns_per_ms) + 1);
+        iterate(door, (int)((tick_ns - now_ns) / ns_per_ms) + 1);
     }
 }
 
@@ -180,11 +180,11 @@ static void accept_remaining(struct door *door)
     for (size_t i = 0; i < door->listener.count; i++)
         accept_some(door, door->listener.fds[i], SOMAXCONN);
     listener_release(&door->listener);
-    visitors_hurry(door->visitors);
-    visitors_serve(door->visitors);
-    while (!visitors_are_settled(door->visitors) && clock_monotonic_ns() < until_ns)
-        take_turn(door, RECHECK_MS);
-    visitors_shut(door->visitors);
+    door_connections_hurry(door->connections);
+    door_connections_serve(door->connections);
+    while (!door_connections_are_settled(door->connections) && clock_monotonic_ns() < until_ns)
+        iterate(door, RECHECK_MS);
+    door_connections_shut(door->connections);
 }
 
 static void *run(void *argument)
@@ -195,18 +195,18 @@ static void *run(void *argument)
     accept_remaining(door);
     sem_post(&door->closed);
     while (atomic_load(&door->state) == CLOSING)
-        take_turn(door, TICK_MOST_MS);
+        iterate(door, TICK_MOST_MS);
     uint64_t until_ns = clock_monotonic_ns() + STOP_GRACE_MS * ns_per_ms;
-    while (visitors_are_carried(door->visitors) && clock_monotonic_ns() < until_ns)
-        take_turn(door, RECHECK_MS);
-    turn_end(door->turn);
+    while (door_connections_are_carried(door->connections) && clock_monotonic_ns() < until_ns)
+        iterate(door, RECHECK_MS);
+    busy_timer_end(door->timer);
     return NULL;
 }
 
 // ---- Start and stop ----------------------------------------------------------------------------
 
-enum error door_start(const struct door_settings *settings, struct lobby *lobby, struct door **door,
-                      struct failure *failure)
+enum error door_start(const struct door_settings *settings, struct frontend *frontend,
+                      struct door **door, struct failure *failure)
 {
     struct door *made = memory_zalloc(sizeof *made);
 
@@ -219,9 +219,9 @@ enum error door_start(const struct door_settings *settings, struct lobby *lobby,
         return error;
     }
     made->settings = *settings;
-    made->lobby = lobby;
-    made->visitors = visitors_new(&made->settings, made->tls, lobby);
-    made->turn = turns_join(&lobby->turns);
+    made->frontend = frontend;
+    made->connections = door_connections_new(&made->settings, made->tls, frontend);
+    made->timer = busy_timers_join(&frontend->busy_timers);
     made->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(made->wake >= 0);
     sem_init(&made->closed, 0, 0);
@@ -257,7 +257,7 @@ void door_stop(struct door *door)
         return;
     enter_state(door, STOPPING);
     pthread_join(door->thread, NULL);
-    visitors_free(door->visitors);
+    door_connections_free(door->connections);
     tls_context_free(door->tls);
     sem_destroy(&door->closed);
     close(door->wake);

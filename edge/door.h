@@ -9,7 +9,7 @@
 
 #include "base/failure.h"
 #include "base/tls.h"
-#include "edge/lobby.h"
+#include "edge/frontend.h"
 #include "edge/protocol.h"
 
 enum {
@@ -32,10 +32,10 @@ struct door_settings {
 
 struct door;
 
-// Binds the port and starts the thread. `lobby` is borrowed until door_stop. Errors: IO or USAGE,
+// Binds the port and starts the thread. `frontend` is borrowed until door_stop. Errors: IO or USAGE,
 // with a message that names the address or the file.
-enum error door_start(const struct door_settings *settings, struct lobby *lobby, struct door **door,
-                      struct failure *failure);
+enum error door_start(const struct door_settings *settings, struct frontend *frontend,
+                      struct door **door, struct failure *failure);
 // Returns the port that was bound.
 uint16_t door_port(const struct door *door);
 // Stops accepting, and gives connected clients up to a second to reach their protocol. Afterwards

@@ -28,7 +28,7 @@ static const uint64_t group_ns = 250000000;
 
 struct hub {
     _Atomic(struct live *) live; // NULL: not open yet
-    struct turn *turn;
+    struct busy_timer *timer;
     pthread_t thread;
     int wake; // eventfd
     atomic_uint_fast64_t newest;
@@ -279,7 +279,7 @@ static bool visit(void *context, const struct change *change)
     hub_keys_match(&hub->keys, change, note_found, hub);
     expire(hub, clock_monotonic_ns());
     pthread_mutex_unlock(&hub->lock);
-    turn_begin(hub->turn);
+    busy_timer_begin(hub->timer);
     return true; // continue even if no wait is left: a wait added during the scan relies on it
 }
 
@@ -405,13 +405,13 @@ static void *run(void *argument)
 
     pthread_setname_np(pthread_self(), "notifier");
     while (running) {
-        turn_begin(hub->turn);
+        busy_timer_begin(hub->timer);
         bool read = scan(hub);
         take_sessions(hub);
         int timeout_ms = handle_deadlines(hub, &running);
         if (!read && (timeout_ms < 0 || timeout_ms > RETRY_MS))
             timeout_ms = RETRY_MS;
-        turn_end(hub->turn);
+        busy_timer_end(hub->timer);
         int ready = running ? poll(&source, 1, timeout_ms) : 0;
         ASSERT(ready >= 0 || errno == EINTR);
         if (ready > 0)
@@ -454,11 +454,11 @@ void hub_open(struct hub *hub, struct live *live, uint64_t zxid)
     hub_changed(hub, zxid);
 }
 
-struct hub *hub_start(struct turn *turn)
+struct hub *hub_start(struct busy_timer *timer)
 {
     struct hub *hub = memory_zalloc(sizeof *hub);
 
-    hub->turn = turn;
+    hub->timer = timer;
     hub->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(hub->wake >= 0);
     hub_keys_init(&hub->keys);

@@ -12,7 +12,7 @@
 
 #include "base/map.h"
 #include "edge/deadlines.h"
-#include "edge/turns.h"
+#include "edge/busy.h"
 #include "storage/state/live.h"
 
 struct hub;
@@ -87,9 +87,9 @@ enum hub_added {
     HUB_CLOSED, // the hub is draining
 };
 
-// Starts the thread, which records its busy time in `turn`. Until hub_open, only deadlines wake a
+// Starts the thread, which records its busy time in `timer`. Until hub_open, only deadlines wake a
 // wait.
-struct hub *hub_start(struct turn *turn);
+struct hub *hub_start(struct busy_timer *timer);
 // Gives the hub the database, which must outlive it, and its current zxid. Wakes all waits with
 // HUB_CHANGED. Call it once.
 void hub_open(struct hub *hub, struct live *live, uint64_t zxid);

@@ -20,7 +20,7 @@ edge_libedge_a_SOURCES = \
 	edge/hub_keys.c edge/hub_keys.h \
 	edge/listen_address.c edge/listen_address.h \
 	edge/listener.c edge/listener.h \
-	edge/lobby.c edge/lobby.h \
+	edge/frontend.c edge/frontend.h \
 	edge/monitor.c edge/monitor.h \
 	edge/path_hash.c edge/path_hash.h \
 	edge/protocol.h \
@@ -31,6 +31,6 @@ edge_libedge_a_SOURCES = \
 	edge/submission.c edge/submission.h \
 	edge/token.c edge/token.h \
 	edge/tunnel.c edge/tunnel.h \
-	edge/turns.c edge/turns.h \
+	edge/busy.c edge/busy.h \
 	edge/upgrade.c edge/upgrade.h \
-	edge/visitors.c edge/visitors.h
+	edge/door_connections.c edge/door_connections.h

@@ -26,9 +26,9 @@ static void write_version(char version[MONITOR_TEXT_MAX])
     snprintf(version, MONITOR_TEXT_MAX, "3.9.5-curlew-%s, built on %s UTC", PACKAGE_VERSION, date);
 }
 
-bool monitor_takes_clients(const struct backend *backend, const struct lobby *lobby)
+bool monitor_takes_clients(const struct backend *backend, const struct frontend *frontend)
 {
-    return !atomic_load(&lobby->draining) && backend->in_contact(backend->context);
+    return !atomic_load(&frontend->draining) && backend->in_contact(backend->context);
 }
 
 bool monitor_is_cut_off(const struct backend *backend)
@@ -48,14 +48,15 @@ static bool is_spare(const struct node_status *status)
     return self != NULL && self->spare;
 }
 
-void monitor_read(const struct backend *backend, const struct lobby *lobby, struct monitor *monitor)
+void monitor_read(const struct backend *backend, const struct frontend *frontend,
+                  struct monitor *monitor)
 {
     const struct node_status *status = &monitor->status;
 
     *monitor = (struct monitor){0};
     write_version(monitor->version);
     backend->status(backend->context, &monitor->status);
-    if (!status->serving || !monitor_takes_clients(backend, lobby))
+    if (!status->serving || !monitor_takes_clients(backend, frontend))
         return;
     backend->figures(backend->context, &monitor->figures);
     if (!monitor->figures.has_state)

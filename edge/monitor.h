@@ -4,7 +4,7 @@
 #pragma once
 
 #include "edge/backend.h"
-#include "edge/lobby.h"
+#include "edge/frontend.h"
 
 #define MONITOR_NOT_SERVING "This ZooKeeper instance is not currently serving requests"
 
@@ -19,13 +19,13 @@ struct monitor {
 };
 
 // Returns whether ZooKeeper's clients can get a session here. Requires that startup is complete.
-bool monitor_takes_clients(const struct backend *backend, const struct lobby *lobby);
+bool monitor_takes_clients(const struct backend *backend, const struct frontend *frontend);
 // Returns whether the node has had no leader for longer than an election takes. Requires that
 // startup is complete.
 bool monitor_is_cut_off(const struct backend *backend);
 // Fills in `monitor`. `mode` is set only while the node is ready and accepts clients. Thread: any,
 // at any time.
-void monitor_read(const struct backend *backend, const struct lobby *lobby,
+void monitor_read(const struct backend *backend, const struct frontend *frontend,
                   struct monitor *monitor);
 
 // Formats the average in milliseconds, always with decimals, because Telegraf infers the type of a

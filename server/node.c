@@ -337,14 +337,14 @@ static enum error start_door(struct node *node, struct failure *failure)
                 .protocol = "http/1.1"},
         .handshake_ms = limits.request_timeout_ms};
 
-    return door_start(&settings, node->lobby, &node->door, failure);
+    return door_start(&settings, node->frontend, &node->door, failure);
 }
 
 // The door stops last: it relays TLS and detects disconnects until the protocols have sent their
 // last replies.
 static void stop_api(struct node *node)
 {
-    lobby_drain(node->lobby);
+    frontend_drain(node->frontend);
     door_close(node->door);
     zookeeper_close(node->zookeeper);
     api_stop(node->api);
@@ -364,10 +364,10 @@ static enum error start_api(struct node *node, struct failure *failure)
     struct backend backend = node_backend(node);
 
     zookeeper_settings.access_mode = &node->access_setup.access_mode;
-    node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->lobby);
+    node->zookeeper = zookeeper_start(&zookeeper_settings, &backend, node->frontend);
     start_status_init(&node->start, node->identity.node, &node->list);
     start_status_set(&node->start, "the node is starting: it is reading its journal");
-    enum error error = api_start(&api_options, &backend, node->lobby, &node->api, failure);
+    enum error error = api_start(&api_options, &backend, node->frontend, &node->api, failure);
     if (error == ERROR_OK)
         error = start_door(node, failure);
     if (error != ERROR_OK)
@@ -385,8 +385,8 @@ static void open_api(struct node *node)
     atomic_store(&node->serving, true);
     api_open(node->api, node->live);
     zookeeper_open(node->zookeeper, node->live, atomic_load(&node->zxid));
-    hub_open(node->lobby->hub, node->live, atomic_load(&node->zxid));
-    hub_changed(node->lobby->hub, atomic_load(&node->zxid));
+    hub_open(node->frontend->hub, node->live, atomic_load(&node->zxid));
+    hub_changed(node->frontend->hub, atomic_load(&node->zxid));
     log_address(node, "listening");
 }
 
@@ -433,20 +433,20 @@ enum error node_start(const struct options *options, _Atomic(struct node *) *sta
                       struct failure *failure)
 {
     struct node *node = memory_zalloc(sizeof *node);
-    struct lobby_limits lobby_limits = options_lobby_limits(options);
+    struct frontend_limits frontend_limits = options_frontend_limits(options);
     struct directory_owner owner = {
         .path = options->data_dir, .id = (uint16_t)options->id, .list = &node->list};
 
     node->options = options;
     node->silence_ms = silence_ms(options);
-    node->lobby = lobby_start(&lobby_limits);
+    node->frontend = frontend_start(&frontend_limits);
     waiters_init(&node->waiters);
     digests_init(&node->digests);
     node->started_ns = clock_monotonic_ns();
     atomic_init(&node->disk_free_bytes, UINT64_MAX);
     enum error error = ERROR_OK;
     if (options->audit[0] != '\0')
-        error = audit_open(&node->lobby->audit, options->audit, failure);
+        error = audit_open(&node->frontend->audit, options->audit, failure);
     if (error == ERROR_OK)
         error = peer_list_parse(options->peers, &node->list, failure);
     if (error == ERROR_OK)
@@ -517,8 +517,8 @@ void node_stop(struct node *node)
     succession_free(node->succession);
     waiters_deinit(&node->waiters);
     digests_deinit(&node->digests);
-    audit_drain(&node->lobby->audit);
-    lobby_stop(node->lobby);
+    audit_drain(&node->frontend->audit);
+    frontend_stop(node->frontend);
     access_setup_close(&node->access_setup);
     certificates_close(node->certificates);
     live_free(node->live);

@@ -109,7 +109,7 @@ static void require_sessions(enum error error)
 
 static void notify_session(struct node *node, uint64_t session)
 {
-    hub_session_changed(node->lobby->hub, session);
+    hub_session_changed(node->frontend->hub, session);
     zookeeper_session_changed(node->zookeeper, session);
 }
 
@@ -137,7 +137,7 @@ static void note_members(struct node *node)
 static void note_applied(struct node *node, const struct state_position *position)
 {
     waiters_advance(&node->waiters, position->zxid);
-    hub_changed(node->lobby->hub, position->zxid);
+    hub_changed(node->frontend->hub, position->zxid);
     zookeeper_applied(node->zookeeper, position->zxid);
     core_loop_applied(node->loop, position->applied);
     if (atomic_load(&node->left)) {

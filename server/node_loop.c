@@ -79,7 +79,7 @@ static void close_handles(struct node *node)
         network_close(node->network, LINGER_MS);
 }
 
-static void end_turn(struct node *node, bool stopping)
+static void end_iteration(struct node *node, bool stopping)
 {
     replica_run(node->replica, node_now());
     const struct paxos_status *status = replica_status(node->replica);
@@ -136,7 +136,7 @@ static void process_inbox(struct node *node, struct inbox *inbox)
 
 // Runs session expiry only after a session event, a tick or a new ballot, and while no working
 // leader is known. Other iterations, such as those for reads and writes, skip it.
-static void turn_sessions(struct node *node)
+static void run_sessions(struct node *node)
 {
     const struct paxos_status *status = replica_status(node->replica);
     bool led = status->role == PAXOS_LEADER ? status->serving && status->confirmed_us != 0
@@ -148,22 +148,22 @@ static void turn_sessions(struct node *node)
     uint64_t now_ns = clock_monotonic_ns();
     node->core.sessions_due = false;
     node->core.sessions_ballot = led ? status->ballot : (struct ballot){0};
-    session_keeper_turn(node->session_keeper, now_ns);
-    departures_turn(node->departures, now_ns);
+    session_keeper_run(node->session_keeper, now_ns);
+    departures_run(node->departures, now_ns);
 }
 
-static void turn(struct node *node)
+static void iterate(struct node *node)
 {
     struct inbox inbox = core_loop_take(node->loop);
 
     node->core.due = false;
     process_inbox(node, &inbox);
-    turn_sessions(node);
+    run_sessions(node);
     // A new cluster switches to the newest frozen format before its first write, or together with
     // it.
     if (atomic_load(&node->zxid) == 0 && replica_format(node->replica) < format_frozen())
         node_check_upgrade(node);
-    end_turn(node, inbox.stopping);
+    end_iteration(node, inbox.stopping);
 }
 
 static void on_wake(uv_poll_t *wake, int status, int events)
@@ -183,10 +183,10 @@ static void on_wake(uv_poll_t *wake, int status, int events)
 // read.
 static void advance_sessions(struct node *node)
 {
-    uint64_t turn_ns = turns_longest_ns(&node->lobby->turns);
+    uint64_t iteration_ns = busy_timers_longest_ns(&node->frontend->busy_timers);
     uint64_t now_ns = clock_monotonic_ns();
-    uint64_t here_ns = heard_time_is_busy(turn_ns) ? turn_ns : 0;
-    uint64_t elsewhere_ns = node_peers_turn_ns(node, now_ns);
+    uint64_t here_ns = heard_time_is_busy(iteration_ns) ? iteration_ns : 0;
+    uint64_t elsewhere_ns = node_peers_iteration_ns(node, now_ns);
 
     heard_time_advance(&node->heard, now_ns, here_ns > elsewhere_ns ? here_ns : elsewhere_ns);
     session_keeper_advance(node->session_keeper, heard_time_passed_ns(&node->heard), now_ns);
@@ -197,7 +197,7 @@ static void on_after_poll(uv_check_t *check)
     struct node *node = check->data;
 
     if (node->core.due && !node->core.closing)
-        turn(node);
+        iterate(node);
     if (node->core.ticked && !node->core.closing)
         advance_sessions(node);
     node->core.ticked = false;
@@ -250,7 +250,7 @@ static void on_timer(uv_timer_t *timer)
         tick(node, now_ns);
     if (due)
         tick_replica(node);
-    turn(node);
+    iterate(node);
 }
 
 // ---- Start and stop ----------------------------------------------------------------------------
@@ -261,7 +261,7 @@ static void *run(void *argument)
 
     pthread_setname_np(pthread_self(), "core");
     replica_start(node->replica, node_now());
-    end_turn(node, false);
+    end_iteration(node, false);
     uv_run(&node->core.uv, UV_RUN_DEFAULT);
     return NULL;
 }

@@ -92,7 +92,7 @@ struct node {
     struct departures *departures;
     struct reaper *reaper;
     atomic_uint_fast64_t streams; // number of session streams named so far
-    struct lobby *lobby;
+    struct frontend *frontend;
     struct access_setup access_setup;
     struct certificates *certificates;
     struct zookeeper *zookeeper; // NULL: not started yet
@@ -186,7 +186,7 @@ void node_peers_publish(struct node *node);
 void node_peers_take_report(struct node *node, uint16_t from, const struct report *report);
 // Returns the longest busy time among the peers, during which a peer may not hear its clients
 // (server/sessions/heard_time.h).
-uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns);
+uint64_t node_peers_iteration_ns(const struct node *node, uint64_t now_ns);
 // Sends reports, hands over leadership if a client has requested it, and sets the pace of
 // proposals.
 void node_peers_tick(struct node *node);

@@ -119,7 +119,7 @@ void node_peers_take_report(struct node *node, uint16_t from, const struct repor
 
 // The last report of a peer that has gone silent counts for `silence_ms`, which is also how long
 // the leader trusts a silent quorum.
-uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns)
+uint64_t node_peers_iteration_ns(const struct node *node, uint64_t now_ns)
 {
     uint64_t longest_ns = 0;
 
@@ -127,8 +127,8 @@ uint64_t node_peers_turn_ns(const struct node *node, uint64_t now_ns)
         const struct core_loop_peer *peer = &node->roster.peers[i];
         if (peer->busy_ns == 0 || now_ns > peer->heard_ns + node->silence_ms * 1000000)
             continue;
-        uint64_t turn_ns = busy_flag_turn_ns(now_ns - peer->busy_ns);
-        longest_ns = turn_ns > longest_ns ? turn_ns : longest_ns;
+        uint64_t iteration_ns = busy_flag_iteration_ns(now_ns - peer->busy_ns);
+        longest_ns = iteration_ns > longest_ns ? iteration_ns : longest_ns;
     }
     return longest_ns;
 }
@@ -151,7 +151,7 @@ static void describe_node(struct node *node, struct report *report)
 {
     struct node_facts facts = node_facts(node);
     struct wishes wishes = waiters_wishes(&node->waiters);
-    uint64_t turn_ns = turns_longest_ns(&node->lobby->turns);
+    uint64_t iteration_ns = busy_timers_longest_ns(&node->frontend->busy_timers);
     struct core_loop_status loop;
 
     core_loop_status(node->loop, &loop);
@@ -163,7 +163,7 @@ static void describe_node(struct node *node, struct report *report)
     report->draining = facts.draining;
     report->disk_full = facts.disk_full;
     report->closed = facts.closed;
-    report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), turn_ns);
+    report->busy = busy_flag_update(&node->roster.busy, clock_monotonic_ns(), iteration_ns);
     report->heir = wishes.heir;
     report->wish = wishes.format;
     report->release = facts.release;

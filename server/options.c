@@ -645,9 +645,9 @@ void options_log(const struct options *options)
         warn_of_variable(*variable);
 }
 
-struct lobby_limits options_lobby_limits(const struct options *options)
+struct frontend_limits options_frontend_limits(const struct options *options)
 {
-    return (struct lobby_limits){
+    return (struct frontend_limits){
         .connections = (uint32_t)options->max_connections,
         .connections_per_address = (uint32_t)options->max_connections_per_address,
         .memory_bytes = options->max_bodies_bytes,

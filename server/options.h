@@ -106,4 +106,4 @@ enum console_mode options_console(const struct options *options);
 struct api_limits options_api_limits(const struct options *options);
 struct zookeeper_settings options_zookeeper_settings(const struct options *options);
 // Returns the limits that all client protocols share.
-struct lobby_limits options_lobby_limits(const struct options *options);
+struct frontend_limits options_frontend_limits(const struct options *options);

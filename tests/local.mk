@@ -38,7 +38,7 @@ THREADED_TESTS = \
 	tests/unit/edge/test_hangup \
 	tests/unit/edge/test_hub \
 	tests/unit/edge/test_door_tls \
-	tests/unit/edge/test_turns \
+	tests/unit/edge/test_busy \
 	tests/unit/paxos/net/test_peers \
 	tests/unit/paxos/net/test_tls \
 	tests/unit/server/catchup/test_keeper \

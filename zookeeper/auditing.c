@@ -50,13 +50,13 @@ static void note(const struct zk_client *client, struct audit_entry *entry)
     entry->client = &client->address;
     entry->session = client->session;
     entry->refused = is_refusal(entry->error);
-    audit_note(&client->ports->service->lobby->audit, entry);
+    audit_note(&client->ports->service->frontend->audit, entry);
 }
 
 // Without an audit file only changes of access lists and quotas are logged.
 static bool is_logged(const struct zk_client *client, const struct zk_written *written)
 {
-    return client->ports->service->lobby->audit.file != NULL || written->of_quota ||
+    return client->ports->service->frontend->audit.file != NULL || written->of_quota ||
            written->type == ZK_SET_ACL || written->type == ZK_MULTI;
 }
 

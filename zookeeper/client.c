@@ -69,7 +69,7 @@ bool zk_client_has_session(const struct zk_client *client, struct view *view)
 
 bool zk_client_account(struct zk_client *client)
 {
-    struct budget *budget = &client->ports->service->lobby->budget;
+    struct budget *budget = &client->ports->service->frontend->budget;
     size_t holds = client->in.length + zk_client_unread(client) + client->waiting_bytes +
                    zk_long_read_bytes(client->ports->long_read, client);
     bool granted = true;
@@ -87,7 +87,7 @@ void zk_client_deinit(struct zk_client *client)
 {
     ASSERT(client->under_way == 0 && fifo_empty(&client->waiting));
     zk_identity_deinit(&client->identity);
-    budget_give(&client->ports->service->lobby->budget, client->held);
+    budget_give(&client->ports->service->frontend->budget, client->held);
     buffer_deinit(&client->in);
     buffer_deinit(&client->out);
     buffer_deinit(&client->empty_directory);

@@ -50,7 +50,7 @@ struct zk_ports {
     struct zk_service *service;
     struct zk_watches *watches;
     struct zk_long_read *long_read;
-    const struct turn *turn;
+    const struct busy_timer *timer;
     uint64_t piece_ns; // time per iteration for a request that takes several
     // Queues a submission for the backend, after the earlier ones.
     void (*submit)(void *context, struct submission *submission);

@@ -9,19 +9,19 @@
 #include "edge/client_address.h"
 #include "storage/state/acl.h"
 #include "zookeeper/auditing.h"
-#include "zookeeper/joining.h"
+#include "zookeeper/handshake.h"
 #include "zookeeper/queue.h"
 #include "zookeeper/quotas.h"
 #include "zookeeper/read.h"
 #include "zookeeper/watching.h"
-#include "zookeeper/words.h"
+#include "zookeeper/four_letter.h"
 
 enum {
-    REQUESTS_PER_TURN = 64,    // per connection; then other connections are served
-    UNREAD_ENOUGH = 256 << 10, // above this many unread bytes, its requests wait
-    CONNECT_FRAME_MAX = 1024,  // bytes of the first frame
-    INPUT_MAX = 64 << 10,      // unhandled bytes, unless a single frame has more
-    HEADER_BYTES = 8,          // of a request
+    REQUESTS_PER_ITERATION = 64, // per connection; then other connections are served
+    UNREAD_ENOUGH = 256 << 10,   // above this many unread bytes, its requests wait
+    CONNECT_FRAME_MAX = 1024,    // bytes of the first frame
+    INPUT_MAX = 64 << 10,        // unhandled bytes, unless a single frame has more
+    HEADER_BYTES = 8,            // of a request
 };
 
 // ---- Frames ------------------------------------------------------------------------------------
@@ -386,7 +386,7 @@ static enum zk_progress change_quota(struct zk_client *client, struct zk_call *c
 static bool is_too_fast(struct zk_client *client, int32_t type)
 {
     const struct principal *principal = &client->identity.principal;
-    struct rates *rates = &client->ports->service->lobby->rates;
+    struct rates *rates = &client->ports->service->frontend->rates;
 
     if (principal->requests_per_s == 0 || type == ZK_PING || type == ZK_AUTH ||
         type == ZK_CLOSE_SESSION || type == ZK_SET_WATCHES || type == ZK_SET_WATCHES2)
@@ -464,7 +464,7 @@ static enum zk_progress step(struct zk_client *client, struct view *view)
     if ((client->phase != ZK_CONNECTING && client->phase != ZK_SERVED) || client->ignores_input ||
         zk_client_unread(client) > UNREAD_ENOUGH)
         return ZK_WAITS;
-    if (client->phase == ZK_CONNECTING && zk_words_take(client))
+    if (client->phase == ZK_CONNECTING && zk_four_letter_take(client))
         return ZK_WAITS;
     if (!next_frame(client, &frame))
         return ZK_WAITS;
@@ -488,9 +488,9 @@ enum zk_progress zk_conversation_run(struct zk_client *client, struct view *view
 {
     enum zk_progress progress = ZK_CONTINUES;
 
-    for (unsigned i = 0; i < REQUESTS_PER_TURN && progress == ZK_CONTINUES; i++) {
+    for (unsigned i = 0; i < REQUESTS_PER_ITERATION && progress == ZK_CONTINUES; i++) {
         progress = step(client, view);
-        if (turn_ns(client->ports->turn) >= ZK_LATE_NS)
+        if (busy_timer_ns(client->ports->timer) >= ZK_LATE_NS)
             break;
     }
     drop_taken(client);

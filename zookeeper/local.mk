@@ -6,7 +6,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/client.c zookeeper/client.h \
 	zookeeper/conversation.c zookeeper/conversation.h \
 	zookeeper/identity.c zookeeper/identity.h \
-	zookeeper/joining.c zookeeper/joining.h \
+	zookeeper/handshake.c zookeeper/handshake.h \
 	zookeeper/jute.c zookeeper/jute.h \
 	zookeeper/long_read.c zookeeper/long_read.h \
 	zookeeper/queue.c zookeeper/queue.h \
@@ -17,7 +17,7 @@ zookeeper_libzookeeper_a_SOURCES = \
 	zookeeper/watching.c zookeeper/watching.h \
 	zookeeper/watches.c zookeeper/watches.h \
 	zookeeper/wire.h \
-	zookeeper/words.c zookeeper/words.h \
+	zookeeper/four_letter.c zookeeper/four_letter.h \
 	zookeeper/worker.c zookeeper/worker.h \
 	zookeeper/write.c zookeeper/write.h \
 	zookeeper/zookeeper.c zookeeper/zookeeper.h

@@ -7,7 +7,7 @@
 
 #include "base/memory.h"
 #include "zookeeper/auditing.h"
-#include "zookeeper/joining.h"
+#include "zookeeper/handshake.h"
 
 // A connection whose queue has reached one of these limits is not read.
 enum { QUEUE_MAX = 1000, QUEUE_BYTES_MAX = 4 << 20 };

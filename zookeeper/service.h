@@ -6,14 +6,14 @@
 
 #include "base/metrics.h"
 #include "edge/backend.h"
-#include "edge/lobby.h"
+#include "edge/frontend.h"
 #include "storage/state/live.h"
 #include "zookeeper/settings.h"
 
 struct zk_service {
     struct zookeeper_settings settings;
     struct backend backend;
-    struct lobby *lobby;
+    struct frontend *frontend;
     _Atomic(struct live *) live;   // NULL: not open yet
     atomic_uint_fast64_t answered; // the results of all changes up to this zxid were delivered
     atomic_size_t connections;

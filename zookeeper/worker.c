@@ -23,7 +23,7 @@
 #include "edge/monitor.h"
 #include "edge/session_changes.h"
 #include "zookeeper/conversation.h"
-#include "zookeeper/joining.h"
+#include "zookeeper/handshake.h"
 #include "zookeeper/queue.h"
 
 enum {
@@ -50,7 +50,7 @@ struct new_socket {
 struct zk_worker {
     struct zk_service *service;
     struct zk_ports ports;
-    struct turn *turn;
+    struct busy_timer *timer;
     pthread_t thread;
     int epoll;
     int wake;              // eventfd, readable when the inbox has new items
@@ -240,7 +240,7 @@ static void close_client(struct zk_worker *worker, struct zk_client *client)
     session_changes_unwant(&worker->changes);
     LIST_REMOVE(client, link);
     close(client->fd);
-    admission_leave(worker->service->lobby->admission, &client->address.any);
+    admission_leave(worker->service->frontend->admission, &client->address.any);
     atomic_fetch_sub(&worker->service->connections, 1);
     client->fd = -1;
     client->phase = ZK_LOST;
@@ -549,7 +549,7 @@ static void run_due(struct zk_worker *worker, struct view *view)
 {
     size_t count = worker->due_count;
 
-    for (size_t i = 0; i < count && (i == 0 || turn_ns(worker->turn) < ZK_LATE_NS); i++) {
+    for (size_t i = 0; i < count && (i == 0 || busy_timer_ns(worker->timer) < ZK_LATE_NS); i++) {
         struct zk_client *client = CONTAINER_OF(fifo_pop(&worker->due), struct zk_client, due);
         worker->due_count--;
         client->is_due = false;
@@ -601,7 +601,7 @@ static bool has_new_changes(const struct zk_worker *worker)
     return listens && atomic_load(&worker->service->answered) > worker->noted;
 }
 
-static void take_turn(struct zk_worker *worker)
+static void iterate(struct zk_worker *worker)
 {
     take_inbox(worker, false);
     take_changes(worker);
@@ -725,7 +725,7 @@ static void *run(void *argument)
     while (!worker->ends || !LIST_EMPTY(&worker->clients) || worker->closed_count > 0) {
         uint64_t now_ns = clock_monotonic_ns();
         int count = epoll_wait(worker->epoll, events, EVENTS, wait_ms(worker, now_ns));
-        turn_begin(worker->turn);
+        busy_timer_begin(worker->timer);
         worker->received_now = 0;
         for (int i = 0; i < count && worker->received_now < RECEIVED_ENOUGH; i++)
             take_event(worker, &events[i]);
@@ -735,8 +735,8 @@ static void *run(void *argument)
             tick(worker, now_ns);
         if (worker->ends)
             drain_clients(worker, now_ns);
-        take_turn(worker);
-        turn_end(worker->turn);
+        iterate(worker);
+        busy_timer_end(worker->timer);
     }
     return NULL;
 }
@@ -747,12 +747,12 @@ struct zk_worker *zk_worker_start(struct zk_service *service)
     struct epoll_event event = {.events = EPOLLIN};
 
     worker->service = service;
-    worker->turn = turns_join(&service->lobby->turns);
+    worker->timer = busy_timers_join(&service->frontend->busy_timers);
     worker->ports = (struct zk_ports){.context = worker,
                                       .service = service,
                                       .watches = &worker->watches,
                                       .long_read = &worker->long_read,
-                                      .turn = worker->turn,
+                                      .timer = worker->timer,
                                       .piece_ns = PIECE_NS,
                                       .submit = submit,
                                       .completed = completed,
@@ -766,7 +766,7 @@ struct zk_worker *zk_worker_start(struct zk_service *service)
     pthread_mutex_init(&worker->lock, NULL);
     session_changes_init(&worker->changes);
     zk_watches_init(&worker->watches,
-                    service->lobby->limits.memory_bytes / service->settings.workers);
+                    service->frontend->limits.memory_bytes / service->settings.workers);
     int failed = pthread_create(&worker->thread, NULL, run, worker);
     ASSERT(failed == 0);
     return worker;

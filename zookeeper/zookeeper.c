@@ -8,7 +8,7 @@
 #include "base/exposition.h"
 #include "base/memory.h"
 #include "edge/admission.h"
-#include "zookeeper/words.h"
+#include "zookeeper/four_letter.h"
 #include "zookeeper/worker.h"
 
 enum {
@@ -24,13 +24,13 @@ struct zookeeper {
 };
 
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
-                                  const struct backend *backend, struct lobby *lobby)
+                                  const struct backend *backend, struct frontend *frontend)
 {
     struct zookeeper *zookeeper = memory_zalloc(sizeof *zookeeper);
 
     zookeeper->service.settings = *settings;
     zookeeper->service.backend = *backend;
-    zookeeper->service.lobby = lobby;
+    zookeeper->service.frontend = frontend;
     zookeeper->service.anonymous_clients = admission_new(ANONYMOUS_CLIENTS_MAX, 0);
     zookeeper->workers = memory_zalloc(settings->workers * sizeof(struct zk_worker *));
     for (uint32_t i = 0; i < settings->workers; i++)
@@ -43,9 +43,9 @@ static int judge(const char *bytes, size_t length)
 {
     if (length > 0 && bytes[0] == '\0')
         return FIRST_ZOOKEEPER;
-    if (!zk_words_know(bytes, length))
+    if (!zk_four_letter_know(bytes, length))
         return FIRST_FOREIGN;
-    return length >= ZK_WORD_BYTES ? FIRST_ZOOKEEPER : FIRST_UNKNOWN;
+    return length >= ZK_FOUR_LETTER_BYTES ? FIRST_ZOOKEEPER : FIRST_UNKNOWN;
 }
 
 static void adopt(void *context, int fd, const struct client_address *address, int first)

@@ -4,17 +4,17 @@
 #pragma once
 
 #include "edge/backend.h"
-#include "edge/lobby.h"
+#include "edge/frontend.h"
 #include "edge/protocol.h"
 #include "storage/state/live.h"
 #include "zookeeper/settings.h"
 
 struct zookeeper;
 
-// Starts the threads. `backend` and `lobby` must outlive the result. Clients get no session until
+// Starts the threads. `backend` and `frontend` must outlive the result. Clients get no session until
 // zookeeper_open.
 struct zookeeper *zookeeper_start(const struct zookeeper_settings *settings,
-                                  const struct backend *backend, struct lobby *lobby);
+                                  const struct backend *backend, struct frontend *frontend);
 // Returns the callbacks with which the door recognizes ZooKeeper's clients and passes them on.
 struct protocol zookeeper_protocol(struct zookeeper *zookeeper);
 // Starts serving. `live` must be at `zxid` or later, and must outlive `zookeeper`. Call it once,

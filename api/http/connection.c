@@ -63,7 +63,7 @@ static bool park(struct request *request)
     connection->parked = true;
     MHD_suspend_connection(connection->handle);
     if (request->gone != NULL)
-        hangups_arm(request->service->lobby->hangups, &connection->hangup, report_gone, request);
+        hangups_arm(request->service->frontend->hangups, &connection->hangup, report_gone, request);
     return true;
 }
 
@@ -72,7 +72,7 @@ void connection_leave_park(struct connection *connection)
     struct request *request = &connection->request;
 
     if (request->gone != NULL)
-        hangups_disarm(request->service->lobby->hangups, &connection->hangup);
+        hangups_disarm(request->service->frontend->hangups, &connection->hangup);
     request->gone = NULL;
     connection->parked = false;
     atomic_fetch_sub(&connection->owner->parked, 1);

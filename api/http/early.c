@@ -56,7 +56,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
 
 static void gone(struct request *request)
 {
-    hub_end(request->service->lobby->hub, &request->early->wait);
+    hub_end(request->service->frontend->hub, &request->early->wait);
 }
 
 static void finish(struct request *request)
@@ -110,7 +110,7 @@ void early_hold(struct request *request, void (*keep_going)(struct request *requ
         refuse(request, ERROR_DRAINING);
         return;
     }
-    enum hub_added added = hub_add(service->lobby->hub, &early->wait, 0);
+    enum hub_added added = hub_add(service->frontend->hub, &early->wait, 0);
     if (added == HUB_ADDED)
         return;
     if (added != HUB_LATE)

@@ -252,7 +252,7 @@ static void end_request(void *context, struct MHD_Connection *handle_, void **st
     if (connection->parked)
         connection_leave_park(connection);
     if (connection->request.reply.stream != NULL) {
-        hangups_settle(http->service->lobby->hangups, &connection->hangup);
+        hangups_settle(http->service->frontend->hangups, &connection->hangup);
         client_host_set_timeout(connection->wire, CONNECTION_TIMEOUT_MS);
         atomic_store(&connection->has_own_timeout, false);
     }
@@ -292,8 +292,8 @@ static void notice_connection(void *context, struct MHD_Connection *handle_, voi
         *socket_context = connection;
     } else if (connection != NULL) {
         heads_end(connection);
-        hangups_forget(http->service->lobby->hangups, &connection->hangup);
-        admission_leave(http->service->lobby->admission, &connection->address.any);
+        hangups_forget(http->service->frontend->hangups, &connection->hangup);
+        admission_leave(http->service->frontend->admission, &connection->address.any);
         connections_close(&http->connections, connection);
         counter_add(&http->service->metrics.closed, 1);
         *socket_context = NULL;
@@ -349,7 +349,7 @@ static struct MHD_Daemon *start_daemon(struct lane *lane)
 
     return MHD_start_daemon(
         flags, 0, NULL, NULL, handle, http, MHD_OPTION_EXTERNAL_LOGGER, log_library, lane,
-        MHD_OPTION_CONNECTION_LIMIT, http->service->lobby->limits.connections + LIMIT_SPARE,
+        MHD_OPTION_CONNECTION_LIMIT, http->service->frontend->limits.connections + LIMIT_SPARE,
         MHD_OPTION_CONNECTION_TIMEOUT, idle_s, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         pool_bytes(limits), MHD_OPTION_URI_LOG_CALLBACK, take_target, lane,
         MHD_OPTION_UNESCAPE_CALLBACK, keep_encoded, NULL, MHD_OPTION_NOTIFY_COMPLETED, end_request,
@@ -368,7 +368,7 @@ static bool start_lanes(struct http *http)
         if (daemon == NULL)
             return false;
         lane->kept = kept_replies_new();
-        lane->worker = worker_start(daemon, http->service->lobby, &http->adopting);
+        lane->worker = worker_start(daemon, http->service->frontend, &http->adopting);
         http->lane_count++;
     }
     return true;
@@ -455,7 +455,7 @@ static bool should_skip_expiry(struct http *http, uint64_t now_ns)
 // out.
 static void check_readers(struct http *http, uint64_t now_ns)
 {
-    bool spared = budget_has_for_readers(&http->service->lobby->budget, BUDGET_SMALL_BYTES);
+    bool spared = budget_has_for_readers(&http->service->frontend->budget, BUDGET_SMALL_BYTES);
 
     if (now_ns < http->readers_ns)
         return;
@@ -477,7 +477,7 @@ static int expire(void *context)
         connections_expire(&http->connections, now_ns > reading_ns ? now_ns - reading_ns : 0,
                            now_ns > idle_ns ? now_ns - idle_ns : 0);
     check_readers(http, now_ns);
-    audit_tick(&http->service->lobby->audit);
+    audit_tick(&http->service->frontend->audit);
     return tick_ms(limits);
 }
 

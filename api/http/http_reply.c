@@ -146,7 +146,7 @@ static void add_cors(struct MHD_Response *response, const struct request *reques
 
 static bool is_draining(const struct request *request)
 {
-    return atomic_load_explicit(&request->service->lobby->draining, memory_order_relaxed);
+    return atomic_load_explicit(&request->service->frontend->draining, memory_order_relaxed);
 }
 
 static void add_rare(struct MHD_Response *response, const struct request *request)

@@ -88,6 +88,6 @@ enum MHD_Result http_stream_queue(struct connection *connection)
         return MHD_NO;
     }
     stream_attach(stream, resume, connection);
-    hangups_arm(request->service->lobby->hangups, &connection->hangup, hang_up, stream);
+    hangups_arm(request->service->frontend->hangups, &connection->hangup, hang_up, stream);
     return http_reply_queue_stream(connection->handle, request, response);
 }

@@ -22,7 +22,7 @@ enum {
     // More iterations than it takes to read the largest head at 128 bytes each.
     LATE_NS =
         20000000, // Shorter than one step of the session clock (server/sessions/heard_time.h).
-    IDLE_TURNS_MAX = 64,
+    IDLE_ITERATIONS_MAX = 64,
     IDLE_MS = 10,
 };
 
@@ -36,11 +36,11 @@ struct worker {
     struct MHD_Daemon *daemon;
     struct admission *admission;
     atomic_size_t *adopting;
-    struct turn *turn;
+    struct busy_timer *timer;
     pthread_t thread;
-    unsigned idle_turns;  // consecutive iterations without an event or a callback
-    int wake;             // eventfd, signalled when the inbox becomes non-empty
-    pthread_mutex_t lock; // guards the inbox: all fields below
+    unsigned idle_iterations; // consecutive iterations without an event or a callback
+    int wake;                 // eventfd, signalled when the inbox becomes non-empty
+    pthread_mutex_t lock;     // guards the inbox: all fields below
     struct fifo arrivals;
     struct fifo resumes;
     struct fifo later;
@@ -80,12 +80,12 @@ void worker_resume_later(struct worker *worker, struct worker_resume *resume)
 
 bool worker_is_late(const struct worker *worker)
 {
-    return turn_ns(worker->turn) > LATE_NS;
+    return busy_timer_ns(worker->timer) > LATE_NS;
 }
 
 void worker_progress(struct worker *worker)
 {
-    worker->idle_turns = 0;
+    worker->idle_iterations = 0;
 }
 
 static void adopt(struct worker *worker, struct arrival *arrival)
@@ -140,7 +140,7 @@ static int wait_ms(const struct worker *worker)
 
     if (MHD_get_timeout(worker->daemon, &timeout_ms) != MHD_YES)
         return -1;
-    if (worker->idle_turns > IDLE_TURNS_MAX && timeout_ms < IDLE_MS)
+    if (worker->idle_iterations > IDLE_ITERATIONS_MAX && timeout_ms < IDLE_MS)
         return IDLE_MS;
     return timeout_ms < INT32_MAX ? (int)timeout_ms : INT32_MAX;
 }
@@ -159,26 +159,27 @@ static void *run(void *argument)
     while (running) {
         int ready = poll(sources, 2, wait_ms(worker));
         ASSERT(ready >= 0 || errno == EINTR);
-        worker->idle_turns = ready > 0 ? 0 : worker->idle_turns + 1;
-        turn_begin(worker->turn);
+        worker->idle_iterations = ready > 0 ? 0 : worker->idle_iterations + 1;
+        busy_timer_begin(worker->timer);
         if ((sources[1].revents & POLLIN) != 0) {
             eventfd_read(worker->wake, &ignored);
             running = drain_inbox(worker);
         }
         MHD_run(worker->daemon);
-        turn_end(worker->turn);
+        busy_timer_end(worker->timer);
     }
     return NULL;
 }
 
-struct worker *worker_start(struct MHD_Daemon *daemon, struct lobby *lobby, atomic_size_t *adopting)
+struct worker *worker_start(struct MHD_Daemon *daemon, struct frontend *frontend,
+                            atomic_size_t *adopting)
 {
     struct worker *worker = memory_zalloc(sizeof *worker);
 
     worker->daemon = daemon;
-    worker->admission = lobby->admission;
+    worker->admission = frontend->admission;
     worker->adopting = adopting;
-    worker->turn = turns_join(&lobby->turns);
+    worker->timer = busy_timers_join(&frontend->busy_timers);
     worker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     ASSERT(worker->wake >= 0);
     pthread_mutex_init(&worker->lock, NULL);

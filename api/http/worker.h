@@ -11,16 +11,16 @@
 #include <stdbool.h>
 
 #include "edge/client_address.h"
-#include "edge/lobby.h"
+#include "edge/frontend.h"
 #include "base/fifo.h"
 
 struct worker;
 
 // Takes over a daemon that was started with epoll, without threads and without a listening socket,
 // and starts the thread. `adopting` counts the sockets that no daemon has taken yet; the caller
-// must decrement it for each new connection. `adopting` and `lobby` are borrowed. Ownership:
+// must decrement it for each new connection. `adopting` and `frontend` are borrowed. Ownership:
 // worker_stop.
-struct worker *worker_start(struct MHD_Daemon *daemon, struct lobby *lobby,
+struct worker *worker_start(struct MHD_Daemon *daemon, struct frontend *frontend,
                             atomic_size_t *adopting);
 // Hands over an accepted, non-blocking socket. Thread: any.
 void worker_adopt(struct worker *worker, int fd, const struct client_address *address);

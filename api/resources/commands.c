@@ -139,7 +139,7 @@ void command_get(struct request *request)
         refuse(request);
         return;
     }
-    monitor_read(&request->service->backend, request->service->lobby, &monitor);
+    monitor_read(&request->service->backend, request->service->frontend, &monitor);
     struct json_writer json = reply_json(request, 200);
     json_open(&json, '{');
     if (monitor.mode != NULL && command->answer != NULL)

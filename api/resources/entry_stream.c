@@ -341,7 +341,7 @@ static void find_blocker(const struct lock_entry *entry, const struct lock_entry
 static enum stream_step await(struct lock_entry *entry, const struct lock_entry_ahead *ahead,
                               uint64_t until_ns)
 {
-    struct hub *hub = entry->tether.request->service->lobby->hub;
+    struct hub *hub = entry->tether.request->service->frontend->hub;
     struct buffer blocker = {0};
 
     find_blocker(entry, ahead, &blocker);
@@ -458,7 +458,7 @@ static void close_stream(void *context)
     struct lock_entry *entry = place_of(context);
 
     tether_close(&entry->tether);
-    hub_remove(entry->tether.request->service->lobby->hub, &entry->changes);
+    hub_remove(entry->tether.request->service->frontend->hub, &entry->changes);
     pthread_mutex_lock(&entry->lock);
     bool in_flight = entry->in_flight;
     entry->closed = true;

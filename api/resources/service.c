@@ -32,7 +32,7 @@ void livez_get(struct request *request)
 
 static enum error readiness(const struct request *request, const struct node_status *status)
 {
-    if (status->draining || atomic_load(&request->service->lobby->draining))
+    if (status->draining || atomic_load(&request->service->frontend->draining))
         return ERROR_DRAINING;
     if (status->starting || !atomic_load(&request->service->open))
         return ERROR_STARTING; // even if the node serves, but would still hold back requests

@@ -104,7 +104,7 @@ static bool start(struct tether *tether, struct hub *hub)
 
 bool tether_resume(struct tether *tether, struct buffer *into)
 {
-    struct hub *hub = tether->request->service->lobby->hub;
+    struct hub *hub = tether->request->service->frontend->hub;
     unsigned reasons = atomic_exchange(&tether->reasons, 0);
     struct hub_range range;
     uint64_t looked = 0;
@@ -155,7 +155,7 @@ void tether_gone(struct tether *tether, bool left, bool departs)
 {
     struct service *service = tether->request->service;
 
-    if (!left || atomic_load(&service->lobby->draining))
+    if (!left || atomic_load(&service->frontend->draining))
         return;
     if (tether->grace_ms > 0)
         tether_touch(tether);
@@ -166,5 +166,5 @@ void tether_gone(struct tether *tether, bool left, bool departs)
 
 void tether_close(struct tether *tether)
 {
-    hub_remove(tether->request->service->lobby->hub, &tether->wait);
+    hub_remove(tether->request->service->frontend->hub, &tether->wait);
 }

@@ -145,7 +145,7 @@ static void *write_file(void *context)
     pthread_setname_np(pthread_self(), "export");
     bool whole = store_piece(spool);
     while (whole && spool->lines.more)
-        whole = !atomic_load(&spool->closed) && !atomic_load(&service->lobby->draining) &&
+        whole = !atomic_load(&spool->closed) && !atomic_load(&service->frontend->draining) &&
                 next_piece(&spool->lines) == ERROR_OK && store_piece(spool);
     lines_deinit(&spool->lines, service->live);
     atomic_store(&spool->end, whole ? STREAM_END : STREAM_BROKEN);
@@ -161,7 +161,7 @@ static bool may_continue(struct spool *spool)
     struct problem problem = {0}; // the client sees only that the stream is cut
     struct live_view now;
 
-    if (atomic_load(&service->lobby->draining) || live_acquire(service->live, &now) != ERROR_OK)
+    if (atomic_load(&service->frontend->draining) || live_acquire(service->live, &now) != ERROR_OK)
         return false;
     enum error error = access_renew(spool->request, now.view, &problem);
     live_release(service->live, &now);

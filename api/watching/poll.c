@@ -113,7 +113,7 @@ static void wake(struct hub_wait *wait, unsigned reasons)
 
 static void gone(struct request *request)
 {
-    hub_end(request->service->lobby->hub, &request->poll->wait);
+    hub_end(request->service->frontend->hub, &request->poll->wait);
 }
 
 static void answer_or_wait(struct request *request, struct view *view);
@@ -180,7 +180,7 @@ static void wait(struct poll *poll)
         reply_problem(request, &problem);
         return;
     }
-    enum hub_added added = hub_add(service->lobby->hub, &poll->wait, poll->looked);
+    enum hub_added added = hub_add(service->frontend->hub, &poll->wait, poll->looked);
     if (added == HUB_ADDED)
         return;
     if (added != HUB_LATE)

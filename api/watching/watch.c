@@ -197,7 +197,7 @@ static bool register_with_hub(struct watch *watch)
 {
     event_retry(&watch->writer, RETRY_LEAST_MS + (unsigned)(random_u64() % RETRY_SPREAD_MS));
     watch->wait.deadline_ns = clock_monotonic_ns() + random_u64() % watch->wait.period_ns;
-    watch->waiting = hub_add_lasting(watch->service->lobby->hub, &watch->wait);
+    watch->waiting = hub_add_lasting(watch->service->frontend->hub, &watch->wait);
     return watch->waiting;
 }
 
@@ -254,8 +254,8 @@ static void close_watch(void *context)
     struct watch *watch = context;
 
     if (watch->waiting)
-        hub_remove(watch->service->lobby->hub, &watch->wait);
-    budget_give(&watch->service->lobby->budget, watch->held);
+        hub_remove(watch->service->frontend->hub, &watch->wait);
+    budget_give(&watch->service->frontend->budget, watch->held);
     pthread_mutex_lock(&watch->lock);
     watch->stream = NULL;
     pthread_mutex_unlock(&watch->lock);
@@ -325,7 +325,7 @@ static void make_keys(struct watch *watch)
 // never use the part that is reserved for small ones.
 static enum error hold_paths(struct watch *watch, struct problem *problem)
 {
-    struct budget *budget = &watch->service->lobby->budget;
+    struct budget *budget = &watch->service->frontend->budget;
     const struct request *request = watch->request;
     size_t each = sizeof *watch->filter.paths + 2 * sizeof *watch->wait.keys;
     uint64_t bytes = request->target.length + request->query.paths.length + watch->names.length +

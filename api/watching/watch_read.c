@@ -31,7 +31,7 @@ static bool is_full(const struct watch *watch)
 // (http_stream.c).
 static bool has_room(const struct watch *watch, size_t more)
 {
-    return budget_has_for_readers(&watch->service->lobby->budget,
+    return budget_has_for_readers(&watch->service->frontend->budget,
                                   watch->writer.into->length + more);
 }
 
@@ -396,7 +396,7 @@ static bool take_range(struct watch *watch)
 {
     struct hub_range range;
 
-    if (!hub_take(watch->service->lobby->hub, &watch->wait, &watch->position, &range))
+    if (!hub_take(watch->service->frontend->hub, &watch->wait, &watch->position, &range))
         return false;
     watch->last = range.last;
     return true;

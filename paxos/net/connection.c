@@ -14,8 +14,8 @@
 
 enum {
     WRITE_BYTES = 128 << 10,    // collected for one write
-    TURN_WRITES = 8,            // writes per connection and loop iteration
-    TURN_READS = 16,            // reads per connection and loop iteration
+    WRITES_PER_ITERATION = 8,   // writes per connection and loop iteration
+    READS_PER_ITERATION = 16,   // reads per connection and loop iteration
     BULK_RECORDS = 4,           // TLS records that a bulk connection reads per iteration
     OUT_KEPT_BYTES = 256 << 10, // buffer memory kept between writes
     ENDING_MAX = 64,            // limit on connections that wait for the other side to close
@@ -37,7 +37,7 @@ struct connection {
     struct buffer out; // HTTP/2 output that is being written
     size_t out_sent;   // bytes of `out` already written
     bool bulk;         // fewer reads and one write per loop iteration
-    bool woken;        // the `turn` callback is due
+    bool woken;        // the `iteration` callback is due
     bool failed;       // a write has failed
     bool discarding;   // received bytes are discarded
     bool half_closed;  // the sending direction is shut down
@@ -203,7 +203,7 @@ static void half_close(struct connection *connection)
 // failed.
 static bool pump(struct connection *connection)
 {
-    unsigned writes = connection->bulk ? 1 : TURN_WRITES;
+    unsigned writes = connection->bulk ? 1 : WRITES_PER_ITERATION;
     bool useful = true, all = true;
 
     while (useful && !connection->failed && !connection->half_closed) {
@@ -309,7 +309,7 @@ static void read_some(struct connection *connection)
     unsigned reads = connection->tls != NULL ? BULK_RECORDS : 1;
 
     if (!connection->bulk)
-        reads = TURN_READS;
+        reads = READS_PER_ITERATION;
     while (reads-- > 0 && connection->state != CLOSED && read_once(connection) >= full)
         ;
 }
@@ -363,7 +363,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         lose(connection, LOSS_SILENT, "writing to the connection failed");
     if (connection->state == OPEN && connection->woken) {
         connection->woken = false;
-        connection->events->turn(connection->context);
+        connection->events->iteration(connection->context);
     }
     connection->woken = false;
     if (connection->state != CLOSED && !pump(connection))

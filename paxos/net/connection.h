@@ -26,7 +26,7 @@ enum loss {
 // Called from the loop only.
 struct connection_events {
     // Called after connection_wake.
-    void (*turn)(void *context);
+    void (*iteration)(void *context);
     // The connection is closed. `why` is borrowed, and has no full stop.
     void (*lost)(void *context, enum loss how, const char *why);
 };
@@ -54,7 +54,7 @@ void connection_set_bulk(struct connection *connection);
 void connection_set_deadline(struct connection *connection, uint64_t delay_ms);
 struct session *connection_session(struct connection *connection);
 
-// Makes the loop call the `turn` callback, and then write what is queued.
+// Makes the loop call the `iteration` callback, and then write what is queued.
 void connection_wake(struct connection *connection);
 // Queues a frame for the next flush or wake.
 void connection_send(struct connection *connection, const void *data, size_t length);

@@ -260,7 +260,7 @@ static const struct session_events session_events = {
 };
 
 static const struct connection_events connection_events = {
-    .turn = on_nothing,
+    .iteration = on_nothing,
     .lost = on_lost,
 };
 

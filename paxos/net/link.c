@@ -137,7 +137,7 @@ void link_accept(struct link *link)
     connection_wake(link->connection);
 }
 
-static void on_turn(void *context)
+static void on_iteration(void *context)
 {
     struct link *link = context;
     struct peers *peers = link->peer->peers;
@@ -161,7 +161,7 @@ static const struct session_events session_events = {
 };
 
 static const struct connection_events connection_events = {
-    .turn = on_turn,
+    .iteration = on_iteration,
     .lost = on_lost,
 };
 

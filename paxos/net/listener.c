@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "paxos/net/address.h"
 
-enum { ACCEPTED_PER_TURN = 16, PAUSE_MS = 100 };
+enum { ACCEPTED_PER_ITERATION = 16, PAUSE_MS = 100 };
 
 static void on_poll(uv_poll_t *poll, int status, int events);
 
@@ -45,7 +45,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 
     (void)status;
     (void)events;
-    for (int i = 0; i < ACCEPTED_PER_TURN && !uv_is_closing((uv_handle_t *)poll); i++) {
+    for (int i = 0; i < ACCEPTED_PER_ITERATION && !uv_is_closing((uv_handle_t *)poll); i++) {
         int fd = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (fd >= 0)
             listener->arrived(listener->context, fd);

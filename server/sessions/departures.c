@@ -197,7 +197,7 @@ static void forget_waiting(struct departures *departures)
     }
 }
 
-void departures_turn(struct departures *departures, uint64_t now_ns)
+void departures_run(struct departures *departures, uint64_t now_ns)
 {
     struct departure *departure;
 

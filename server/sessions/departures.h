@@ -15,7 +15,7 @@ struct departures;
 struct departures_ports {
     void *context;
     void (*submit)(void *context, struct submission *submission); // thread: the core loop's
-    // Makes the loop call departures_turn soon. Thread: any.
+    // Makes the loop call departures_run soon. Thread: any.
     void (*wake)(void *context);
 };
 
@@ -41,4 +41,4 @@ void departures_add(struct departures *departures, uint64_t session,
 void departures_drain(struct departures *departures);
 // Proposes the ends that are due. Call it after `wake`, and a few times a second. Thread: that of
 // heard_time_advance.
-void departures_turn(struct departures *departures, uint64_t now_ns);
+void departures_run(struct departures *departures, uint64_t now_ns);

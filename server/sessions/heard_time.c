@@ -6,37 +6,38 @@
 
 static const uint64_t hangs_ns = 60000000000;
 
-bool heard_time_is_busy(uint64_t turn_ns)
+bool heard_time_is_busy(uint64_t iteration_ns)
 {
-    return turn_ns > SESSION_STEP_NS && turn_ns < hangs_ns;
+    return iteration_ns > SESSION_STEP_NS && iteration_ns < hangs_ns;
 }
 
 // Adds one step to the length, because the iteration may last up to a step longer than was
 // observed.
-static void note_turn(struct heard_time *time, uint64_t turn_ns)
+static void note_iteration(struct heard_time *time, uint64_t iteration_ns)
 {
-    struct long_turn turn = {.spared_ns = heard_time_spared_ns(time),
-                             .length_ns = turn_ns + SESSION_STEP_NS};
+    struct long_iteration iteration = {.spared_ns = heard_time_spared_ns(time),
+                                       .length_ns = iteration_ns + SESSION_STEP_NS};
 
-    while (time->turn_count > 0 && time->turns[time->turn_count - 1].length_ns <= turn.length_ns)
-        time->turn_count--;
-    if (time->turn_count < HEARD_LONG_TURNS)
-        time->turns[time->turn_count++] = turn;
+    while (time->iteration_count > 0 &&
+           time->iterations[time->iteration_count - 1].length_ns <= iteration.length_ns)
+        time->iteration_count--;
+    if (time->iteration_count < HEARD_LONG_ITERATIONS)
+        time->iterations[time->iteration_count++] = iteration;
     else
-        time->turns[HEARD_LONG_TURNS - 1].spared_ns = turn.spared_ns;
+        time->iterations[HEARD_LONG_ITERATIONS - 1].spared_ns = iteration.spared_ns;
 }
 
-void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns)
+void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t iteration_ns)
 {
     uint64_t since_ns = time->looked_ns != 0 ? now_ns - time->looked_ns : 0;
     uint64_t step_ns = since_ns < SESSION_STEP_NS ? since_ns : SESSION_STEP_NS;
 
     time->looked_ns = now_ns;
     atomic_fetch_add(&time->passed_ns, step_ns);
-    if (turn_ns == 0)
+    if (iteration_ns == 0)
         return;
     atomic_fetch_add(&time->spared_ns, step_ns);
-    note_turn(time, turn_ns);
+    note_iteration(time, iteration_ns);
 }
 
 uint64_t heard_time_passed_ns(const struct heard_time *time)
@@ -54,16 +55,16 @@ uint64_t heard_time_spared_since(const struct heard_time *time, uint64_t heard)
     uint64_t all_ns = heard_time_spared_ns(time) - heard;
     uint64_t longest_ns = 0;
 
-    for (size_t i = time->turn_count; i > 0 && time->turns[i - 1].spared_ns > heard; i--)
-        longest_ns = time->turns[i - 1].length_ns;
-    return all_ns < HEARD_TURNS * longest_ns ? all_ns : HEARD_TURNS * longest_ns;
+    for (size_t i = time->iteration_count; i > 0 && time->iterations[i - 1].spared_ns > heard; i--)
+        longest_ns = time->iterations[i - 1].length_ns;
+    return all_ns < HEARD_ITERATIONS * longest_ns ? all_ns : HEARD_ITERATIONS * longest_ns;
 }
 
-bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t turn_ns)
+bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t iteration_ns)
 {
-    bool ended = flag->since_ns != 0 && now_ns - turn_ns > flag->since_ns;
+    bool ended = flag->since_ns != 0 && now_ns - iteration_ns > flag->since_ns;
 
-    if (!heard_time_is_busy(turn_ns) || ended)
+    if (!heard_time_is_busy(iteration_ns) || ended)
         flag->since_ns = 0;
     else if (flag->since_ns == 0)
         flag->since_ns = now_ns;
@@ -71,7 +72,7 @@ bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t turn_ns)
 }
 
 // The flag is seen one step late, and the clear report between two runs takes another step.
-uint64_t busy_flag_turn_ns(uint64_t yes_ns)
+uint64_t busy_flag_iteration_ns(uint64_t yes_ns)
 {
     return 2 * (yes_ns + SESSION_STEP_NS);
 }

@@ -5,7 +5,7 @@
 //
 // - The core loop may be late. So each heard_time_advance counts for at most one step
 //   (SESSION_STEP_NS).
-// - A thread that reads from clients (edge/turns.h), on any node, can be busy with one iteration
+// - A thread that reads from clients (edge/busy.h), on any node, can be busy with one iteration
 //   for longer than a step. Its clients' requests then stay unread. That time is *spared*: it does
 //   not count.
 //
@@ -16,7 +16,7 @@
 // leaves some requests for later iterations, so the limit is twice that: 16 times the longest
 // iteration since the client was last heard from. All other time counts as the client's own
 // silence. Other nodes report only whether they are busy, so up to four times as much is spared for
-// their iterations (busy_flag_turn_ns).
+// their iterations (busy_flag_iteration_ns).
 //
 // An iteration of a minute or more is not spared: that thread hangs, and the locks of dead clients
 // must still be freed.
@@ -28,12 +28,12 @@
 #include <stdint.h>
 
 enum {
-    HEARD_TURNS = 16,      // iterations that a client may have to wait for
-    HEARD_LONG_TURNS = 32, // long iterations kept; if more occur, a longer one stands in
+    HEARD_ITERATIONS = 16,      // iterations that a client may have to wait for
+    HEARD_LONG_ITERATIONS = 32, // long iterations kept; if more occur, a longer one stands in
 };
 
 // An iteration of `length_ns`, last seen when the total spared time was `spared_ns`.
-struct long_turn {
+struct long_iteration {
     uint64_t spared_ns;
     uint64_t length_ns;
 };
@@ -43,16 +43,17 @@ struct heard_time {
     uint64_t looked_ns;             // clock_monotonic_ns of the last heard_time_advance
     atomic_uint_fast64_t passed_ns; // total time that has passed
     atomic_uint_fast64_t spared_ns; // the part of it during which a thread was busy
-    size_t turn_count;
-    struct long_turn turns[HEARD_LONG_TURNS]; // oldest first; each is longer than the next
+    size_t iteration_count;
+    struct long_iteration
+        iterations[HEARD_LONG_ITERATIONS]; // oldest first; each is longer than the next
 };
 
 // Returns whether an iteration of this length counts as busy time: longer than a step, but shorter
 // than a minute.
-bool heard_time_is_busy(uint64_t turn_ns);
-// Advances the time. Call it a few times a second. `turn_ns` is how long the longest busy iteration
+bool heard_time_is_busy(uint64_t iteration_ns);
+// Advances the time. Call it a few times a second. `iteration_ns` is how long the longest busy iteration
 // on any node has lasted so far, or 0 if no thread is busy. Thread: always the same one.
-void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t turn_ns);
+void heard_time_advance(struct heard_time *time, uint64_t now_ns, uint64_t iteration_ns);
 // Return the nanoseconds that have passed so far, and how many of them were spared. Thread: any.
 uint64_t heard_time_passed_ns(const struct heard_time *time);
 uint64_t heard_time_spared_ns(const struct heard_time *time);
@@ -66,7 +67,7 @@ uint64_t heard_time_spared_since(const struct heard_time *time, uint64_t heard);
 struct busy_flag {
     uint64_t since_ns; // when the flag was set; 0: it is clear
 };
-// Updates the flag and returns it. `turn_ns` is how long the longest current iteration has lasted.
-bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t turn_ns);
+// Updates the flag and returns it. `iteration_ns` is how long the longest current iteration has lasted.
+bool busy_flag_update(struct busy_flag *flag, uint64_t now_ns, uint64_t iteration_ns);
 // Returns the longest possible iteration on a node that has reported "busy" for `yes_ns`.
-uint64_t busy_flag_turn_ns(uint64_t yes_ns);
+uint64_t busy_flag_iteration_ns(uint64_t yes_ns);

@@ -417,7 +417,7 @@ static void end_renewals(struct session_keeper *keeper)
     answer_all(&keeper->renewals.asked, ERROR_DRAINING);
 }
 
-void session_keeper_turn(struct session_keeper *keeper, uint64_t now_ns)
+void session_keeper_run(struct session_keeper *keeper, uint64_t now_ns)
 {
     struct paxos_status status;
 
@@ -524,7 +524,7 @@ void session_keeper_receive(struct session_keeper *keeper, uint16_t from, const 
         return;
     keeper->ports.look(keeper->ports.context, &status);
     if (ballot_compare(status.ballot, keeper->ballot) != 0)
-        return; // session_keeper_turn adopts the new ballot; renewals are resent
+        return; // session_keeper_run adopts the new ballot; renewals are resent
     if (frame.kind == FRAME_TOUCH) {
         take_touches(keeper, from, &frame, ids);
     } else if (from == status.leader && ballot_compare(frame.ballot, status.ballot) == 0) {

@@ -31,7 +31,7 @@ struct session_keeper_ports {
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
     void (*submit)(void *context, struct submission *submission);
     void (*barrier)(void *context, struct read_wait *read);
-    // Makes the loop call session_keeper_turn soon.
+    // Makes the loop call session_keeper_run soon.
     void (*wake)(void *context);
     // Reports that a proposal has ended a silent session. Thread: any. May be NULL.
     void (*expired)(void *context);
@@ -73,7 +73,7 @@ void session_keeper_retire(struct session_keeper *keeper);
 
 // Processes renewals and changes of role. Call it after `wake`, a tick, a frame, or a change of the
 // leader or its state.
-void session_keeper_turn(struct session_keeper *keeper, uint64_t now_ns);
+void session_keeper_run(struct session_keeper *keeper, uint64_t now_ns);
 // Sends touches to the leader, resends unanswered renewals, and fails those past their deadline.
 // Call it a few times a second.
 void session_keeper_tick(struct session_keeper *keeper, uint64_t now_ns);

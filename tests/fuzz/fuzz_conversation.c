@@ -22,11 +22,11 @@ enum happening { EXECUTED, EXECUTED_TOO, PASSED, REFUSED, LOST, CHANGED, DELETED
 struct harness {
     struct fixture *fixture;
     struct zk_service service;
-    struct lobby lobby;
+    struct frontend frontend;
     struct access_mode access_mode;
     struct zk_watches watches;
     struct zk_long_read long_read;
-    struct turn turn;
+    struct busy_timer timer;
     struct zk_ports ports;
     struct zk_client client;
     struct fifo submitted;
@@ -152,7 +152,7 @@ static void keep_going(struct harness *harness)
     if (harness->client.phase == ZK_LOST || harness->client.phase == ZK_CLOSING)
         return;
     do {
-        turn_begin(&harness->turn);
+        busy_timer_begin(&harness->timer);
         progress = zk_conversation_run(&harness->client, NULL);
         if (progress == ZK_NEEDS_VIEW) {
             ASSERT(live_acquire(live, &view) == ERROR_OK);
@@ -305,7 +305,7 @@ static void begin(struct harness *harness)
 {
     void *fixture;
 
-    *harness = (struct harness){.lobby.budget.limit = 1 << 30};
+    *harness = (struct harness){.frontend.budget.limit = 1 << 30};
     ASSERT(fixture_setup(&fixture) == 0);
     harness->fixture = fixture;
     harness->service.settings = (struct zookeeper_settings){.work_max = 1000,
@@ -321,14 +321,14 @@ static void begin(struct harness *harness)
                                                 .figures = get_figures,
                                                 .touch = touch,
                                                 .name_stream = name_stream};
-    harness->service.lobby = &harness->lobby;
+    harness->service.frontend = &harness->frontend;
     atomic_store(&harness->service.live, live_new(harness->fixture->state));
     zk_watches_init(&harness->watches, WATCHES_BYTES_MAX);
     harness->ports = (struct zk_ports){.context = harness,
                                        .service = &harness->service,
                                        .watches = &harness->watches,
                                        .long_read = &harness->long_read,
-                                       .turn = &harness->turn,
+                                       .timer = &harness->timer,
                                        .submit = submit,
                                        .completed = completed,
                                        .passed = passed,

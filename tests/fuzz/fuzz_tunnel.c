@@ -243,7 +243,7 @@ static void hear(struct play *play, bool client, size_t length)
     compare(letters, got, client ? &play->down : &play->up);
 }
 
-// Runs one iteration of the loop in visitors.c. Returns whether there was work to do.
+// Runs one iteration of the loop in door_connections.c. Returns whether there was work to do.
 static bool turn(struct play *play)
 {
     static uint8_t scratch[TLS_RECORD_MAX];

@@ -274,7 +274,7 @@ void node_sessions_drain(struct node *node)
 void node_sessions_run(struct node *node)
 {
     follow(node);
-    session_keeper_turn(node->node_sessions->keeper, node_time(node).monotonic_ns);
+    session_keeper_run(node->node_sessions->keeper, node_time(node).monotonic_ns);
 }
 
 // The session clock advances in a separate event, so that messages that have already arrived are

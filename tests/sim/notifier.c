@@ -20,8 +20,8 @@ enum { BARRIER_MIN_MS = 2000 };
 
 struct notifier {
     struct service service;
-    struct lobby lobby;
-    struct turn turn;
+    struct frontend frontend;
+    struct busy_timer timer;
     uint64_t round;  // number of the valid event
     uint64_t due_ns; // time of that event
     bool scheduled;  // that event has work to do, and is not just a timer
@@ -175,8 +175,8 @@ void notifier_changed(struct node *node)
     ASSERT(live_acquire(node->live, &live) == ERROR_OK);
     uint64_t zxid = view_position(live.view)->zxid;
     live_release(node->live, &live);
-    hub_changed(node->notifier->lobby.hub, zxid);
-    hub_session_changed(node->notifier->lobby.hub, 0);
+    hub_changed(node->notifier->frontend.hub, zxid);
+    hub_session_changed(node->notifier->frontend.hub, 0);
     notifier_wake(node);
 }
 
@@ -187,7 +187,7 @@ void notifier_on_run(struct world *world, struct event *event)
     if (event->a != node->notifier->round)
         return;
     node->notifier->scheduled = false;
-    int timeout_ms = hub_round(node->notifier->lobby.hub);
+    int timeout_ms = hub_round(node->notifier->frontend.hub);
     if (timeout_ms >= 0 && !node->notifier->scheduled)
         schedule(node, (uint64_t)timeout_ms * MILLISECOND_NS);
 }
@@ -210,14 +210,14 @@ void notifier_start(struct node *node)
 
     node->notifier = notifier;
     ASSERT(live_acquire(node->live, &live) == ERROR_OK);
-    notifier->lobby.hub = hub_start(&notifier->turn);
-    hub_open(notifier->lobby.hub, node->live, view_position(live.view)->zxid);
+    notifier->frontend.hub = hub_start(&notifier->timer);
+    hub_open(notifier->frontend.hub, node->live, view_position(live.view)->zxid);
     live_release(node->live, &live);
     notifier->service.live = node->live;
     atomic_store(&notifier->service.open, true);
-    notifier->service.lobby = &notifier->lobby;
+    notifier->service.frontend = &notifier->frontend;
     notifier->service.cluster_tag = event_id_tag(node->identity.cluster);
-    notifier->lobby.budget.limit = UINT64_MAX;
+    notifier->frontend.budget.limit = UINT64_MAX;
     notifier->service.limits.wait_default_ms = barrier_ms(node->world);
     notifier->service.backend = (struct backend){.context = node,
                                                  .read_at_once = read_at_once,
@@ -233,7 +233,7 @@ void notifier_start(struct node *node)
 
 void notifier_stop(struct node *node)
 {
-    hub_stop(node->notifier->lobby.hub);
+    hub_stop(node->notifier->frontend.hub);
     free(node->notifier);
     node->notifier = NULL;
 }

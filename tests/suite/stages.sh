@@ -333,7 +333,7 @@ find_marks() {
 # to show that they find their files.
 check_tarball() {
     local few
-    few=$(echo tests/unit/{base/test_map,paxos/test_core,storage/state/test_tree,edge/test_turns,api/test_query,server/test_options})
+    few=$(echo tests/unit/{base/test_map,paxos/test_core,storage/state/test_tree,edge/test_busy,api/test_query,server/test_options})
     build_tree build distcheck AM_MAKEFLAGS="check_PROGRAMS='$few' TESTS='$few'" DISTCHECK_CONFIGURE_FLAGS=CFLAGS=-O0 || return
     tar tf build/curlew-*.tar.xz | sed 's|^[^/]*/||' | sort >build/packed
     git ls-files | sort | comm -13 build/packed - >build/forgotten

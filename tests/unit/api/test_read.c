@@ -10,7 +10,7 @@
 
 struct fixture {
     struct fake_backend backend;
-    struct lobby lobby;
+    struct frontend frontend;
     struct service service;
     struct client_address client;
     struct request request;
@@ -69,7 +69,7 @@ static int setup(void **state)
     service->backend = fixture->backend.port;
     service->backend.read_at_once = has_peers;
     service->backend.read = hold;
-    service->lobby = &fixture->lobby;
+    service->frontend = &fixture->frontend;
     service->access_mode = &closed_node;
     service->live = fixture->backend.live;
     service->open = true;

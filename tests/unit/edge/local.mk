@@ -28,9 +28,9 @@ tests_unit_edge_test_hub_SOURCES = tests/unit/edge/test_hub.c \
 	tests/unit/edge/backend.c tests/unit/edge/backend.h tests/unit/api/check.h
 tests_unit_edge_test_hub_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/edge/test_turns
-tests_unit_edge_test_turns_SOURCES = tests/unit/edge/test_turns.c tests/unit/api/check.h
-tests_unit_edge_test_turns_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/edge/test_busy
+tests_unit_edge_test_busy_SOURCES = tests/unit/edge/test_busy.c tests/unit/api/check.h
+tests_unit_edge_test_busy_LDADD = $(EDGE_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/edge/test_door_tls
 tests_unit_edge_test_door_tls_SOURCES = tests/unit/edge/test_door_tls.c tests/unit/api/check.h \

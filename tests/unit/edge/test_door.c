@@ -23,7 +23,7 @@ enum {
 };
 
 struct house {
-    struct lobby *lobby;
+    struct frontend *frontend;
     struct door *door;
     atomic_int ticks;
     uint64_t silence_ms; // 0: LONG_MS
@@ -58,7 +58,7 @@ static void adopt(void *context, int fd, const struct client_address *address, i
     ASSERT(write(fd, &answer, 1) == 1);
     close(fd);
     if (answer != 'k')
-        admission_leave(house->lobby->admission, &address->any);
+        admission_leave(house->frontend->admission, &address->any);
 }
 
 // Replies with a capital letter.
@@ -95,8 +95,8 @@ static int tick(void *context)
 static void open_door(struct house *house, uint32_t connections)
 {
     struct failure failure = {0};
-    struct lobby_limits limits = {.connections = connections,
-                                  .connections_per_address = connections};
+    struct frontend_limits limits = {.connections = connections,
+                                     .connections_per_address = connections};
     struct door_settings settings = {
         .listen = "127.0.0.1:0",
         .protocols =
@@ -105,15 +105,15 @@ static void open_door(struct house *house, uint32_t connections)
         .protocol_count = 2,
         .silence_ms = house->silence_ms > 0 ? house->silence_ms : LONG_MS};
 
-    house->lobby = lobby_start(&limits);
-    assert_int_equal(door_start(&settings, house->lobby, &house->door, &failure), ERROR_OK);
+    house->frontend = frontend_start(&limits);
+    assert_int_equal(door_start(&settings, house->frontend, &house->door, &failure), ERROR_OK);
 }
 
 static void stop_door(struct house *house)
 {
     door_stop(house->door);
-    assert_int_equal(atomic_load(&house->lobby->undecided), 0);
-    lobby_stop(house->lobby);
+    assert_int_equal(atomic_load(&house->frontend->undecided), 0);
+    frontend_stop(house->frontend);
 }
 
 static void close_door(struct house *house)
@@ -194,7 +194,7 @@ static void undecided_connections_are_closed_after_the_silence_timeout(void **st
     }
     door_close(house.door);
     for (int i = 0; i < 10; i++) // no closed connection still counts
-        assert_int_equal(admission_enter(house.lobby->admission, &anybody), ERROR_OK);
+        assert_int_equal(admission_enter(house.frontend->admission, &anybody), ERROR_OK);
     stop_door(&house);
 }
 
@@ -265,12 +265,12 @@ static void a_closed_door_notices_hangups_and_does_not_tick(void **state)
     ASSERT(socketpair(AF_UNIX, SOCK_STREAM, 0, client) == 0 && pipe(told) == 0);
     struct hangup hangup = {.fd = client[0]};
     struct pollfd answer = {.fd = told[0], .events = POLLIN};
-    hangups_arm(house.lobby->hangups, &hangup, tell, &told[1]);
+    hangups_arm(house.frontend->hangups, &hangup, tell, &told[1]);
     usleep(100000);
     close(client[1]);
     assert_int_equal(poll(&answer, 1, PATIENCE_S * 1000), 1);
     assert_hears(told[0], "left");
-    hangups_forget(house.lobby->hangups, &hangup);
+    hangups_forget(house.frontend->hangups, &hangup);
     close(client[0]);
     close(told[1]);
     stop_door(&house);

@@ -22,7 +22,7 @@ enum { PATIENCE_S = 60, LARGE = 3 << 20, PIECE = 10007, PLACES = 400, LAST_LETTE
 
 struct house {
     struct certificates certificates;
-    struct lobby *lobby;
+    struct frontend *frontend;
     struct door *door;
     gnutls_certificate_credentials_t trust;
     char subject[64]; // certificate subject of the last adopted connection
@@ -80,7 +80,7 @@ static void *answer(void *argument)
     ASSERT(wire.fd == 0 || poll(&wire, 1, PATIENCE_S * 1000) == 1);
     repeat(guest, said, length);
     close(guest->fd);
-    admission_leave(guest->house->lobby->admission, &guest->address.any);
+    admission_leave(guest->house->frontend->admission, &guest->address.any);
     free(said);
     free(guest);
     return NULL;
@@ -124,7 +124,7 @@ static void refuse(void *context, int fd, int first, enum error error)
 static int open_house(void **state, uint64_t handshake_ms)
 {
     struct house *house = calloc(1, sizeof *house);
-    struct lobby_limits limits = {.connections = PLACES, .connections_per_address = PLACES};
+    struct frontend_limits limits = {.connections = PLACES, .connections_per_address = PLACES};
     struct failure failure = {0};
 
     certificates_init(&house->certificates);
@@ -141,8 +141,8 @@ static int open_house(void **state, uint64_t handshake_ms)
                 .voluntary = true,
                 .protocol = "letters"},
         .handshake_ms = handshake_ms};
-    house->lobby = lobby_start(&limits);
-    assert_int_equal(door_start(&settings, house->lobby, &house->door, &failure), ERROR_OK);
+    house->frontend = frontend_start(&limits);
+    assert_int_equal(door_start(&settings, house->frontend, &house->door, &failure), ERROR_OK);
     gnutls_certificate_allocate_credentials(&house->trust);
     assert_int_equal(
         gnutls_certificate_set_x509_trust_file(house->trust, files.authority, GNUTLS_X509_FMT_PEM),
@@ -172,10 +172,10 @@ static void await_places(const struct house *house, int places)
     int entered;
 
     for (int i = 0; i < PATIENCE_S * 100; i++) {
-        for (entered = 0; admission_enter(house->lobby->admission, any) == ERROR_OK; entered++)
+        for (entered = 0; admission_enter(house->frontend->admission, any) == ERROR_OK; entered++)
             continue;
         for (int left = 0; left < entered; left++)
-            admission_leave(house->lobby->admission, any);
+            admission_leave(house->frontend->admission, any);
         if (entered == places)
             return;
         usleep(10000);
@@ -191,7 +191,7 @@ static int teardown(void **state)
     door_close(house->door);
     door_stop(house->door);
     gnutls_certificate_free_credentials(house->trust);
-    lobby_stop(house->lobby);
+    frontend_stop(house->frontend);
     certificates_deinit(&house->certificates);
     free(house);
     return 0;

@@ -18,7 +18,7 @@ enum { PATIENCE_MS = 60000 };
 
 struct fixture {
     struct fake_backend backend;
-    struct turn turn;
+    struct busy_timer timer;
     struct hub *hub;
 };
 
@@ -159,7 +159,7 @@ static int setup(void **state)
     struct fixture *fixture = calloc(1, sizeof *fixture);
 
     backend_start(&fixture->backend);
-    fixture->hub = hub_start(&fixture->turn);
+    fixture->hub = hub_start(&fixture->timer);
     hub_open(fixture->hub, fixture->backend.live, 0);
     *state = fixture;
     return 0;
@@ -573,7 +573,7 @@ static void hub_keeps_short_periods(void **state)
 
 struct listener {
     struct waiter waiter;
-    const struct turn *turn;
+    const struct busy_timer *timer;
     uint64_t began_ns; // start of the iteration that woke it
 };
 
@@ -582,7 +582,7 @@ static void note_turn(struct hub_wait *wait, unsigned reasons)
     struct waiter *waiter = CONTAINER_OF(wait, struct waiter, wait);
     struct listener *listener = CONTAINER_OF(waiter, struct listener, waiter);
 
-    listener->began_ns = atomic_load(&listener->turn->began_ns);
+    listener->began_ns = atomic_load(&listener->timer->began_ns);
     wake(wait, reasons);
 }
 
@@ -594,7 +594,7 @@ static void hub_restarts_its_busy_timer_for_each_change(void **state)
     struct listener listeners[COUNT_OF(paths)];
 
     for (size_t i = 0; i < COUNT_OF(paths); i++) {
-        listeners[i].turn = &fixture->turn;
+        listeners[i].timer = &fixture->timer;
         prepare(&listeners[i].waiter, HUB_NODE, paths[i]);
         listeners[i].waiter.wait.wake = note_turn;
         assert_int_equal(hub_add(fixture->hub, &listeners[i].waiter.wait, position(fixture)),

@@ -19,8 +19,8 @@ enum { REPLY_MAX = 1 << 16, PATIENCE_S = 60 };
 struct fixture {
     struct fake_backend backend;
     struct api_options options;
-    struct lobby_limits shared;
-    struct lobby *lobby;
+    struct frontend_limits shared;
+    struct frontend *frontend;
     struct api *api;
     struct door *door;
     char reply[REPLY_MAX];
@@ -57,7 +57,7 @@ static int setup(void **state)
 
     backend_start(&fixture->backend);
     fixture->options = usual_options();
-    fixture->shared = (struct lobby_limits){
+    fixture->shared = (struct frontend_limits){
         .connections = 100, .connections_per_address = 100, .memory_bytes = 100000};
     *state = fixture;
     return 0;
@@ -65,14 +65,14 @@ static int setup(void **state)
 
 static void stop(struct fixture *fixture)
 {
-    if (fixture->lobby == NULL)
+    if (fixture->frontend == NULL)
         return;
-    lobby_drain(fixture->lobby);
+    frontend_drain(fixture->frontend);
     door_close(fixture->door);
     api_stop(fixture->api);
     door_stop(fixture->door);
-    lobby_stop(fixture->lobby);
-    fixture->lobby = NULL;
+    frontend_stop(fixture->frontend);
+    fixture->frontend = NULL;
 }
 
 static int teardown(void **state)
@@ -89,22 +89,22 @@ static void start_closed(struct fixture *fixture)
 {
     struct failure failure = {0};
 
-    fixture->lobby = lobby_start(&fixture->shared);
-    if (api_start(&fixture->options, &fixture->backend.port, fixture->lobby, &fixture->api,
+    fixture->frontend = frontend_start(&fixture->shared);
+    if (api_start(&fixture->options, &fixture->backend.port, fixture->frontend, &fixture->api,
                   &failure) != ERROR_OK)
         fail_msg("%s", failure.text);
     struct door_settings settings = {.listen = "127.0.0.1:0",
                                      .protocols = {api_protocol(fixture->api)},
                                      .protocol_count = 1,
                                      .silence_ms = fixture->options.limits.idle_timeout_ms};
-    if (door_start(&settings, fixture->lobby, &fixture->door, &failure) != ERROR_OK)
+    if (door_start(&settings, fixture->frontend, &fixture->door, &failure) != ERROR_OK)
         fail_msg("%s", failure.text);
 }
 
 static void open_api(struct fixture *fixture)
 {
     api_open(fixture->api, fixture->backend.live);
-    hub_open(fixture->lobby->hub, fixture->backend.live, 0);
+    hub_open(fixture->frontend->hub, fixture->backend.live, 0);
 }
 
 static void start(struct fixture *fixture)
@@ -190,7 +190,7 @@ static void http_reports_why_it_is_starting_until_it_is_opened(void **state)
     snprintf(status->reason, sizeof status->reason, "waiting for node 2");
     fixture->options.limits.wait_default_ms = 1;
     start_closed(fixture);
-    hub_changed(fixture->lobby->hub, 7);
+    hub_changed(fixture->frontend->hub, 7);
     ask(fixture, "GET", "/livez", "");
     assert_contains(fixture->reply, "HTTP/1.1 200 ");
     ask(fixture, "GET", "/v1/cluster", "");
@@ -241,7 +241,7 @@ static void await_turn(const struct fixture *fixture, bool lasts)
 {
     const uint64_t long_ns = 100000000;
 
-    while ((turns_longest_ns(&fixture->lobby->turns) > long_ns) != lasts)
+    while ((busy_timers_longest_ns(&fixture->frontend->busy_timers) > long_ns) != lasts)
         usleep(1000);
 }
 
@@ -271,7 +271,7 @@ static void http_stops_before_it_is_opened(void **state)
     send_text(held, "GET /v1/znodes HTTP/1.1\r\nHost: localhost\r\n\r\n");
     send_text(watcher, "GET /v1/watch HTTP/1.1\r\nHost: localhost\r\n\r\n");
     receive(fixture, watcher, "retry: ");
-    lobby_drain(fixture->lobby);
+    frontend_drain(fixture->frontend);
     receive(fixture, held, "/problems/draining");
     receive(fixture, watcher, "0\r\n\r\n"); // the last chunk
     close(watcher);
@@ -443,7 +443,7 @@ static void http_stop_answers_parked_requests(void **state)
     int fd = connect_to(fixture);
     send_text(fd, "PUT /v1/znodes/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nx");
     backend_await_held(&fixture->backend);
-    lobby_drain(fixture->lobby);
+    frontend_drain(fixture->frontend);
     assert_int_equal(pthread_create(&stopper, NULL, stop_aside, fixture), 0);
     backend_hold(&fixture->backend, false);
     receive(fixture, fd, NULL);
@@ -477,7 +477,7 @@ static void http_drain_reports_not_ready_and_closes_connections(void **state)
 
     start(fixture);
     int fd = connect_to(fixture);
-    lobby_drain(fixture->lobby);
+    frontend_drain(fixture->frontend);
     send_text(fd, "GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
     receive(fixture, fd, NULL);
     assert_contains(fixture->reply, "HTTP/1.1 503 ");
@@ -506,11 +506,11 @@ static void invalid_listen_address_is_refused(void **state)
     struct fixture *fixture = *state;
     struct failure failure;
 
-    fixture->lobby = lobby_start(&fixture->shared);
+    fixture->frontend = frontend_start(&fixture->shared);
     for (size_t i = 0; i < COUNT_OF(addresses); i++) {
         struct door_settings settings = {.listen = addresses[i]};
         failure.text[0] = '\0';
-        assert_int_not_equal(door_start(&settings, fixture->lobby, &fixture->door, &failure),
+        assert_int_not_equal(door_start(&settings, fixture->frontend, &fixture->door, &failure),
                              ERROR_OK);
         assert_contains(failure.text, addresses[i]);
     }
@@ -653,7 +653,7 @@ static void http_drain_does_not_count_as_a_client_leaving(void **state)
     start(fixture);
     open_session(fixture, credential);
     int fd = open_stream(fixture, credential, "event: bound");
-    lobby_drain(fixture->lobby);
+    frontend_drain(fixture->frontend);
     receive(fixture, fd, "0\r\n\r\n");
     close(fd);
     stop(fixture);
@@ -692,7 +692,7 @@ static void http_session_stream_reports_replacement_and_expiry(void **state)
     open_session(fixture, credential);
     int first = open_stream(fixture, credential, "event: bound");
     int second = open_stream(fixture, credential, "event: bound");
-    hub_session_changed(fixture->lobby->hub, 1);
+    hub_session_changed(fixture->frontend->hub, 1);
     receive(fixture, first, "\r\n0\r\n\r\n");
     assert_contains(fixture->reply, "event: replaced");
     assert_int_equal(patience_with(second), 60000); // the session's timeout
@@ -708,7 +708,7 @@ static void http_session_stream_reports_replacement_and_expiry(void **state)
     send_text(fd, request);
     receive(fixture, fd, "204 No Content");
     close(fd);
-    hub_session_changed(fixture->lobby->hub, 0);
+    hub_session_changed(fixture->frontend->hub, 0);
     receive(fixture, second, "\r\n0\r\n\r\n");
     assert_contains(fixture->reply, "event: expired");
     close(second);

@@ -10,8 +10,8 @@
 
 static struct fixture {
     struct fake_backend backend;
-    struct turn turn;
-    struct lobby lobby;
+    struct busy_timer timer;
+    struct frontend frontend;
     struct service service;
     struct request request;
     uint64_t token;
@@ -107,9 +107,9 @@ static int set_up(void **state)
     memset(&fixture, 0, sizeof fixture);
     sem_init(&fixture.executed, 0, 0);
     backend_start(&fixture.backend);
-    fixture.lobby.hub = hub_start(&fixture.turn);
+    fixture.frontend.hub = hub_start(&fixture.timer);
     fixture.service = (struct service){.backend = fixture.backend.port,
-                                       .lobby = &fixture.lobby,
+                                       .frontend = &fixture.frontend,
                                        .live = fixture.backend.live,
                                        .set_ack_timeout = set_ack_timeout,
                                        .is_acknowledged = is_acknowledged,
@@ -135,7 +135,7 @@ static int tear_down(void **state)
     stream_unref(fixture.request.reply.stream);
     if (fixture.renewal != NULL)
         complete_renewal(ERROR_DRAINING);
-    hub_stop(fixture.lobby.hub);
+    hub_stop(fixture.frontend.hub);
     backend_stop(&fixture.backend);
     sem_destroy(&fixture.executed);
     return 0;

@@ -65,7 +65,7 @@ static void pass(struct stage *stage, uint64_t passed_ms)
 {
     stage->now_ns += passed_ms * ms;
     atomic_fetch_add(&stage->heard.passed_ns, passed_ms * ms);
-    departures_turn(stage->departures, stage->now_ns);
+    departures_run(stage->departures, stage->now_ns);
 }
 
 // Answers the oldest proposal and returns the session that it was for.

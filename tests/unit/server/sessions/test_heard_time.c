@@ -81,9 +81,9 @@ static void spared_time_depends_on_the_longest_iteration_since_last_heard(void *
     assert_int_equal(heard_time_spared_since(&time, second), 0);
     look_at_turns(&time, &now_ns, short_ns, 2000);
     assert_int_equal(heard_time_spared_since(&time, second),
-                     HEARD_TURNS * (short_ns + SESSION_STEP_NS));
+                     HEARD_ITERATIONS * (short_ns + SESSION_STEP_NS));
     assert_int_equal(heard_time_spared_since(&time, first),
-                     HEARD_TURNS * (long_ns + SESSION_STEP_NS));
+                     HEARD_ITERATIONS * (long_ns + SESSION_STEP_NS));
 }
 
 // If there are more long iterations than fit into the list, each is covered by an entry that is at
@@ -91,8 +91,8 @@ static void spared_time_depends_on_the_longest_iteration_since_last_heard(void *
 static void no_long_iteration_is_forgotten(void **state)
 {
     struct heard_time time = {0};
-    uint64_t heard[3 * HEARD_LONG_TURNS], now_ns = begin_ns;
-    int count = 3 * HEARD_LONG_TURNS;
+    uint64_t heard[3 * HEARD_LONG_ITERATIONS], now_ns = begin_ns;
+    int count = 3 * HEARD_LONG_ITERATIONS;
 
     (void)state;
     heard_time_advance(&time, now_ns, 0);
@@ -103,7 +103,7 @@ static void no_long_iteration_is_forgotten(void **state)
     look_at_turns(&time, &now_ns, 2 * SESSION_STEP_NS, 100000);
     for (int i = 0; i < count; i++)
         assert_true(heard_time_spared_since(&time, heard[i]) >=
-                    HEARD_TURNS * (uint64_t)(2 + count - i) * SESSION_STEP_NS);
+                    HEARD_ITERATIONS * (uint64_t)(2 + count - i) * SESSION_STEP_NS);
 }
 
 // ---- Threads that are always busy ----
@@ -123,7 +123,7 @@ static uint64_t turn_ms(const struct threads *threads, uint64_t thread, uint64_t
     return (now_ms + shift_ms) / threads->length_ms * threads->length_ms - shift_ms;
 }
 
-static uint64_t longest_turn_ns(struct threads *threads, uint64_t now_ms)
+static uint64_t longest_iteration_ns(struct threads *threads, uint64_t now_ms)
 {
     uint64_t first_ms = now_ms;
 
@@ -131,14 +131,14 @@ static uint64_t longest_turn_ns(struct threads *threads, uint64_t now_ms)
         uint64_t began_ms = turn_ms(threads, i, now_ms);
         first_ms = began_ms < first_ms ? began_ms : first_ms;
     }
-    uint64_t turn_ns = (now_ms - first_ms) * ms;
+    uint64_t iteration_ns = (now_ms - first_ms) * ms;
     if (!threads->elsewhere)
-        return heard_time_is_busy(turn_ns) ? turn_ns : 0;
-    if (!busy_flag_update(&threads->flag, now_ms * ms, turn_ns))
+        return heard_time_is_busy(iteration_ns) ? iteration_ns : 0;
+    if (!busy_flag_update(&threads->flag, now_ms * ms, iteration_ns))
         threads->yes_ms = 0;
     else if (threads->yes_ms == 0)
         threads->yes_ms = now_ms;
-    return threads->yes_ms != 0 ? busy_flag_turn_ns((now_ms - threads->yes_ms) * ms) : 0;
+    return threads->yes_ms != 0 ? busy_flag_iteration_ns((now_ms - threads->yes_ms) * ms) : 0;
 }
 
 // Returns when a request that arrives at `now_ms` is read at the latest: at the end of the next
@@ -174,7 +174,7 @@ static uint64_t keep_busy(struct threads *threads, uint64_t duration_ms)
         }
         if (now_ms % STEP_MS != 0)
             continue;
-        heard_time_advance(&time, now_ms * ms, longest_turn_ns(threads, now_ms));
+        heard_time_advance(&time, now_ms * ms, longest_iteration_ns(threads, now_ms));
         session_clock_advance(clock, SESSION_STEP_NS, note_end, ended);
         if (ended[2] > 0 && died_ms == 0)
             died_ms = now_ms - start_ms;
@@ -192,7 +192,7 @@ static void busy_nodes_keep_live_sessions_and_expire_dead_ones(void **state)
     (void)state;
     for (size_t i = 0; i < 2 * sizeof lengths_ms / sizeof lengths_ms[0]; i++) {
         struct threads threads = {.length_ms = lengths_ms[i / 2], .elsewhere = i % 2 == 1};
-        uint64_t turns = threads.elsewhere ? 4 * HEARD_TURNS : HEARD_TURNS;
+        uint64_t turns = threads.elsewhere ? 4 * HEARD_ITERATIONS : HEARD_ITERATIONS;
         uint64_t most_ms = TIMEOUT_MS + 2 * STEP_MS + turns * (threads.length_ms + STEP_MS);
         assert_in_range(keep_busy(&threads, 80 * threads.length_ms + 60000), TIMEOUT_MS, most_ms);
     }

@@ -147,7 +147,7 @@ static void pass(struct stage *stage, unsigned milliseconds)
         if (stage->status.confirmed_us != 0)
             stage->status.confirmed_us = stage->now_ns / 1000;
         session_keeper_tick(stage->keeper, stage->now_ns);
-        session_keeper_turn(stage->keeper, stage->now_ns);
+        session_keeper_run(stage->keeper, stage->now_ns);
         session_keeper_advance(stage->keeper, stage->now_ns, stage->now_ns);
     }
 }
@@ -228,7 +228,7 @@ static void renew(struct stage *stage, struct client *client, uint64_t id)
                                        .complete = note_answer}};
     session_keeper_renew(stage->keeper, &client->wait);
     assert_true(stage->wakes > 0);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
 }
 
 static void pass_barrier(struct stage *stage, enum error error)
@@ -338,7 +338,7 @@ static void ends_are_proposed_a_few_at_a_time(void **state)
     assert_int_equal(stage->submitted, SESSION_ENDS_MAX);
     for (int i = 0; i < MANY; i++) {
         execute(stage);
-        session_keeper_turn(stage->keeper, stage->now_ns);
+        session_keeper_run(stage->keeper, stage->now_ns);
         unsigned under_way = stage->submitted - (unsigned)i - 1;
         assert_true(under_way <= SESSION_ENDS_MAX);
     }
@@ -496,7 +496,7 @@ static void renewal_waits_for_an_expiry_in_flight(void **state)
     assert_int_equal(stage->barriers, 0);
     assert_int_equal(stage->frames, 0);
     execute(stage);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
     assert_int_equal(stage->barriers, 1); // the session is gone after this barrier
     pass_barrier(stage, ERROR_OK);
     receive(stage, LEADER, &frame, &id);
@@ -572,7 +572,7 @@ static void renewal_noted_by_one_leader_is_not_proven_by_another(void **state)
     follow(stage, 2);
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(client.answers, 0);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     answer(stage, 2);
     pass_barrier(stage, ERROR_OK);
@@ -588,10 +588,10 @@ static void pending_renewal_is_sent_to_the_next_leader_immediately(void **state)
 
     renew(stage, &client, id);
     follow(stage, 2);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     lead(stage, 3);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
     assert_int_equal(stage->barriers, 1);
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(client.error, ERROR_OK);
@@ -641,14 +641,14 @@ static void many_renewals_go_in_frames_that_fit(void **state)
     for (size_t i = 0; i <= TOUCH_IDS_MAX; i++)
         renew(stage, &clients[i], i + 1);
     follow(stage, 1);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     answer(stage, 1);
     assert_int_equal(stage->barriers, 1); // only the last frame was answered
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(clients[TOUCH_IDS_MAX].answers, 1);
     session_keeper_drain(stage->keeper);
-    session_keeper_turn(stage->keeper, stage->now_ns);
+    session_keeper_run(stage->keeper, stage->now_ns);
     for (size_t i = 0; i < TOUCH_IDS_MAX; i++)
         assert_int_equal(clients[i].error, ERROR_DRAINING);
     free(clients);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The lines and their order are ZooKeeper's: some tools look for names, and others count lines.
-#include "zookeeper/words.h"
+#include "zookeeper/four_letter.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -81,7 +81,7 @@ static void answer_conf(struct buffer *text, const struct monitor *monitor)
 }
 
 static const struct word {
-    char letters[ZK_WORD_BYTES + 1];
+    char letters[ZK_FOUR_LETTER_BYTES + 1];
     bool any_time;      // answered even while the node does not serve
     word_answer answer; // NULL: refused, like a command that is not in ZooKeeper's whitelist
 } words[] = {
@@ -102,23 +102,23 @@ static const struct word *find_word(const void *bytes, size_t length)
     return NULL;
 }
 
-bool zk_words_know(const char *bytes, size_t length)
+bool zk_four_letter_know(const char *bytes, size_t length)
 {
-    return find_word(bytes, length < ZK_WORD_BYTES ? length : ZK_WORD_BYTES) != NULL;
+    return find_word(bytes, length < ZK_FOUR_LETTER_BYTES ? length : ZK_FOUR_LETTER_BYTES) != NULL;
 }
 
-bool zk_words_take(struct zk_client *client)
+bool zk_four_letter_take(struct zk_client *client)
 {
     const struct zk_service *service = client->ports->service;
     const struct word *word = NULL;
     struct monitor monitor;
 
-    if (client->in.length >= ZK_WORD_BYTES)
-        word = find_word(client->in.data, ZK_WORD_BYTES);
+    if (client->in.length >= ZK_FOUR_LETTER_BYTES)
+        word = find_word(client->in.data, ZK_FOUR_LETTER_BYTES);
     if (word == NULL)
         return false;
     client->phase = ZK_CLOSING;
-    monitor_read(&service->backend, service->lobby, &monitor);
+    monitor_read(&service->backend, service->frontend, &monitor);
     if (word->answer == NULL)
         buffer_printf(&client->out, "%s is not executed because it is not in the whitelist.\n",
                       word->letters);

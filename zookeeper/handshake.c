@@ -5,7 +5,7 @@
 // A connection takes a session over by binding it. The log decides which binding is the last. From
 // then on, no command that an earlier connection had in flight is executed (`tenure` in struct
 // command).
-#include "zookeeper/joining.h"
+#include "zookeeper/handshake.h"
 
 #include <string.h>
 
@@ -131,7 +131,7 @@ static bool is_admitted(struct zk_client *client, struct view *view)
     const struct zk_service *service = client->ports->service;
 
     if (view == NULL || !is_transport_allowed(client) ||
-        !monitor_takes_clients(&service->backend, service->lobby) ||
+        !monitor_takes_clients(&service->backend, service->frontend) ||
         zk_identity_begin(&client->identity, view) != ERROR_OK)
         return false;
     return zk_join_count(client);

@@ -5,11 +5,11 @@
 
 #include "zookeeper/client.h"
 
-enum { ZK_WORD_BYTES = 4 };
+enum { ZK_FOUR_LETTER_BYTES = 4 };
 
 // Returns whether the bytes start with a four-letter command, even a refused one, or are a prefix
 // of one.
-bool zk_words_know(const char *bytes, size_t length);
+bool zk_four_letter_know(const char *bytes, size_t length);
 // Answers the command at the start of the client's input. Returns false if the input is something
 // else, or too short.
-bool zk_words_take(struct zk_client *client);
+bool zk_four_letter_take(struct zk_client *client);
