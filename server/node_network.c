@@ -469,7 +469,7 @@ enum error network_open(struct node *node, const struct network_settings *settin
     struct network *network = memory_zalloc(sizeof *network);
     const struct peers_ports peers_ports = {.context = network,
                                             .hello = on_hello,
-                                            .stranger = on_unknown_peer,
+                                            .unknown_peer = on_unknown_peer,
                                             .receive = on_receive,
                                             .up = on_up,
                                             .down = on_down};

@@ -33,7 +33,7 @@ struct connection {
     struct tls *tls;  // NULL: plain TCP
     bool handshaking; // the TLS handshake is in progress; nothing else can be done
     enum state state;
-    struct session *session;
+    struct http2 *http2;
     struct buffer out; // HTTP/2 output that is being written
     size_t out_sent;   // bytes of `out` already written
     bool bulk;         // fewer reads and one write per loop iteration
@@ -60,7 +60,7 @@ static void watch(struct connection *connection, int events)
 }
 
 struct connection *connection_new(struct connections *set, int fd, struct tls *tls,
-                                  struct session *session, const struct connection_events *events,
+                                  struct http2 *http2, const struct connection_events *events,
                                   void *context)
 {
     struct connection *connection = memory_zalloc(sizeof *connection);
@@ -69,7 +69,7 @@ struct connection *connection_new(struct connections *set, int fd, struct tls *t
     connection->fd = fd;
     connection->tls = tls;
     connection->handshaking = tls != NULL;
-    connection->session = session;
+    connection->http2 = http2;
     connection->events = events;
     connection->context = context;
     connection->handles = 2;
@@ -89,7 +89,7 @@ static void on_handle_closed(uv_handle_t *handle)
 
     if (--connection->handles > 0)
         return;
-    session_free(connection->session);
+    http2_free(connection->http2);
     tls_free(connection->tls);
     buffer_deinit(&connection->out);
     free(connection);
@@ -102,7 +102,7 @@ static void connection_close(struct connection *connection)
     if (connection->state == ENDING)
         connection->set->ending--;
     connection->state = CLOSED;
-    session_mute(connection->session);
+    http2_mute(connection->http2);
     LIST_REMOVE(connection, link);
     uv_close((uv_handle_t *)&connection->poll, on_handle_closed);
     uv_close((uv_handle_t *)&connection->deadline, on_handle_closed);
@@ -122,7 +122,7 @@ static void on_deadline(uv_timer_t *timer)
 {
     struct connection *connection = timer->data;
 
-    if (connection->state == ENDING || !session_waits(connection->session))
+    if (connection->state == ENDING || !http2_waits(connection->http2))
         lose(connection, LOSS_LATE, "it did not complete the handshake in time");
 }
 
@@ -138,7 +138,7 @@ void connection_end(struct connection *connection, uint64_t linger_ms)
 {
     if (connection->state != OPEN)
         return;
-    session_mute(connection->session);
+    http2_mute(connection->http2);
     if (linger_ms == 0 || connection->handshaking || connection->set->ending >= ENDING_MAX) {
         connection_close(connection);
         return;
@@ -172,7 +172,7 @@ static bool refill(struct connection *connection)
         buffer_deinit(&connection->out);
     buffer_clear(&connection->out);
     connection->out_sent = 0;
-    return session_pull(connection->session, &connection->out, WRITE_BYTES);
+    return http2_pull(connection->http2, &connection->out, WRITE_BYTES);
 }
 
 // Returns whether all of `out` has been written.
@@ -231,7 +231,7 @@ void connection_wake(struct connection *connection)
 
 void connection_send(struct connection *connection, const void *data, size_t length)
 {
-    session_send(connection->session, data, length);
+    http2_send(connection->http2, data, length);
 }
 
 void connection_flush(struct connection *connection)
@@ -242,18 +242,18 @@ void connection_flush(struct connection *connection)
 
 size_t connection_queued(const struct connection *connection)
 {
-    return session_queued(connection->session) + connection->out.length - connection->out_sent;
+    return http2_queued(connection->http2) + connection->out.length - connection->out_sent;
 }
 
 // ---- The loop ----------------------------------------------------------------------------------
 
-static void lose_session(struct connection *connection)
+static void lose_http2(struct connection *connection)
 {
-    const char *problem = session_problem(connection->session);
+    const char *problem = http2_problem(connection->http2);
 
     if (problem != NULL)
         lose(connection, LOSS_BROKEN, problem);
-    else if (session_farewell(connection->session))
+    else if (http2_farewell(connection->http2))
         lose(connection, LOSS_GOAWAY, "it closed the connection in order to reconnect");
     else
         lose(connection, LOSS_BROKEN, "it ended the HTTP/2 stream");
@@ -263,7 +263,7 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
 {
     bool gone = got == 0 || error == ECONNRESET || error == EPIPE;
 
-    if (gone && session_farewell(connection->session))
+    if (gone && http2_farewell(connection->http2))
         lose(connection, LOSS_GOAWAY, "it closed the connection in order to reconnect");
     else if (gone)
         lose(connection, LOSS_GONE,
@@ -277,11 +277,11 @@ static void lose_socket(struct connection *connection, ssize_t got, int error)
 // A connection that is ending still needs to receive flow control updates.
 static void take_in(struct connection *connection, const uint8_t *data, size_t length)
 {
-    if (connection->discarding || session_receive(connection->session, data, length))
+    if (connection->discarding || http2_receive(connection->http2, data, length))
         return;
     connection->discarding = true;
     if (connection->state == OPEN)
-        lose_session(connection);
+        lose_http2(connection);
 }
 
 // Returns the number of bytes received: 0 if there were none, or the socket was lost.
@@ -367,7 +367,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     }
     connection->woken = false;
     if (connection->state != CLOSED && !pump(connection))
-        lose_session(connection);
+        lose_http2(connection);
 }
 
 void connection_set_bulk(struct connection *connection)
@@ -375,7 +375,7 @@ void connection_set_bulk(struct connection *connection)
     connection->bulk = true;
 }
 
-struct session *connection_session(struct connection *connection)
+struct http2 *connection_http2(struct connection *connection)
 {
-    return connection->session;
+    return connection->http2;
 }

@@ -12,7 +12,7 @@
 #include <sys/queue.h>
 #include <uv.h>
 
-#include "paxos/net/session.h"
+#include "paxos/net/http2.h"
 #include "base/tls.h"
 
 enum loss {
@@ -43,16 +43,16 @@ struct connections {
 
 enum { CONNECTION_SCRATCH_BYTES = 64 << 10 };
 
-// Takes ownership of `fd`, `tls` (NULL: plain TCP) and `session`.
+// Takes ownership of `fd`, `tls` (NULL: plain TCP) and `http2`.
 struct connection *connection_new(struct connections *set, int fd, struct tls *tls,
-                                  struct session *session, const struct connection_events *events,
+                                  struct http2 *http2, const struct connection_events *events,
                                   void *context);
 // Limits the connection's reads and writes per loop iteration, so that it does not delay others.
 void connection_set_bulk(struct connection *connection);
 // Closes the connection as lost after `delay_ms`; 0 cancels the deadline. It has no effect on an
 // outbound connection whose listener has already spoken HTTP/2.
 void connection_set_deadline(struct connection *connection, uint64_t delay_ms);
-struct session *connection_session(struct connection *connection);
+struct http2 *connection_http2(struct connection *connection);
 
 // Makes the loop call the `iteration` callback, and then write what is queued.
 void connection_wake(struct connection *connection);

@@ -40,7 +40,7 @@ static void say_goodbye(struct link *link)
 {
     if (link->connection == NULL)
         return;
-    session_goodbye(connection_session(link->connection));
+    http2_goodbye(connection_http2(link->connection));
     connection_end(link->connection, LINGER_MS);
     forget(link);
 }
@@ -96,7 +96,7 @@ static void on_refused(void *context, const char *sentence)
 
 void link_refuse(struct link *link, const char *sentence)
 {
-    session_refuse(connection_session(link->connection), sentence);
+    http2_refuse(connection_http2(link->connection), sentence);
     say_goodbye(link);
     dialler_wait(&link->dialler, REFUSED_RETRY_MS);
     peer_note_refusal(link->peer, sentence, true);
@@ -154,7 +154,7 @@ static void on_iteration(void *context)
     peers->ports.up(peers->ports.context, link->peer->address.node, link->channel);
 }
 
-static const struct session_events session_events = {
+static const struct http2_events http2_events = {
     .hello = on_hello,
     .frame = on_frame,
     .refused = on_refused,
@@ -180,13 +180,12 @@ static void on_connected(void *context, int fd)
         address_tune_bulk(fd);
     snprintf(authority, sizeof authority, v6 ? "[%.255s]:%u" : "%.255s:%u", address->host,
              address->port);
-    struct session *session =
-        session_dial(&peers->hello, link->channel, authority, peers->tls != NULL, peers->secret,
-                     &session_events, link);
+    struct http2 *http2 = http2_dial(&peers->hello, link->channel, authority, peers->tls != NULL,
+                                     peers->secret, &http2_events, link);
     struct introduction introduction = table_introduction(peers, address->node);
-    session_introduce(session, &introduction);
+    http2_introduce(http2, &introduction);
     link->connection =
-        connection_new(&peers->connections, fd, tls_new(peers->tls, fd, address->host), session,
+        connection_new(&peers->connections, fd, tls_new(peers->tls, fd, address->host), http2,
                        &connection_events, link);
     if (link->channel == PEER_BULK)
         connection_set_bulk(link->connection);

@@ -6,13 +6,13 @@ paxos_net_libpeers_a_SOURCES = \
 	paxos/net/connection.c paxos/net/connection.h \
 	paxos/net/dialler.c paxos/net/dialler.h \
 	paxos/net/frame.c paxos/net/frame.h \
-	paxos/net/guest.c paxos/net/guest.h \
+	paxos/net/inbound.c paxos/net/inbound.h \
 	paxos/net/hello.c paxos/net/hello.h \
 	paxos/net/link.c paxos/net/link.h \
 	paxos/net/listener.c paxos/net/listener.h \
 	paxos/net/outbox.c paxos/net/outbox.h \
 	paxos/net/peers.c paxos/net/peers.h \
 	paxos/net/secret.c paxos/net/secret.h \
-	paxos/net/session.c paxos/net/session.h \
+	paxos/net/http2.c paxos/net/http2.h \
 	paxos/net/table.c paxos/net/table.h \
 	paxos/net/types.h

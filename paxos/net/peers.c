@@ -8,14 +8,14 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "paxos/net/guest.h"
+#include "paxos/net/inbound.h"
 #include "paxos/net/link.h"
 
 // ---- Lifecycle ---------------------------------------------------------------------------------
 
 static void on_arrived(void *context, int fd)
 {
-    guest_arrived(context, fd);
+    inbound_arrived(context, fd);
 }
 
 static void set_address(struct peer *peer, const struct peer_address *address)
@@ -30,7 +30,7 @@ static void add_peer(struct peers *peers, const struct peer_address *address)
     struct peer *peer = memory_zalloc(sizeof *peer);
 
     ASSERT(peers->count < PAXOS_NODES_MAX);
-    guests_end_of(peers, address->node);
+    inbounds_end_of(peers, address->node);
     peer->peers = peers;
     peer->since_ms = table_now(peers);
     set_address(peer, address);
@@ -45,7 +45,7 @@ static void remove_peer(struct peers *peers, struct peer *peer)
 
     while (peers->table[at] != peer)
         at++;
-    guests_end_of(peers, peer->address.node);
+    inbounds_end_of(peers, peer->address.node);
     for (peers->count--; at < peers->count; at++)
         peers->table[at] = peers->table[at + 1];
     for (int channel = 0; channel < PEER_CHANNELS; channel++)
@@ -153,7 +153,7 @@ static size_t link_count(const struct peers *peers)
 void peers_close(struct peers *peers, uint64_t linger_ms)
 {
     listener_close(&peers->listener);
-    guests_end(peers, false, 0);
+    inbounds_end(peers, false, 0);
     connections_close_ending(&peers->connections);
     for (size_t i = 0; i < link_count(peers); i++)
         link_close(link_of(peers, i), linger_ms);
@@ -183,7 +183,7 @@ void peers_ask_again(struct peers *peers)
 void peers_introduce(struct peers *peers, const struct hello *hello)
 {
     peers->hello = *hello;
-    guests_end(peers, true, LINGER_MS);
+    inbounds_end(peers, true, LINGER_MS);
     for (size_t i = 0; i < link_count(peers); i++)
         link_restart(link_of(peers, i));
 }
@@ -204,13 +204,13 @@ static struct link *link_by_token(const struct peers *peers, uint64_t token)
     return NULL;
 }
 
-static struct guest *guest_by_token(const struct peers *peers, uint64_t token)
+static struct inbound *inbound_by_token(const struct peers *peers, uint64_t token)
 {
-    struct guest *guest;
+    struct inbound *inbound;
 
-    TAILQ_FOREACH (guest, &peers->pending, link) {
-        if (token != 0 && guest->token == token)
-            return guest;
+    TAILQ_FOREACH (inbound, &peers->pending, link) {
+        if (token != 0 && inbound->token == token)
+            return inbound;
     }
     return NULL;
 }
@@ -218,25 +218,25 @@ static struct guest *guest_by_token(const struct peers *peers, uint64_t token)
 void peers_accept(struct peers *peers, uint64_t token)
 {
     struct link *link = link_by_token(peers, token);
-    struct guest *guest = guest_by_token(peers, token);
+    struct inbound *inbound = inbound_by_token(peers, token);
 
     if (link != NULL)
         link_accept(link);
-    else if (guest != NULL && guest->peer != NULL)
-        guest_accept(guest);
+    else if (inbound != NULL && inbound->peer != NULL)
+        inbound_accept(inbound);
 }
 
 void peers_refuse(struct peers *peers, uint64_t token, const char *sentence)
 {
     struct link *link = link_by_token(peers, token);
-    struct guest *guest = guest_by_token(peers, token);
+    struct inbound *inbound = inbound_by_token(peers, token);
     char cut[SENTENCE_MAX];
 
     snprintf(cut, sizeof cut, "%s", sentence);
     if (link != NULL)
         link_refuse(link, cut);
-    else if (guest != NULL)
-        guest_refuse(guest, cut);
+    else if (inbound != NULL)
+        inbound_refuse(inbound, cut);
 }
 
 // ---- Frames ------------------------------------------------------------------------------------

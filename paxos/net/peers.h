@@ -18,7 +18,7 @@
 // 403 response or a frame, so that both ends log it. A hello is refused without asking the owner if
 // its protocol is unknown, the secret is not proved, or one node does not know the other's active
 // format. So is a hello that is meant for another node or does not come from a peer, unless the
-// `stranger` port takes it.
+// `unknown_peer` port takes it.
 //
 // Bytes from a peer are untrusted: they are limited and checked, and never trigger an assertion.
 //

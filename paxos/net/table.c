@@ -45,7 +45,7 @@ const char *channel_name(enum peer_channel channel)
 
 void peer_changed(struct peer *peer)
 {
-    bool connected = peer->links[PEER_CONTROL].up && peer->guests[PEER_CONTROL] != NULL;
+    bool connected = peer->links[PEER_CONTROL].up && peer->inbounds[PEER_CONTROL] != NULL;
 
     if (connected == peer->connected)
         return;

@@ -38,10 +38,10 @@ struct link {
     uint64_t dropped_logged_ms;
 };
 
-// An inbound connection; see guest.h.
-struct guest {
+// An inbound connection; see inbound.h.
+struct inbound {
     struct peers *peers;
-    TAILQ_ENTRY(guest) link; // in the list of pending connections, oldest first
+    TAILQ_ENTRY(inbound) link; // in the list of pending connections, oldest first
     struct connection *connection;
     struct peer *peer; // NULL until a peer's hello has arrived
     enum peer_channel channel;
@@ -50,7 +50,7 @@ struct guest {
     uint64_t run;    // the other node's run id
     uint64_t serial; // the number of its hello within that run
     uint64_t token;  // identifies the open question to the owner; 0: none
-    bool stranger;
+    bool is_pending;
     char address[ADDRESS_TEXT_MAX]; // the remote address
 };
 
@@ -61,7 +61,7 @@ struct peer {
     char host[HOST_MAX];
     int closed; // number of closed links; the peer is freed with the last
     struct link links[PEER_CHANNELS];
-    struct guest *guests[PEER_CHANNELS]; // the accepted inbound connections; NULL: none
+    struct inbound *inbounds[PEER_CHANNELS]; // the accepted inbound connections; NULL: none
     bool down_reported; // `down` was called since a control connection was last established
     bool connected;     // control is up in both directions
     uint64_t since_ms;
@@ -78,11 +78,11 @@ struct peers {
     struct secret *secret;   // NULL: none
     struct connections connections;
     struct listener listener;
-    TAILQ_HEAD(, guest) pending;
+    TAILQ_HEAD(, inbound) pending;
     unsigned pending_count;
     uint64_t tokens;            // tokens issued so far
     uint64_t serials;           // hellos made so far
-    uint64_t guests;            // inbound connections so far
+    uint64_t inbounds;          // inbound connections so far
     uint64_t trouble_logged_ms; // when a bad inbound connection was last logged
     unsigned trouble;           // bad inbound connections since then
 };

@@ -62,7 +62,7 @@ struct peers_ports {
     // node has no number yet, or the sender knows it by another number, or one of the two has an
     // empty directory and the other expects a different incarnation. Without an answer, the
     // connection stays until the sender closes it. May be NULL: these connections are then refused.
-    void (*stranger)(void *context, uint64_t token, const struct hello *hello);
+    void (*unknown_peer)(void *context, uint64_t token, const struct hello *hello);
     // A whole frame of an accepted connection; borrowed.
     void (*receive)(void *context, uint16_t from, enum peer_channel channel, const void *data,
                     size_t length);

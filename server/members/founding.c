@@ -473,7 +473,7 @@ enum error founding_run(const struct founding_settings *settings, struct identit
     struct founding founding = {.settings = settings, .identity = identity, .failure = failure};
     const struct peers_ports ports = {.context = &founding,
                                       .hello = on_hello,
-                                      .stranger = on_unknown_peer,
+                                      .unknown_peer = on_unknown_peer,
                                       .receive = on_receive,
                                       .up = on_up,
                                       .down = on_down};

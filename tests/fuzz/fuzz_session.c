@@ -13,14 +13,14 @@
 
 #include "base/assert.h"
 #include "paxos/net/frame.h"
-#include "paxos/net/session.h"
+#include "paxos/net/http2.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 enum { DIALLED = 1, REFUSES = 2, SILENT = 4, TALKING = 8, IN_PIECES = 16, GUARDED = 32 };
 
 struct owner {
-    struct session *session;
+    struct http2 *session;
     uint8_t choice;
     unsigned hellos, frames, refusals;
 };
@@ -33,10 +33,10 @@ static void on_hello(void *context, enum peer_channel channel,
     ASSERT(channel < PEER_CHANNELS);
     ASSERT(++owner->hellos == 1 && owner->frames == 0);
     if (owner->choice & REFUSES) {
-        session_refuse(owner->session, "no");
-        session_mute(owner->session);
+        http2_refuse(owner->session, "no");
+        http2_mute(owner->session);
     } else if (!(owner->choice & SILENT) && !(owner->choice & DIALLED)) {
-        session_introduce(owner->session, introduction);
+        http2_introduce(owner->session, introduction);
     }
 }
 
@@ -105,15 +105,15 @@ static void put_frames(struct buffer *into, const uint8_t *data, size_t size)
     }
 }
 
-static void run(struct session *session, const struct buffer *input, size_t piece)
+static void run(struct http2 *session, const struct buffer *input, size_t piece)
 {
     struct buffer out = {0};
-    bool useful = session_pull(session, &out, 1 << 20);
+    bool useful = http2_pull(session, &out, 1 << 20);
 
     for (size_t at = 0; useful && at < input->length; at += piece) {
         size_t length = input->length - at < piece ? input->length - at : piece;
-        useful = session_receive(session, input->data + at, length) &&
-                 session_pull(session, &out, 1 << 20);
+        useful =
+            http2_receive(session, input->data + at, length) && http2_pull(session, &out, 1 << 20);
         // The size of the output is bounded by the size of the input.
         ASSERT(out.length < 4096 + 40 * input->length);
     }
@@ -122,7 +122,7 @@ static void run(struct session *session, const struct buffer *input, size_t piec
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct session_events events = {
+    static const struct http2_events events = {
         .hello = on_hello,
         .frame = on_frame,
         .refused = on_refused,
@@ -139,10 +139,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (data[0] & GUARDED)
         secret_parse(secret_text, sizeof secret_text - 1, &secret);
     owner.session = data[0] & DIALLED
-                        ? session_dial(&own, PEER_BULK, "node:1", false, secret, &events, &owner)
-                        : session_accept(&own, secret, &events, &owner);
+                        ? http2_dial(&own, PEER_BULK, "node:1", false, secret, &events, &owner)
+                        : http2_accept(&own, secret, &events, &owner);
     if (data[0] & DIALLED)
-        session_introduce(owner.session, &(struct introduction){0});
+        http2_introduce(owner.session, &(struct introduction){0});
     if (data[0] & TALKING) {
         put_start(&input, data[0] & DIALLED);
         put_frames(&input, data + 1, size - 1);
@@ -150,7 +150,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         buffer_append(&input, data + 1, size - 1);
     }
     run(owner.session, &input, data[0] & IN_PIECES ? 7 : input.length + 1);
-    session_free(owner.session);
+    http2_free(owner.session);
     secret_free(secret);
     buffer_deinit(&input);
     return 0;

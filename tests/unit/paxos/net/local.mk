@@ -2,13 +2,13 @@
 PEERS_FIXTURE = tests/unit/paxos/net/party.c tests/unit/paxos/net/party.h
 PEERS_TESTS = \
 	tests/unit/paxos/net/test_dialler \
-	tests/unit/paxos/net/test_frame tests/unit/paxos/net/test_session \
+	tests/unit/paxos/net/test_frame tests/unit/paxos/net/test_http2 \
 	tests/unit/paxos/net/test_peers tests/unit/paxos/net/test_secret \
 	tests/unit/paxos/net/test_strangers tests/unit/paxos/net/test_tls
 check_PROGRAMS += $(PEERS_TESTS)
 tests_unit_paxos_net_test_dialler_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
 tests_unit_paxos_net_test_frame_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
-tests_unit_paxos_net_test_session_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
+tests_unit_paxos_net_test_http2_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
 tests_unit_paxos_net_test_peers_SOURCES = tests/unit/paxos/net/test_peers.c $(PEERS_FIXTURE)
 tests_unit_paxos_net_test_peers_LDADD = $(PEERS_LIBS) $(CMOCKA_LIBS)
 tests_unit_paxos_net_test_strangers_SOURCES = tests/unit/paxos/net/test_strangers.c \

@@ -6,12 +6,12 @@
 #include "paxos/net/table.h"
 
 // Takes ownership of `fd`.
-void guest_arrived(struct peers *peers, int fd);
-void guest_accept(struct guest *guest);
-void guest_refuse(struct guest *guest, const char *sentence);
+void inbound_arrived(struct peers *peers, int fd);
+void inbound_accept(struct inbound *inbound);
+void inbound_refuse(struct inbound *inbound, const char *sentence);
 // Ends all inbound connections, accepted or pending. `goodbye`: send GOAWAY, because this node
 // keeps running.
-void guests_end(struct peers *peers, bool goodbye, uint64_t linger_ms);
+void inbounds_end(struct peers *peers, bool goodbye, uint64_t linger_ms);
 // Ends the inbound connections of a node that is added or removed as a peer. The node dials again,
 // and its hello is checked under its new status.
-void guests_end_of(struct peers *peers, uint16_t node);
+void inbounds_end_of(struct peers *peers, uint16_t node);

@@ -9,11 +9,11 @@
 
 #include "paxos/net/secret.h"
 
-struct session;
+struct http2;
 
-// Called from session_receive. A callback may call any function of this header except session_free,
-// session_receive and session_pull.
-struct session_events {
+// Called from http2_receive. A callback may call any function of this header except http2_free,
+// http2_receive and http2_pull.
+struct http2_events {
     // The other node's hello has arrived, and its proof of the secret, if any, has been checked.
     // Called once, before any frame. Not called for a dialler that died after sending its hello.
     void (*hello)(void *context, enum peer_channel channel,
@@ -25,37 +25,37 @@ struct session_events {
 
 // Creates the HTTP/2 layer of an outbound connection. `own` is this node's hello, and `authority`
 // is the request's host and port. Here and below, `secret` is this node's, borrowed; NULL: none.
-struct session *session_dial(const struct hello *own, enum peer_channel channel,
-                             const char *authority, bool tls, const struct secret *secret,
-                             const struct session_events *events, void *context);
+struct http2 *http2_dial(const struct hello *own, enum peer_channel channel, const char *authority,
+                         bool tls, const struct secret *secret, const struct http2_events *events,
+                         void *context);
 // Creates the HTTP/2 layer of an inbound connection.
-struct session *session_accept(const struct hello *own, const struct secret *secret,
-                               const struct session_events *events, void *context);
+struct http2 *http2_accept(const struct hello *own, const struct secret *secret,
+                           const struct http2_events *events, void *context);
 // Accepts NULL.
-void session_free(struct session *session);
+void http2_free(struct http2 *http2);
 
-// This and session_pull return whether the connection is still usable. If not, session_problem says
+// This and http2_pull return whether the connection is still usable. If not, http2_problem says
 // why.
-bool session_receive(struct session *session, const void *data, size_t length);
+bool http2_receive(struct http2 *http2, const void *data, size_t length);
 // Appends bytes to send until there are none or `into` holds `limit` or more.
-bool session_pull(struct session *session, struct buffer *into, size_t limit);
+bool http2_pull(struct http2 *http2, struct buffer *into, size_t limit);
 // Returns a message without a full stop, or NULL if the other side ended gracefully.
-const char *session_problem(const struct session *session);
+const char *http2_problem(const struct http2 *http2);
 // Returns whether the other side has sent a GOAWAY without an error: it closes only this
 // connection, and keeps running.
-bool session_farewell(const struct session *session);
+bool http2_farewell(const struct http2 *http2);
 // Returns whether this is an outbound connection whose listener has spoken HTTP/2. Its hello may
 // then take any time.
-bool session_waits(const struct session *session);
+bool http2_waits(const struct http2 *http2);
 
 // Sends this node's hello. A listener thereby accepts the dialler, and allows data frames.
-void session_introduce(struct session *session, const struct introduction *introduction);
+void http2_introduce(struct http2 *http2, const struct introduction *introduction);
 // Sends the other node the reason why it is refused.
-void session_refuse(struct session *session, const char *sentence);
-void session_send(struct session *session, const void *data, size_t length);
-// Returns the bytes of frames that session_pull has not yet taken.
-size_t session_queued(const struct session *session);
+void http2_refuse(struct http2 *http2, const char *sentence);
+void http2_send(struct http2 *http2, const void *data, size_t length);
+// Returns the bytes of frames that http2_pull has not yet taken.
+size_t http2_queued(const struct http2 *http2);
 // Sends GOAWAY, to say that only this connection ends, not the node.
-void session_goodbye(struct session *session);
+void http2_goodbye(struct http2 *http2);
 // Disables all callbacks.
-void session_mute(struct session *session);
+void http2_mute(struct http2 *http2);

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "paxos/net/session.h"
+#include "paxos/net/http2.h"
 #include "tests/unit/cmocka_test.h"
 
 struct talk {
-    struct session *dialler, *listener;
+    struct http2 *dialler, *listener;
     unsigned hellos, frames;
     uint64_t log_ends; // the sum over both hellos
     size_t bytes;
@@ -28,9 +28,9 @@ static void on_hello(void *context, enum peer_channel channel,
     talk->hellos++;
     talk->log_ends += introduction->hello.log_end;
     if (talk->hellos == 1 && talk->refuses)
-        session_refuse(talk->listener, "no room");
+        http2_refuse(talk->listener, "no room");
     else if (talk->hellos == 1)
-        session_introduce(talk->listener, introduction);
+        http2_introduce(talk->listener, introduction);
 }
 
 static void on_frame(void *context, const void *data, size_t length)
@@ -49,7 +49,7 @@ static void on_refused(void *context, const char *sentence)
     memcpy(talk->refused, sentence, strlen(sentence) + 1);
 }
 
-static const struct session_events events = {
+static const struct http2_events events = {
     .hello = on_hello,
     .frame = on_frame,
     .refused = on_refused,
@@ -59,9 +59,9 @@ static int setup(void **state)
 {
     struct talk *talk = memory_zalloc(sizeof *talk);
 
-    talk->dialler = session_dial(&nobody.hello, PEER_BULK, "node:1", false, NULL, &events, talk);
-    talk->listener = session_accept(&nobody.hello, NULL, &events, talk);
-    session_introduce(talk->dialler, &nobody);
+    talk->dialler = http2_dial(&nobody.hello, PEER_BULK, "node:1", false, NULL, &events, talk);
+    talk->listener = http2_accept(&nobody.hello, NULL, &events, talk);
+    http2_introduce(talk->dialler, &nobody);
     *state = talk;
     return 0;
 }
@@ -70,21 +70,21 @@ static int teardown(void **state)
 {
     struct talk *talk = *state;
 
-    session_free(talk->dialler);
-    session_free(talk->listener);
+    http2_free(talk->dialler);
+    http2_free(talk->listener);
     free(talk);
     return 0;
 }
 
 // Passes the pending output of `from` to `to`, and returns its size. Clears `*useful` if the
 // connection is to end.
-static size_t carry(struct session *from, struct session *to, bool *useful)
+static size_t carry(struct http2 *from, struct http2 *to, bool *useful)
 {
     struct buffer bytes = {0};
 
-    *useful = session_pull(from, &bytes, 256 << 10) && *useful;
+    *useful = http2_pull(from, &bytes, 256 << 10) && *useful;
     if (bytes.length > 0)
-        *useful = session_receive(to, bytes.data, bytes.length) && *useful;
+        *useful = http2_receive(to, bytes.data, bytes.length) && *useful;
     size_t length = bytes.length;
     buffer_deinit(&bytes);
     return length;
@@ -111,9 +111,9 @@ static void frames_arrive_and_flow_control_windows_reopen(void **state)
     assert_int_equal(talk->hellos, 2);
     assert_int_equal(talk->log_ends, 2 * nobody.hello.log_end);
     for (unsigned i = 0; i < 20; i++) {
-        session_send(talk->dialler, data, each);
+        http2_send(talk->dialler, data, each);
         assert_true(converse(talk));
-        assert_int_equal(session_queued(talk->dialler), 0);
+        assert_int_equal(http2_queued(talk->dialler), 0);
     }
     assert_int_equal(talk->frames, 20);
     assert_int_equal(talk->bytes, 20 * each);
@@ -130,17 +130,17 @@ static void overhead_frames_are_allowed_in_proportion_to_data(void **state)
 
     assert_true(converse(talk));
     for (unsigned i = 0; i < 5000; i++) {
-        session_send(talk->dialler, data, sizeof data);
+        http2_send(talk->dialler, data, sizeof data);
         assert_true(converse(talk));
-        assert_true(session_receive(talk->dialler, window_update, sizeof window_update));
-        assert_true(session_receive(talk->listener, window_update, sizeof window_update));
+        assert_true(http2_receive(talk->dialler, window_update, sizeof window_update));
+        assert_true(http2_receive(talk->listener, window_update, sizeof window_update));
     }
     assert_int_equal(talk->frames, 5000);
     bool useful = true;
     for (unsigned i = 0; i < 5000 && useful; i++)
-        useful = session_receive(talk->dialler, window_update, sizeof window_update);
+        useful = http2_receive(talk->dialler, window_update, sizeof window_update);
     assert_false(useful);
-    assert_non_null(session_problem(talk->dialler));
+    assert_non_null(http2_problem(talk->dialler));
 }
 
 static void a_refusal_ends_the_connection(void **state)
@@ -151,7 +151,7 @@ static void a_refusal_ends_the_connection(void **state)
     assert_false(converse(talk));
     assert_string_equal(talk->refused, "no room");
     assert_int_equal(talk->hellos, 1);
-    assert_null(session_problem(talk->dialler));
+    assert_null(http2_problem(talk->dialler));
 }
 
 // The dialler's process may be dead by the time its hello is read, and a newer process of that node
@@ -173,11 +173,11 @@ static void a_goodbye_reaches_the_other_end(void **state)
     struct talk *talk = *state;
 
     assert_true(converse(talk));
-    assert_false(session_farewell(talk->listener));
-    session_goodbye(talk->dialler);
+    assert_false(http2_farewell(talk->listener));
+    http2_goodbye(talk->dialler);
     converse(talk);
-    assert_true(session_farewell(talk->listener));
-    assert_false(session_farewell(talk->dialler));
+    assert_true(http2_farewell(talk->listener));
+    assert_false(http2_farewell(talk->dialler));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
