@@ -35,7 +35,7 @@ api_libapi_a_SOURCES = \
 	api/http/headers.c api/http/headers.h \
 	api/http/http.c api/http/http.h \
 	api/http/http_heads.c api/http/http_heads.h \
-	api/http/http_loan.c api/http/http_loan.h \
+	api/http/http_download.c api/http/http_download.h \
 	api/http/http_reply.c api/http/http_reply.h \
 	api/http/http_stream.c api/http/http_stream.h \
 	api/http/kept_replies.c api/http/kept_replies.h \

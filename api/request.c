@@ -65,8 +65,8 @@ static void reset_reply(struct reply *reply)
     reply->retry_after_s = 0;
     stream_unref(reply->stream);
     reply->stream = NULL;
-    loan_unref(reply->loan);
-    reply->loan = NULL;
+    download_unref(reply->download);
+    reply->download = NULL;
     reply->raw = reply->replayed = reply->local = reply->hang_up = reply->endless =
         reply->no_store = reply->gzip = false;
 }

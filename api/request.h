@@ -80,12 +80,12 @@ struct reply {
     struct buffer set_cookie;          // NUL-terminated when not empty; owned
     uint32_t allow;                    // methods for Allow; 0: no such header
     unsigned retry_after_s;            // 0: no such header
-    bool raw;              // the body is client data: browsers must not render it as a page
-    bool replayed;         // Idempotency-Replayed
-    struct stream *stream; // replaces `body`; owned; usually NULL
-    struct loan *loan;     // a file to send instead of `body`; holds one reference
-    uint64_t loan_offset;  // start of the range to send
-    uint64_t loan_length;
+    bool raw;                  // the body is client data: browsers must not render it as a page
+    bool replayed;             // Idempotency-Replayed
+    struct stream *stream;     // replaces `body`; owned; usually NULL
+    struct download *download; // a file to send instead of `body`; holds one reference
+    uint64_t download_offset;  // start of the range to send
+    uint64_t download_length;
     bool no_store;         // Cache-Control: no-store
     bool endless;          // HEAD of a stream: send no Content-Length
     const char *policy;    // Content-Security-Policy of a page; static text; otherwise NULL
@@ -137,7 +137,7 @@ struct request {
     struct live_view *view;               // while `answer` runs
     void *kept;                           // see request_keep; owned
     void (*deinit_kept)(void *kept);
-    struct loan_wait borrowing;
+    struct download_wait borrowing;
     uint64_t partly_done; // how much the earlier commands of this request have changed
     // The deadline for all waits, if the request arrived during startup or may have to retry.
     // Otherwise 0.

@@ -7,7 +7,7 @@
 #include "edge/figures.h"
 #include "edge/status.h"
 #include "edge/submission.h"
-#include "storage/durable/loan.h"
+#include "storage/durable/download.h"
 #include "storage/state/command.h"
 
 // Thread: any. Until the node serves, only status and metrics are called.
@@ -42,7 +42,7 @@ struct backend {
     void (*depart)(void *context, uint64_t session, const struct session_binding *binding,
                    uint32_t grace_ms);
     // Opens a checkpoint for download as a backup. Takes over `wait` until it is completed.
-    void (*lend)(void *context, struct loan_wait *wait);
+    void (*open_download)(void *context, struct download_wait *wait);
     // Opens an unnamed file in the data directory, which the caller closes. Returns -1 on failure.
     int (*open_scratch)(void *context);
     // Returns whether such files may grow by `bytes` and still leave enough disk space for writes.

@@ -20,7 +20,7 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/secret_file.h"
-#include "storage/durable/lock.h"
+#include "storage/durable/directory_lock.h"
 
 enum { RANDOM_BYTES = 16 };
 
@@ -183,7 +183,7 @@ static enum error write_text(struct root_token *token, const char *path, struct 
     int length = snprintf(line, sizeof line, "%s\n", token->own.bytes);
 
     token->file = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    enum error error = token->file < 0 ? ERROR_IO : lock_try(token->file);
+    enum error error = token->file < 0 ? ERROR_IO : directory_lock_try(token->file);
     if (error == ERROR_OK &&
         (fchmod(token->file, 0600) != 0 || pwrite(token->file, line, (size_t)length, 0) != length ||
          ftruncate(token->file, length) != 0))

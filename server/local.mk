@@ -7,7 +7,7 @@ server_libserver_a_SOURCES = \
 	server/health.c server/health.h \
 	server/limits.c server/limits.h \
 	server/memory_limit.c server/memory_limit.h \
-	server/tree_room.c server/tree_room.h \
+	server/database_space.c server/database_space.h \
 	server/names.c server/names.h \
 	server/node.c server/node.h \
 	server/node_apply.c \
@@ -42,11 +42,11 @@ server_libserver_a_SOURCES = \
 	server/backup/source.c server/backup/source.h \
 	server/backup/survivor.c server/backup/survivor.h \
 	server/backup/survivors.c server/backup/survivors.h \
-	server/catchup/courier.c server/catchup/courier.h \
-	server/catchup/errands.c server/catchup/errands.h \
+	server/catchup/catchup_thread.c server/catchup/catchup_thread.h \
+	server/catchup/catchup_tasks.c server/catchup/catchup_tasks.h \
 	server/catchup/growth.c server/catchup/growth.h \
 	server/catchup/installer.c server/catchup/installer.h \
-	server/catchup/keeper.c server/catchup/keeper.h \
+	server/catchup/maintenance.c server/catchup/maintenance.h \
 	server/catchup/recovery.c server/catchup/recovery.h \
 	server/catchup/retention.c server/catchup/retention.h \
 	server/catchup/transfer.c server/catchup/transfer.h \
@@ -70,7 +70,7 @@ server_libserver_a_SOURCES = \
 	server/replication/core_loop.c server/replication/core_loop.h \
 	server/replication/fitness.c server/replication/fitness.h \
 	server/replication/flush_group.c server/replication/flush_group.h \
-	server/replication/flying.c server/replication/flying.h \
+	server/replication/in_flight.c server/replication/in_flight.h \
 	server/replication/forward.c server/replication/forward.h \
 	server/replication/forwarded.c server/replication/forwarded.h \
 	server/replication/journal_writer.c server/replication/journal_writer.h \
@@ -85,7 +85,7 @@ server_libserver_a_SOURCES = \
 	server/sessions/reaper.c server/sessions/reaper.h \
 	server/sessions/renewals.c server/sessions/renewals.h \
 	server/sessions/session_clock.c server/sessions/session_clock.h \
-	server/sessions/session_keeper.c server/sessions/session_keeper.h \
+	server/sessions/session_expiry.c server/sessions/session_expiry.h \
 	server/sessions/touch_frame.c server/sessions/touch_frame.h
 
 bin_PROGRAMS += curlewd

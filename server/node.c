@@ -155,29 +155,29 @@ static bool tree_is_on_disk(const struct options *options)
     return is_same;
 }
 
-static void start_keeper(struct node *node, const struct recovery_result *recovered)
+static void start_maintenance(struct node *node, const struct recovery_result *recovered)
 {
-    struct keeper_settings settings = {.checkpoint_journal_bytes =
-                                           node->options->checkpoint_journal_bytes,
-                                       .checkpoint_changes = CHECKPOINT_CHANGES,
-                                       .disk_reserve_bytes = node->options->disk_reserve_bytes,
-                                       .tree_on_disk = tree_is_on_disk(node->options),
-                                       .unverified = recovered->unverified};
-    struct keeper_ports ports = {.disk = node->disk,
-                                 .identity = node->identity,
-                                 .journal = node->journal,
-                                 .live = node->live,
-                                 .checkpoint_us = &node->metrics.checkpoint_us,
-                                 .context = node,
-                                 .room = node_on_room};
+    struct maintenance_settings settings = {.checkpoint_journal_bytes =
+                                                node->options->checkpoint_journal_bytes,
+                                            .checkpoint_changes = CHECKPOINT_CHANGES,
+                                            .disk_reserve_bytes = node->options->disk_reserve_bytes,
+                                            .tree_on_disk = tree_is_on_disk(node->options),
+                                            .unverified = recovered->unverified};
+    struct maintenance_ports ports = {.disk = node->disk,
+                                      .identity = node->identity,
+                                      .journal = node->journal,
+                                      .live = node->live,
+                                      .checkpoint_us = &node->metrics.checkpoint_us,
+                                      .context = node,
+                                      .room = node_on_room};
 
-    node->keeper =
-        keeper_start(&settings, &ports, &recovered->checkpoint, recovered->older_checkpoint);
+    node->maintenance =
+        maintenance_start(&settings, &ports, &recovered->checkpoint, recovered->older_checkpoint);
     if (recovered->damaged)
-        keeper_renew(node->keeper, recovered->checkpoint.position.applied + 1);
+        maintenance_renew(node->maintenance, recovered->checkpoint.position.applied + 1);
 }
 
-static void start_courier(struct node *node)
+static void start_catchup(struct node *node)
 {
     struct transfer_settings settings = {.disk = node->disk,
                                          .identity = &node->identity,
@@ -187,7 +187,7 @@ static void start_courier(struct node *node)
                                          .reserve_bytes = node->options->disk_reserve_bytes};
     struct transfer_ports ports = node_transfer_ports(node);
 
-    node->courier = courier_start(&settings, &ports);
+    node->catchup = catchup_thread_start(&settings, &ports);
 }
 
 static void start_registrar(struct node *node)
@@ -243,12 +243,12 @@ static enum error prepare_loop(struct node *node, struct paxos *paxos, struct fa
 
 static void start_sessions(struct node *node)
 {
-    struct session_keeper_settings settings = {.contact_ns = node->silence_ms * 1000000,
+    struct session_expiry_settings settings = {.contact_ns = node->silence_ms * 1000000,
                                                .heard = &node->heard};
-    struct session_keeper_ports ports = node_session_ports(node);
+    struct session_expiry_ports ports = node_session_ports(node);
     struct departures_ports departures = node_departures_ports(node);
 
-    node->session_keeper = session_keeper_new(&settings, &ports);
+    node->session_expiry = session_expiry_new(&settings, &ports);
     node->departures = departures_new(&departures, &node->heard);
     node->reaper = reaper_start(node->loop, node->live);
 }
@@ -266,9 +266,9 @@ static enum error start_parts(struct node *node, struct failure *failure)
                                         &node->metrics.flush_us);
     start_sessions(node);
     node_apply_start(node);
-    start_keeper(node, &recovered);
+    start_maintenance(node, &recovered);
     if (!node_is_alone(node))
-        start_courier(node);
+        start_catchup(node);
     node_loop_start(node);
     if (!node_is_alone(node))
         start_succession(node);
@@ -495,23 +495,23 @@ void node_stop(struct node *node)
     succession_stop(node->succession);
     if (node->core.started) {
         reaper_stop(node->reaper);
-        session_keeper_drain(node->session_keeper);
+        session_expiry_drain(node->session_expiry);
         departures_drain(node->departures);
         core_loop_drain(node->loop);
-        keeper_drain(node->keeper);
+        maintenance_drain(node->maintenance);
     }
     stop_api(node);
     node_loop_stop(node);
-    courier_stop(node->courier);
+    catchup_thread_stop(node->catchup);
     journal_writer_stop(node->writer);
     node_apply_stop(node);
     zookeeper_free(node->zookeeper);
     // Stop this after the catch-up thread, which calls it while receiving a checkpoint. There is no
     // test for this order: it would need SIGTERM during a transfer, in a build with TSan.
-    keeper_stop(node->keeper);
+    maintenance_stop(node->maintenance);
     node_loop_free(node);
     reaper_free(node->reaper);
-    session_keeper_free(node->session_keeper);
+    session_expiry_free(node->session_expiry);
     departures_free(node->departures);
     registrar_free(node->registrar);
     succession_free(node->succession);

@@ -115,7 +115,7 @@ static void notify_session(struct node *node, uint64_t session)
 
 static void note_sessions(struct node *node, const struct state *state)
 {
-    require_sessions(session_keeper_changed(node->session_keeper, node->live, state));
+    require_sessions(session_expiry_changed(node->session_expiry, node->live, state));
     for (size_t i = 0; i < state_changed_sessions(state); i++)
         notify_session(node, state_changed_session(state, i));
 }
@@ -142,7 +142,7 @@ static void note_applied(struct node *node, const struct state_position *positio
     core_loop_applied(node->loop, position->applied);
     if (atomic_load(&node->left)) {
         replica_retire(node->replica);
-        session_keeper_retire(node->session_keeper);
+        session_expiry_retire(node->session_expiry);
     }
 }
 
@@ -175,13 +175,13 @@ static void install(struct node *node, struct job *job)
     digests_note(&node->digests, &info.position);
     note_format(node, info.position.format);
     note_members(node);
-    require_sessions(session_keeper_load(node->session_keeper, node->live));
+    require_sessions(session_expiry_load(node->session_expiry, node->live));
     notify_session(node, 0);
     // A node that has left the cluster has no row of sequence numbers, so any of its commands may
     // have been executed.
     replica_installed(node->replica,
                       atomic_load(&node->left) ? UINT64_MAX : next_own_sequence(node));
-    keeper_installed(node->keeper, &info);
+    maintenance_installed(node->maintenance, &info);
     counter_add(&node->metrics.installed, 1);
     log_write(LOG_INFO, "a checkpoint of another node was installed",
               "slot=%" PRIu64 " zxid=%" PRIu64, info.position.applied, info.position.zxid);
@@ -268,7 +268,7 @@ static void note_recovered(struct node *node)
     digests_note(&node->digests, &position);
     replica_note_format(node->replica, position.format);
     note_members(node);
-    require_sessions(session_keeper_load(node->session_keeper, node->live));
+    require_sessions(session_expiry_load(node->session_expiry, node->live));
 }
 
 void node_apply_start(struct node *node)

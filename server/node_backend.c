@@ -41,7 +41,7 @@ static void read_later(void *context, struct read_wait *wait)
     struct node *node = context;
 
     if (wait->renew != 0)
-        session_keeper_renew(node->session_keeper, wait);
+        session_expiry_renew(node->session_expiry, wait);
     else if (wait->barrier && wait->leader == 0 && wait->wish.format == 0)
         core_loop_read(node->loop, wait);
     else
@@ -52,7 +52,7 @@ static bool touch(void *context, uint64_t session, const uint8_t *proof)
 {
     struct node *node = context;
 
-    return session_keeper_touch(node->session_keeper, session, proof);
+    return session_expiry_touch(node->session_expiry, session, proof);
 }
 
 static void name_stream(void *context, struct session_binding *binding)
@@ -115,7 +115,7 @@ struct node_facts node_facts(struct node *node)
                                .draining = atomic_load(&node->draining),
                                .alone = node_is_alone(node),
                                .disk_full = atomic_load(&node->disk_full),
-                               .damaged = keeper_has_seen_damage(node->keeper),
+                               .damaged = maintenance_has_seen_damage(node->maintenance),
                                .closed = node->access_setup.access_mode.closed,
                                .disk_free_bytes = atomic_load(&node->disk_free_bytes),
                                .client = node->client,
@@ -171,11 +171,11 @@ static void figures(void *context, struct figures *out)
     zookeeper_figures(node->zookeeper, out);
 }
 
-static void lend(void *context, struct loan_wait *wait)
+static void open_download(void *context, struct download_wait *wait)
 {
     struct node *node = context;
 
-    keeper_request_download(node->keeper, wait);
+    maintenance_request_download(node->maintenance, wait);
 }
 
 // Avoids O_TMPFILE, because some file systems do not support it.
@@ -195,7 +195,7 @@ static bool has_room(void *context, uint64_t bytes)
 {
     struct node *node = context;
 
-    return keeper_has_room(node->keeper, bytes);
+    return maintenance_has_room(node->maintenance, bytes);
 }
 
 struct backend node_backend(struct node *node)
@@ -212,7 +212,7 @@ struct backend node_backend(struct node *node)
                             .touch = touch,
                             .name_stream = name_stream,
                             .depart = depart,
-                            .lend = lend,
+                            .open_download = open_download,
                             .open_scratch = open_scratch,
                             .has_room = has_room,
                             .in_contact = in_contact};

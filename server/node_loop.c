@@ -117,8 +117,10 @@ static void process_inbox(struct node *node, struct inbox *inbox)
     if (inbox->persisted != 0)
         replica_persisted(replica, inbox->persisted, node_now());
     replica_set_disk_full(replica, atomic_load(&node->disk_full));
-    if (inbox->has_install && keeper_begin_install(node->keeper, inbox->install.position.slot))
-        keeper_end_install(node->keeper, replica_install(replica, &inbox->install, node_now()));
+    if (inbox->has_install &&
+        maintenance_begin_install(node->maintenance, inbox->install.position.slot))
+        maintenance_end_install(node->maintenance,
+                                replica_install(replica, &inbox->install, node_now()));
     if (inbox->members_changed && !node_is_alone(node))
         network_follow(node->network);
     if (inbox->change != NULL)
@@ -148,7 +150,7 @@ static void run_sessions(struct node *node)
     uint64_t now_ns = clock_monotonic_ns();
     node->core.sessions_due = false;
     node->core.sessions_ballot = led ? status->ballot : (struct ballot){0};
-    session_keeper_run(node->session_keeper, now_ns);
+    session_expiry_run(node->session_expiry, now_ns);
     departures_run(node->departures, now_ns);
 }
 
@@ -189,7 +191,7 @@ static void advance_sessions(struct node *node)
     uint64_t elsewhere_ns = node_peers_iteration_ns(node, now_ns);
 
     heard_time_advance(&node->heard, now_ns, here_ns > elsewhere_ns ? here_ns : elsewhere_ns);
-    session_keeper_advance(node->session_keeper, heard_time_passed_ns(&node->heard), now_ns);
+    session_expiry_advance(node->session_expiry, heard_time_passed_ns(&node->heard), now_ns);
 }
 
 static void on_after_poll(uv_check_t *check)
@@ -222,11 +224,11 @@ static void tick(struct node *node, uint64_t now_ns)
     waiters_check(&node->waiters, replica_status(node->replica)->leader,
                   replica_format(node->replica), is_unavailable ? UINT64_MAX : now_ns);
     node_check_upgrade(node);
-    session_keeper_tick(node->session_keeper, clock_monotonic_ns());
+    session_expiry_tick(node->session_expiry, clock_monotonic_ns());
     tick_registrar(node);
     if (node_is_alone(node))
         return;
-    courier_add(node->courier, &(struct errand){.kind = ERRAND_TICK}, NULL);
+    catchup_thread_add(node->catchup, &(struct catchup_task){.kind = CATCHUP_TICK}, NULL);
     node_peers_tick(node);
 }
 

@@ -369,19 +369,20 @@ static void on_receive(void *context, uint16_t from, enum peer_channel channel, 
     case FRAME_OFFER:
     case FRAME_WANT:
     case FRAME_RANGE:
-        courier_add(node->courier,
-                    &(struct errand){.kind = ERRAND_RECEIVE,
-                                     .node = from,
-                                     .executed = replica_status(node->replica)->applied,
-                                     .length = length},
-                    data);
+        catchup_thread_add(
+            node->catchup,
+            &(struct catchup_task){.kind = CATCHUP_RECEIVE,
+                                   .node = from,
+                                   .executed = replica_status(node->replica)->applied,
+                                   .length = length},
+            data);
         break;
     case FRAME_REPORT:
         take_report(network, from, data, length);
         break;
     case FRAME_TOUCH:
     case FRAME_TOUCHED:
-        session_keeper_receive(node->session_keeper, from, data, length);
+        session_expiry_receive(node->session_expiry, from, data, length);
         node->core.due = node->core.sessions_due = true;
         break;
     default:

@@ -14,10 +14,10 @@
 #include "base/clock.h"
 #include "edge/door.h"
 #include "server/replication/core_loop.h"
-#include "server/catchup/courier.h"
+#include "server/catchup/catchup_thread.h"
 #include "server/catchup/installer.h"
 #include "server/replication/journal_writer.h"
-#include "server/catchup/keeper.h"
+#include "server/catchup/maintenance.h"
 #include "server/certificates.h"
 #include "server/access_setup.h"
 #include "server/node.h"
@@ -30,7 +30,7 @@
 #include "server/members/succession.h"
 #include "server/sessions/departures.h"
 #include "server/sessions/reaper.h"
-#include "server/sessions/session_keeper.h"
+#include "server/sessions/session_expiry.h"
 #include "server/members/start_status.h"
 #include "server/replication/pace.h"
 #include "server/replication/waiters.h"
@@ -83,12 +83,12 @@ struct node {
     struct core_loop *loop;
     struct journal_writer *writer;
     struct applier *applier;
-    struct keeper *keeper;
-    struct courier *courier; // NULL: the node is alone
+    struct maintenance *maintenance;
+    struct catchup_thread *catchup; // NULL: the node is alone
     struct registrar *registrar;
     struct succession *succession; // NULL: the node is alone
     struct heard_time heard;
-    struct session_keeper *session_keeper;
+    struct session_expiry *session_expiry;
     struct departures *departures;
     struct reaper *reaper;
     atomic_uint_fast64_t streams; // number of session streams named so far
@@ -133,7 +133,7 @@ static inline struct replica_time node_now(void)
 // ---- node_ports.c. Every `context` in this header is the node -----------------------------------
 
 struct replica_ports node_replica_ports(struct node *node);
-struct session_keeper_ports node_session_ports(struct node *node);
+struct session_expiry_ports node_session_ports(struct node *node);
 struct departures_ports node_departures_ports(struct node *node);
 struct transfer_ports node_transfer_ports(struct node *node);
 struct registrar_ports node_registrar_ports(struct node *node);

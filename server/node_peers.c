@@ -215,7 +215,7 @@ static void keep_pace(struct node *node, uint64_t now_ns)
         if (peer->heard_ns != 0 && now_ns <= peer->heard_ns + PEER_SILENCE_NS)
             pace_add_link(&sample, &link);
     }
-    keeper_note_lagging(node->keeper, sample.owed == UINT64_MAX);
+    maintenance_note_lagging(node->maintenance, sample.owed == UINT64_MAX);
     pace_update(&node->roster.pace, &sample, now_ns);
     replica_set_pace(node->replica, node->roster.pace.bytes_per_ms, now_ns);
 }

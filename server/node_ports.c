@@ -30,14 +30,14 @@ static void catch_up(void *context, uint16_t to, paxos_slot from)
 {
     struct node *node = context;
     const struct paxos_status *status = replica_status(node->replica);
-    struct errand lagging = {.kind = ERRAND_LAGGING,
-                             .node = to,
-                             .from = from,
-                             .ballot = status->ballot,
-                             .executed = status->applied};
+    struct catchup_task lagging = {.kind = CATCHUP_LAGGING,
+                                   .node = to,
+                                   .from = from,
+                                   .ballot = status->ballot,
+                                   .executed = status->applied};
 
     if (!node_is_alone(node) && peers_queued(node->peers, to, PEER_BULK) == 0)
-        courier_add(node->courier, &lagging, NULL);
+        catchup_thread_add(node->catchup, &lagging, NULL);
 }
 
 static void fault(void *context, enum paxos_fault what)
@@ -97,9 +97,9 @@ static void expired(void *context)
     counter_add(&node->metrics.expirations, 1);
 }
 
-struct session_keeper_ports node_session_ports(struct node *node)
+struct session_expiry_ports node_session_ports(struct node *node)
 {
-    return (struct session_keeper_ports){.context = node,
+    return (struct session_expiry_ports){.context = node,
                                          .look = look,
                                          .send = send_heartbeat,
                                          .submit = node_submit,
@@ -167,7 +167,7 @@ static void on_received(void *context, const struct checkpoint_info *info, struc
     struct checkpoint_file file;
 
     require_own_history(node, info);
-    keeper_keep(node->keeper, info->position.applied);
+    maintenance_keep(node->maintenance, info->position.applied);
     if (checkpoint_find(node->disk, info->position.applied, &file) == ERROR_OK)
         core_loop_install(node->loop, &received);
 }
@@ -176,17 +176,17 @@ static paxos_slot newest_checkpoint(void *context)
 {
     struct node *node = context;
 
-    return keeper_newest(node->keeper);
+    return maintenance_newest(node->maintenance);
 }
 
 static void renew_checkpoint(void *context, paxos_slot slot)
 {
     struct node *node = context;
 
-    keeper_renew(node->keeper, slot);
+    maintenance_renew(node->maintenance, slot);
 }
 
-static enum error tree_room(void *context, uint64_t *bytes)
+static enum error database_space(void *context, uint64_t *bytes)
 {
     struct node *node = context;
     struct state_room room;
@@ -209,7 +209,7 @@ struct transfer_ports node_transfer_ports(struct node *node)
                                    .install = on_received,
                                    .newest_checkpoint = newest_checkpoint,
                                    .renew = renew_checkpoint,
-                                   .tree_room = tree_room};
+                                   .database_space = database_space};
 }
 
 // ---- Ports of member registration ---------------------------------------------------------------

@@ -20,8 +20,8 @@ storage_libstorage_a_SOURCES = \
 	storage/durable/journal_recovery.c \
 	storage/durable/journal_rules.c storage/durable/journal_rules.h \
 	storage/durable/journal_segments.c \
-	storage/durable/loan.c storage/durable/loan.h \
-	storage/durable/lock.c storage/durable/lock.h \
+	storage/durable/download.c storage/durable/download.h \
+	storage/durable/directory_lock.c storage/durable/directory_lock.h \
 	storage/state/access.c storage/state/access.h \
 	storage/state/access_rows.c storage/state/access_rows.h \
 	storage/state/acl.c storage/state/acl.h \

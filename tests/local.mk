@@ -41,7 +41,7 @@ THREADED_TESTS = \
 	tests/unit/edge/test_busy \
 	tests/unit/paxos/net/test_peers \
 	tests/unit/paxos/net/test_tls \
-	tests/unit/server/catchup/test_keeper \
+	tests/unit/server/catchup/test_maintenance \
 	tests/unit/server/members/test_founding \
 	tests/unit/server/members/test_registrar \
 	tests/unit/server/replication/test_core_loop \

@@ -21,7 +21,7 @@
 #include "api/dispatch.h"
 #include "api/http/http_reply.h"
 #include "api/http/http_heads.h"
-#include "api/http/http_loan.h"
+#include "api/http/http_download.h"
 #include "api/http/http_stream.h"
 #include "api/reply.h"
 #include "api/http/worker.h"
@@ -110,8 +110,8 @@ static enum MHD_Result queue_reply(struct connection *connection)
     if (request->reply.stream != NULL)
         return http_stream_queue(connection);
     atomic_store(&connection->output, OUTPUT_SENDING);
-    if (request->reply.loan != NULL)
-        return http_loan_queue(connection);
+    if (request->reply.download != NULL)
+        return http_download_queue(connection);
     return http_reply_queue(connection->handle, request, connection->kept, &connection->used);
 }
 

@@ -46,20 +46,20 @@ static bool wants_part(const struct request *request, uint64_t bytes, uint64_t *
 
 // A range applies only to the file that the client began to download, because parts of two backups
 // do not make a valid one.
-static void reply_loan(struct request *request)
+static void reply_download(struct request *request)
 {
     struct reply *reply = &request->reply;
-    const struct checkpoint_file *file = loan_file(reply->loan);
+    const struct checkpoint_file *file = download_file(reply->download);
     uint64_t from = 0, to = file->bytes - 1;
     bool part = request->borrowing.tag == file->tag && wants_part(request, file->bytes, &from, &to);
 
     reply->status = part ? 206 : 200;
     reply->content_type = "application/octet-stream";
     reply->no_store = true;
-    reply->loan_offset = part ? from : 0;
-    reply->loan_length = part ? to - from + 1 : file->bytes;
+    reply->download_offset = part ? from : 0;
+    reply->download_length = part ? to - from + 1 : file->bytes;
     snprintf(reply->etag, sizeof reply->etag, "\"%016" PRIx64 "\"", file->tag);
-    reply_set_zxid(request, loan_zxid(reply->loan));
+    reply_set_zxid(request, download_zxid(reply->download));
 }
 
 static const char *reason_of(enum error error)
@@ -80,19 +80,19 @@ static void finish(struct request *request)
     struct problem problem = {0};
 
     if (request->outcome == ERROR_OK) {
-        reply_loan(request);
+        reply_download(request);
         return;
     }
     problem_set(&problem, request->outcome, "%s", reason_of(request->outcome));
     reply_problem(request, &problem);
 }
 
-static void complete(struct loan_wait *wait, enum error error, struct loan *loan)
+static void complete(struct download_wait *wait, enum error error, struct download *download)
 {
     struct request *request = CONTAINER_OF(wait, struct request, borrowing);
 
     request->outcome = error;
-    request->reply.loan = loan;
+    request->reply.download = download;
     request->service->unpark(request);
 }
 
@@ -106,13 +106,13 @@ static void request_checkpoint(struct request *request, struct view *view)
         reply_problem(request, &problem);
         return;
     }
-    request->borrowing = (struct loan_wait){.applied = view_position(view)->applied,
-                                            .tag = tag_of(request),
-                                            .deadline_ns = deadline_ns,
-                                            .complete = complete};
+    request->borrowing = (struct download_wait){.applied = view_position(view)->applied,
+                                                .tag = tag_of(request),
+                                                .deadline_ns = deadline_ns,
+                                                .complete = complete};
     request->finish = finish;
     if (service->park(request)) {
-        service->backend.lend(service->backend.context, &request->borrowing);
+        service->backend.open_download(service->backend.context, &request->borrowing);
         return;
     }
     problem_set(&problem, ERROR_DRAINING, "the server is shutting down");

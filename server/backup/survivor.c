@@ -17,7 +17,7 @@
 #include "server/catchup/recovery.h"
 #include "storage/durable/disk_posix.h"
 #include "storage/durable/identity.h"
-#include "storage/durable/lock.h"
+#include "storage/durable/directory_lock.h"
 
 enum {
     HEARTBEAT_US = 100000, // for a core that never runs
@@ -147,7 +147,7 @@ static enum error copy(const struct survivor *survivor, struct failure *failure)
     int to = mkdir(survivor->copy, 0700) == 0
                  ? open(survivor->copy, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
                  : -1;
-    enum error error = from >= 0 && to >= 0 ? lock_try(from) : ERROR_IO;
+    enum error error = from >= 0 && to >= 0 ? directory_lock_try(from) : ERROR_IO;
 
     if (error == ERROR_LOCKED)
         failure_set(failure, error, "a curlewd is running in %s: stop it first",

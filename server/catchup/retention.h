@@ -18,9 +18,9 @@ struct retention {
 
 // Records a checkpoint that this node has written. It must be later than `newest`.
 void retention_written(struct retention *retention, const struct checkpoint_info *info);
-// Records a completely received checkpoint. See keeper_keep.
+// Records a completely received checkpoint. See maintenance_keep.
 void retention_received(struct retention *retention, paxos_slot slot);
-// See keeper_begin_install and keeper_end_install.
+// See maintenance_begin_install and maintenance_end_install.
 bool retention_ask(struct retention *retention, paxos_slot slot);
 void retention_answer(struct retention *retention, bool accepted);
 // Records that a received checkpoint has replaced the state.

@@ -348,7 +348,7 @@ static enum error has_room(const struct transfer *transfer, paxos_slot slot, uin
 
     enum error error = disk->operations->free_bytes(disk, "", &disk_free);
     if (error == ERROR_OK)
-        error = transfer->ports.tree_room(transfer->ports.context, &tree_free);
+        error = transfer->ports.database_space(transfer->ports.context, &tree_free);
     *enough = disk_free >= for_file && tree_free >= for_tree;
     if (error == ERROR_OK && !*enough)
         log_write(LOG_WARNING, "not enough space to receive and load the checkpoint of a peer",

@@ -34,7 +34,7 @@ struct transfer_ports {
     void (*renew)(void *context, paxos_slot slot);
     // Gets the free bytes of the file system on which a received checkpoint is loaded into a
     // database. That may also be the file system that holds the checkpoint.
-    enum error (*tree_room)(void *context, uint64_t *bytes);
+    enum error (*database_space)(void *context, uint64_t *bytes);
 };
 
 struct transfer_settings {

@@ -13,7 +13,7 @@
 
 enum {
     BATCHES_MAX = 256,
-    // More than all other nodes have in flight: see server/replication/flying.c.
+    // More than all other nodes have in flight: see server/replication/in_flight.c.
     BYTES_MAX = 80 << 20,
 };
 

@@ -14,7 +14,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "server/replication/flying.h"
+#include "server/replication/in_flight.h"
 #include "server/replication/forward.h"
 #include "server/replication/forwarded.h"
 #include "server/replication/pending.h"
@@ -72,7 +72,7 @@ struct replica {
     uint64_t paced_ns;          // when the bytes proposed so far are within that limit
     uint64_t held_until_ns;     // nothing is proposed before this time
     struct forwarded forwarded; // LEADER: batches from other nodes
-    struct flying flying;       // FOLLOWER
+    struct in_flight in_flight; // FOLLOWER
     struct read_queue reads;
 
     struct buffer batch;        // scratch
@@ -400,7 +400,7 @@ static bool forward_once(struct replica *replica, struct replica_time now)
 {
     size_t bytes;
 
-    if (!flying_has_room(&replica->flying))
+    if (!in_flight_has_room(&replica->in_flight))
         return false;
     uint64_t end = extend_batch(replica, now.monotonic_ns, &bytes);
 
@@ -412,7 +412,7 @@ static bool forward_once(struct replica *replica, struct replica_time now)
     forward_end(&replica->batch);
     round_begin(&replica->round, &replica->status, end - replica->sent, now.monotonic_ns);
     replica->sent = end;
-    flying_add(&replica->flying, end, replica->batch.length, now.monotonic_ns);
+    in_flight_add(&replica->in_flight, end, replica->batch.length, now.monotonic_ns);
     replica->ports.send(replica->ports.context, replica->status.leader, replica->batch.data,
                         replica->batch.length);
     trim_batch(replica);
@@ -428,13 +428,13 @@ static void rewind_if_needed(struct replica *replica, struct replica_time now)
 
     if (replica->sent < oldest)
         replica->sent = oldest;
-    flying_update(&replica->flying, oldest, status->decided, now.monotonic_ns);
+    in_flight_update(&replica->in_flight, oldest, status->decided, now.monotonic_ns);
     if (other) {
         replica->sent_ballot = status->ballot;
-        replica->flying = (struct flying){0};
+        replica->in_flight = (struct in_flight){0};
         forwarded_begin(&replica->forwarded, status->ballot);
-    } else if (flying_is_lost(&replica->flying, replica->heartbeat_ns, now.monotonic_ns)) {
-        flying_repeat(&replica->flying);
+    } else if (in_flight_is_lost(&replica->in_flight, replica->heartbeat_ns, now.monotonic_ns)) {
+        in_flight_repeat(&replica->in_flight);
     } else {
         return;
     }

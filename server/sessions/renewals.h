@@ -16,7 +16,7 @@ struct renewal {
     uint64_t number;        // of the frame; 0: not sent yet
     uint64_t asked_ns;
     struct read_wait read; // the read barrier that follows the leader's answer
-    void *keeper;
+    void *expiry;
 };
 
 // A zeroed struct renewals is empty.

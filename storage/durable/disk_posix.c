@@ -18,7 +18,7 @@
 
 #include "base/log.h"
 #include "base/memory.h"
-#include "storage/durable/lock.h"
+#include "storage/durable/directory_lock.h"
 
 enum {
     LOCK_TEXT_MAX = 24, // a process id and a newline
@@ -488,10 +488,10 @@ static void write_owner(int descriptor)
 static enum error lock_both(const char *directory, int data_directory, int lock,
                             struct failure *failure)
 {
-    enum error error = lock_try(data_directory);
+    enum error error = directory_lock_try(data_directory);
 
     if (error != ERROR_LOCKED)
-        error = lock_try(lock);
+        error = directory_lock_try(lock);
     if (error == ERROR_LOCKED)
         return lock_in_use(directory, lock, failure);
     if (error != ERROR_OK)

@@ -28,7 +28,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "storage/durable/lock.h"
+#include "storage/durable/directory_lock.h"
 #include "storage/state/undo.h"
 
 #ifdef __SANITIZE_THREAD__ // TSan cannot see how LMDB orders its accesses to the map
@@ -163,7 +163,7 @@ static enum error lock_directory(struct tables *tables, const char *directory,
     if (tables->directory < 0)
         return failure_set(failure, ERROR_IO, "cannot open the live directory \"%s\": %s",
                            directory, strerror(errno));
-    enum error error = lock_try(tables->directory);
+    enum error error = directory_lock_try(tables->directory);
     if (error == ERROR_LOCKED)
         return failure_set(failure, error,
                            "the live directory \"%s\" is in use, by another curlewd or as the data "

@@ -16,14 +16,14 @@ MUTATED_SOURCES = \
 	$(MUTATED)/paxos_reads.c \
 	$(MUTATED)/paxos_recovery.c \
 	$(MUTATED)/paxos_replication.c \
-	$(MUTATED)/server_catchup_errands.c \
+	$(MUTATED)/server_catchup_catchup_tasks.c \
 	$(MUTATED)/server_members_steward.c \
 	$(MUTATED)/server_replication_flush_group.c \
 	$(MUTATED)/server_replication_pace.c \
 	$(MUTATED)/server_replication_read_queue.c \
 	$(MUTATED)/server_replication_replica.c \
 	$(MUTATED)/server_sessions_session_clock.c \
-	$(MUTATED)/server_sessions_session_keeper.c \
+	$(MUTATED)/server_sessions_session_expiry.c \
 	$(MUTATED)/storage_state_access.c \
 	$(MUTATED)/storage_state_execute.c \
 	$(MUTATED)/storage_state_operations.c \

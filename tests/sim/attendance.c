@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "server/replication/forward.h"
 #include "server/sessions/session_clock.h"
-#include "server/sessions/session_keeper.h"
+#include "server/sessions/session_expiry.h"
 #include "server/sessions/touch_frame.h"
 #include "storage/state/session.h"
 #include "tests/sim/network.h"
@@ -28,7 +28,7 @@ struct heard {
 };
 
 struct node_sessions {
-    struct session_keeper *keeper;
+    struct session_expiry *expiry;
     struct heard_time time; // stays zero, so no time is discounted
     struct map heard;       // session id -> struct heard
     uint64_t paused_ns;     // time on the node's clock that is not running time
@@ -201,10 +201,10 @@ static void require(enum error error)
 void node_sessions_start(struct node *node)
 {
     uint64_t silence_ms = node->world->swarm.heartbeat_us * CONTACT_HEARTBEATS / 1000;
-    struct session_keeper_settings settings = {
+    struct session_expiry_settings settings = {
         .contact_ns =
             (silence_ms > CONTACT_LEAST_MS ? silence_ms : CONTACT_LEAST_MS) * MILLISECOND_NS};
-    struct session_keeper_ports ports = {.context = node,
+    struct session_expiry_ports ports = {.context = node,
                                          .look = port_look,
                                          .send = port_send,
                                          .submit = port_submit,
@@ -214,13 +214,13 @@ void node_sessions_start(struct node *node)
 
     node->node_sessions = memory_zalloc(sizeof *node->node_sessions);
     settings.heard = &node->node_sessions->time;
-    node->node_sessions->keeper = session_keeper_new(&settings, &ports);
-    require(session_keeper_load(node->node_sessions->keeper, node->live));
+    node->node_sessions->expiry = session_expiry_new(&settings, &ports);
+    require(session_expiry_load(node->node_sessions->expiry, node->live));
 }
 
 void node_sessions_stop(struct node *node)
 {
-    session_keeper_free(node->node_sessions->keeper);
+    session_expiry_free(node->node_sessions->expiry);
     forget(node->node_sessions);
     free(node->node_sessions);
     node->node_sessions = NULL;
@@ -231,24 +231,24 @@ void node_sessions_stop(struct node *node)
 void node_sessions_changed(struct node *node)
 {
     if (state_changed_sessions(node->state) > 0)
-        require(session_keeper_changed(node->node_sessions->keeper, node->live, node->state));
+        require(session_expiry_changed(node->node_sessions->expiry, node->live, node->state));
 }
 
 void node_sessions_installed(struct node *node)
 {
-    require(session_keeper_load(node->node_sessions->keeper, node->live));
+    require(session_expiry_load(node->node_sessions->expiry, node->live));
 }
 
 bool node_sessions_touch(struct node *node, uint64_t session, const uint8_t *proof)
 {
     hear(node, session);
-    return session_keeper_touch(node->node_sessions->keeper, session, proof);
+    return session_expiry_touch(node->node_sessions->expiry, session, proof);
 }
 
 void node_sessions_renew(struct node *node, struct read_wait *wait)
 {
     hear(node, wait->renew);
-    session_keeper_renew(node->node_sessions->keeper, wait);
+    session_expiry_renew(node->node_sessions->expiry, wait);
 }
 
 void node_sessions_receive(struct node *node, uint16_t from, const void *data, size_t length)
@@ -261,20 +261,20 @@ void node_sessions_receive(struct node *node, uint16_t from, const void *data, s
         for (uint32_t i = 0; i < frame.count; i++)
             hear(node, ids[i]);
     }
-    session_keeper_receive(node->node_sessions->keeper, from, data, length);
+    session_expiry_receive(node->node_sessions->expiry, from, data, length);
     node_stepped(node);
     node_wake(node);
 }
 
 void node_sessions_drain(struct node *node)
 {
-    session_keeper_drain(node->node_sessions->keeper);
+    session_expiry_drain(node->node_sessions->expiry);
 }
 
 void node_sessions_run(struct node *node)
 {
     follow(node);
-    session_keeper_run(node->node_sessions->keeper, node_time(node).monotonic_ns);
+    session_expiry_run(node->node_sessions->expiry, node_time(node).monotonic_ns);
 }
 
 // The session clock advances in a separate event, so that messages that have already arrived are
@@ -282,7 +282,7 @@ void node_sessions_run(struct node *node)
 void node_sessions_tick(struct node *node)
 {
     follow(node);
-    session_keeper_tick(node->node_sessions->keeper, node_time(node).monotonic_ns);
+    session_expiry_tick(node->node_sessions->expiry, node_time(node).monotonic_ns);
     world_schedule(node->world, 0,
                    (struct event){.kind = EVENT_AFTER_TICK, .node = node->index, .run = node->run});
 }
@@ -292,7 +292,7 @@ void node_sessions_on_after_tick(struct world *world, struct event *event)
     struct node *node = &world->nodes[event->node];
     uint64_t now_ns = node_time(node).monotonic_ns;
 
-    session_keeper_advance(node->node_sessions->keeper, now_ns, now_ns);
+    session_expiry_advance(node->node_sessions->expiry, now_ns, now_ns);
     node_stepped(node);
     node_wake(node);
 }

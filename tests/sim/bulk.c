@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Simulates the bulk thread (server/catchup/keeper.c): spare segments, checkpoints and trimming.
+// Simulates the bulk thread (server/catchup/maintenance.c): spare segments, checkpoints and trimming.
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -101,7 +101,7 @@ void bulk_force_catch_up(struct node *node)
     paxos_slot from = node->status.decided + 1;
     uint32_t back = choose(&world->choices, BACK);
     world_count(world, COUNT_FORCED_CATCH_UPS);
-    courier_lagging(&world->nodes[giver], node->id, from > back ? from - back : 1);
+    catchup_lagging(&world->nodes[giver], node->id, from > back ? from - back : 1);
 }
 
 // Makes a peer send decided entries that this node did not request. It prefers a node whose log
@@ -146,7 +146,7 @@ void bulk_on_check(struct world *world, struct event *event)
     else
         look_later(node);
     if (error == ERROR_OK)
-        courier_tick(node);
+        catchup_tick(node);
     if (error == ERROR_OK)
         watch_space(node);
     if (error == ERROR_OK)

@@ -7,7 +7,7 @@ tests_sim_sim_SOURCES = \
 	tests/sim/attendance.c tests/sim/attendance.h \
 	tests/sim/bulk.c \
 	tests/sim/choice.c tests/sim/choice.h \
-	tests/sim/courier.c \
+	tests/sim/catchup.c \
 	tests/sim/epochs.c tests/sim/epochs.h \
 	tests/sim/faults.c tests/sim/faults.h \
 	tests/sim/flush.c \

@@ -12,11 +12,11 @@ MARKED = \
 	paxos/reads.c \
 	paxos/recovery.c \
 	paxos/replication.c \
-	server/catchup/errands.c \
+	server/catchup/catchup_tasks.c \
 	server/catchup/transfer.c \
 	server/replication/fitness.c \
 	server/replication/flush_group.c \
-	server/replication/flying.c \
+	server/replication/in_flight.c \
 	server/replication/forwarded.c \
 	server/replication/pending.c \
 	server/replication/read_queue.c \
@@ -24,7 +24,7 @@ MARKED = \
 	server/replication/replica.c \
 	server/sessions/renewals.c \
 	server/sessions/session_clock.c \
-	server/sessions/session_keeper.c \
+	server/sessions/session_expiry.c \
 	server/sessions/touch_frame.c
 tests_sim_marks_CFLAGS = $(AM_CFLAGS) -O0 --coverage
 tests_sim_marks_LDFLAGS = --coverage

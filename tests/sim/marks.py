@@ -19,9 +19,9 @@ TOGETHER = 2  # parallel processes
 PARTS = {
     'paxos': ['acceptor', 'election', 'epochs', 'health', 'log', 'paxos', 'probe', 'proposer', 'reads', 'recovery',
               'replication'],
-    'server/catchup': ['errands', 'transfer'],
-    'server/replication': ['fitness', 'flush_group', 'flying', 'forwarded', 'pending', 'read_queue', 'replica', 'round'],
-    'server/sessions': ['renewals', 'session_clock', 'session_keeper', 'touch_frame'],
+    'server/catchup': ['catchup_tasks', 'transfer'],
+    'server/replication': ['fitness', 'flush_group', 'in_flight', 'forwarded', 'pending', 'read_queue', 'replica', 'round'],
+    'server/sessions': ['renewals', 'session_clock', 'session_expiry', 'touch_frame'],
 }
 
 # Exempt lines: (text in the line, number of following lines that are also exempt, reason and covering test).
@@ -60,10 +60,10 @@ LINES = [
     ('buffer_deinit(&replica->batch)', 0, 'needs megabytes of commands; test_replica'),
     ('buffer_deinit(&replica->frame)', 0, 'as above'),
     ('end = replica->sent; //', 1, 'as above'),
-    ('forget_ending(keeper, CONTAINER_OF(link, struct ending, link))', 0,
-     'needs more than 256 silent sessions at the same time; test_session_keeper'),
-    ('ASSERT(keeper->proposed > 0)', 0, 'gcov counts the branch that ends the process'),
-    ('if (count == TOUCH_IDS_MAX && has_leader(status))', 1, 'needs 4,096 sessions; test_session_keeper'),
+    ('forget_ending(expiry, CONTAINER_OF(link, struct ending, link))', 0,
+     'needs more than 256 silent sessions at the same time; test_session_expiry'),
+    ('ASSERT(expiry->proposed > 0)', 0, 'gcov counts the branch that ends the process'),
+    ('if (count == TOUCH_IDS_MAX && has_leader(status))', 1, 'needs 4,096 sessions; test_session_expiry'),
     ('if (ids[i] == 0)', 1, 'no peer sends this; test_touch_frame'),
     ('"a checkpoint received from a peer was rejected"', 3, 'only a faulty peer sends one; test_transfer'),
     ('return install_again(transfer, executed)', 0, 'rare; test_transfer'),
@@ -77,7 +77,7 @@ FUNCTIONS = {
     'paxos_claim': 'only a restore from several directories calls it; test_choice',
     'replica_fitness': 'only for status output; test_node_status',
     'replica_retire': 'needs a node that executes its own removal; test_replica',
-    'session_keeper_retire': 'the simulator never calls it; test_session_keeper',
+    'session_expiry_retire': 'the simulator never calls it; test_session_expiry',
     'replica_blocked': 'only the loop of the daemon calls it',
     'replica_is_asking': 'only the loop of the daemon calls it',
     'session_clock_count': 'only the metrics of the daemon call it',

@@ -281,7 +281,7 @@ void network_deliver(struct world *world, struct event *event)
         overtake(world, packet);
     }
     if (packet->length > 0 && packet->bytes[0] >= FRAME_OFFER && packet->bytes[0] <= FRAME_RANGE) {
-        courier_receive(node, (uint16_t)(packet->from + 1), packet->bytes, packet->length);
+        catchup_receive(node, (uint16_t)(packet->from + 1), packet->bytes, packet->length);
         return;
     }
     if (packet->length > 0 &&

@@ -182,7 +182,7 @@ static void port_catch_up(void *context, uint16_t to, paxos_slot from)
     struct node *node = context;
 
     if (!node->dying)
-        courier_lagging(node, to, from);
+        catchup_lagging(node, to, from);
 }
 
 static void port_fault(void *context, enum paxos_fault fault)
@@ -508,7 +508,7 @@ void node_start(struct node *node)
     oracle_recovered(node);
     check_position(node);
     bulk_start(node);
-    courier_start(node);
+    catchup_thread_start(node);
     replica_start(node->replica, node_time(node));
     node_stepped(node);
     world_log(node->world, node, "started: applied=%" PRIu64 " last=%" PRIu64, node->status.applied,
@@ -545,7 +545,7 @@ static void end_process(struct node *node)
     node->dying = true;
     watchers_node_down(node);
     lock_clients_node_down(node);
-    courier_stop(node);
+    catchup_thread_stop(node);
     replica_free(node->replica);
     node->replica = NULL;
     node_sessions_stop(node);

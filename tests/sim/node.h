@@ -34,7 +34,7 @@ struct apply {
 struct node_sessions;
 struct membership;
 struct notifier;
-struct errands;
+struct catchup_tasks;
 
 struct node {
     struct world *world;
@@ -70,13 +70,13 @@ struct node {
     const struct paxos *paxos; // the replica's core, for the oracles
     struct flush flush;
     struct apply apply;
-    struct retention retention; // which checkpoints to keep
-    struct errands *errands;    // tasks of the catch-up thread
-    bool courier_busy;          // an event for that thread is scheduled
-    paxos_slot renewed;         // an intact checkpoint must cover this slot; 0: none
-    paxos_slot installed_slot;  // the last installed checkpoint; the log starts after it
-    uint64_t timer;             // number of the valid tick event
-    uint64_t timer_at_ns;       // its due time, on the node's clock
+    struct retention retention;  // which checkpoints to keep
+    struct catchup_tasks *tasks; // tasks of the catch-up thread
+    bool catchup_busy;           // an event for that thread is scheduled
+    paxos_slot renewed;          // an intact checkpoint must cover this slot; 0: none
+    paxos_slot installed_slot;   // the last installed checkpoint; the log starts after it
+    uint64_t timer;              // number of the valid tick event
+    uint64_t timer_at_ns;        // its due time, on the node's clock
     struct pace pace;
     uint64_t handed[NODES_MAX]; // control and bulk bytes sent to each node
     uint64_t tick_ns;           // time of the last periodic work, on the node's clock
@@ -158,12 +158,12 @@ void bulk_on_check(struct world *world, struct event *event);
 // Call after this checkpoint has replaced the state.
 enum error bulk_installed(struct node *node, const struct checkpoint_info *info);
 
-// ---- courier.c: the catch-up thread ------------------------------------------------------------
-void courier_start(struct node *node);
-void courier_stop(struct node *node);
-void courier_lagging(struct node *node, uint16_t to, paxos_slot from);
+// ---- catchup.c: the catch-up thread ------------------------------------------------------------
+void catchup_thread_start(struct node *node);
+void catchup_thread_stop(struct node *node);
+void catchup_lagging(struct node *node, uint16_t to, paxos_slot from);
 // Handles a frame of a checkpoint transfer.
-void courier_receive(struct node *node, uint16_t from, const void *data, size_t length);
-void courier_tick(struct node *node);
-void courier_on_errand(struct world *world, struct event *event);
-void courier_on_install(struct world *world, struct event *event);
+void catchup_receive(struct node *node, uint16_t from, const void *data, size_t length);
+void catchup_tick(struct node *node);
+void catchup_on_task(struct world *world, struct event *event);
+void catchup_on_install(struct world *world, struct event *event);

@@ -307,9 +307,9 @@ static uint64_t caught_up_ns(const struct world *world)
 // few tasks.
 static uint64_t delivery_ns(const struct world *world)
 {
-    enum { ERRANDS = 400 };
+    enum { TASKS = 400 };
 
-    return ERRANDS * world->swarm.bulk_ns;
+    return TASKS * world->swarm.bulk_ns;
 }
 
 // Waits until the node that started late has caught up while the clients continue: it must execute

@@ -62,8 +62,8 @@ const char *sim_mode_name(enum sim_mode mode);
     E(APPLY, apply, apply_on_run)               /* the apply thread runs a transaction */          \
     E(APPLIED, applied, apply_on_applied)       /* a: slot */                                      \
     E(BULK, bulk, bulk_on_check)                /* the bulk thread's periodic work */              \
-    E(ERRAND, errand, courier_on_errand)        /* the catch-up thread runs a task */              \
-    E(INSTALL, install, courier_on_install)     /* data: struct paxos_install */                   \
+    E(TASK, task, catchup_on_task)              /* the catch-up thread runs a task */              \
+    E(INSTALL, install, catchup_on_install)     /* data: struct paxos_install */                   \
     E(STOP, stop, node_on_stop)                 /* an orderly shutdown has ended */                \
     E(START, start, node_on_start)              /* the process starts */                           \
     E(CLIENT, client, workload_on_client)       /* a: client */                                    \

@@ -21,22 +21,22 @@ tests_unit_server_replication_test_core_loop_LDADD = $(SERVER_LIBS) $(CMOCKA_LIB
 check_PROGRAMS += tests/unit/server/replication/test_pace
 tests_unit_server_replication_test_pace_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/catchup/test_errands
-tests_unit_server_catchup_test_errands_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/catchup/test_catchup_tasks
+tests_unit_server_catchup_test_catchup_tasks_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/replication/test_flush_group
 tests_unit_server_replication_test_flush_group_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/replication/test_flying
-tests_unit_server_replication_test_flying_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/replication/test_in_flight
+tests_unit_server_replication_test_in_flight_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 # Reads a journal from the in-memory disk of the storage tests.
 check_PROGRAMS += tests/unit/server/catchup/test_recovery
 tests_unit_server_catchup_test_recovery_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/catchup/test_keeper
-tests_unit_server_catchup_test_keeper_SOURCES = tests/unit/server/catchup/test_keeper.c $(STATE_FIXTURE)
-tests_unit_server_catchup_test_keeper_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
+check_PROGRAMS += tests/unit/server/catchup/test_maintenance
+tests_unit_server_catchup_test_maintenance_SOURCES = tests/unit/server/catchup/test_maintenance.c $(STATE_FIXTURE)
+tests_unit_server_catchup_test_maintenance_LDADD = tests/lib/libdisk.a $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/catchup/test_growth
 tests_unit_server_catchup_test_growth_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
@@ -94,11 +94,11 @@ tests_unit_server_catchup_test_transfer_journal_LDADD = tests/lib/libdisk.a $(SE
 check_PROGRAMS += tests/unit/server/sessions/test_session_clock
 tests_unit_server_sessions_test_session_clock_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
-check_PROGRAMS += tests/unit/server/sessions/test_touch_frame tests/unit/server/sessions/test_session_keeper
+check_PROGRAMS += tests/unit/server/sessions/test_touch_frame tests/unit/server/sessions/test_session_expiry
 tests_unit_server_sessions_test_touch_frame_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
-tests_unit_server_sessions_test_session_keeper_SOURCES = tests/unit/server/sessions/test_session_keeper.c \
+tests_unit_server_sessions_test_session_expiry_SOURCES = tests/unit/server/sessions/test_session_expiry.c \
 	$(STATE_FIXTURE)
-tests_unit_server_sessions_test_session_keeper_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
+tests_unit_server_sessions_test_session_expiry_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/server/members/test_report
 tests_unit_server_members_test_report_LDADD = $(SERVER_LIBS) $(CMOCKA_LIBS)

@@ -48,9 +48,9 @@ static paxos_slot port_newest(void *context)
     return ((struct node *)context)->newest;
 }
 
-static enum error port_tree_room(void *context, uint64_t *bytes)
+static enum error port_database_space(void *context, uint64_t *bytes)
 {
-    *bytes = ((struct node *)context)->tree_room;
+    *bytes = ((struct node *)context)->database_space;
     return ERROR_OK;
 }
 
@@ -68,7 +68,7 @@ static void start_node(struct node *node)
                                          .install = port_install,
                                          .newest_checkpoint = port_newest,
                                          .renew = port_renew,
-                                         .tree_room = port_tree_room};
+                                         .database_space = port_database_space};
 
     node->transfer = transfer_new(&settings, &ports);
 }
@@ -113,7 +113,7 @@ static void make_node(struct net *net, size_t index)
     struct failure failure;
 
     node->net = net;
-    node->tree_room = UINT64_MAX;
+    node->database_space = UINT64_MAX;
     node->disk = disk_fake_new();
     node->identity = (struct identity){
         .cluster = "cluster-cluster", .node = (uint16_t)(index + 1), .boot_count = 5};

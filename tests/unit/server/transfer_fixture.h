@@ -35,7 +35,7 @@ struct node {
     struct journal *journal;
     struct transfer *transfer;
     uint64_t reserve_bytes;
-    uint64_t tree_room; // database space, in bytes
+    uint64_t database_space; // database space, in bytes
     paxos_slot executed;
     paxos_slot newest;  // slot of the newest checkpoint
     paxos_slot renewed; // last slot passed to the `renew` port; 0: none

@@ -348,11 +348,11 @@ static void checkpoint_is_not_begun_without_database_space(void **context)
     struct node *taker = &net->nodes[TAKER];
 
     write_checkpoint(net, GIVER);
-    taker->tree_room = checkpoint_bytes(net);
+    taker->database_space = checkpoint_bytes(net);
     net_lagging(net, GIVER);
     net_run_to_end(net);
     assert_int_equal(net->sent_of_kind[FRAME_WANT], 0);
-    taker->tree_room = 6 * checkpoint_bytes(net);
+    taker->database_space = 6 * checkpoint_bytes(net);
     waits_until_offers_are_taken_again(net);
     net_run_to_end(net);
     assert_installed(net, GIVER);
@@ -366,10 +366,10 @@ static void checkpoint_is_not_installed_without_database_space(void **context)
 
     write_checkpoint(net, GIVER);
     receive_some(net, GIVER, 2);
-    taker->tree_room = checkpoint_bytes(net);
+    taker->database_space = checkpoint_bytes(net);
     net_run_to_end(net);
     assert_int_equal(taker->installs, 0);
-    taker->tree_room = 6 * checkpoint_bytes(net);
+    taker->database_space = 6 * checkpoint_bytes(net);
     for (int i = 0; taker->installs == 0; i++) {
         assert_true(i < 100);
         net_tick(net);

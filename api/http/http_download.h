@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends a range of a checkpoint download (storage/durable/loan.h) as the body of a reply. The file
+// Sends a range of a checkpoint download (storage/durable/download.h) as the body of a reply. The file
 // is read piece by piece.
 #pragma once
 
@@ -8,4 +8,4 @@
 #include "api/http/connection.h"
 
 // Queues a reply whose body is the range of `reply.loan`.
-enum MHD_Result http_loan_queue(struct connection *connection);
+enum MHD_Result http_download_queue(struct connection *connection);

@@ -12,32 +12,33 @@
 
 #include "paxos/types.h"
 
-enum { FLYING_MAX = 16 };
+enum { IN_FLIGHT_MAX = 16 };
 
 // A zeroed struct has nothing in flight.
-struct flying {
+struct in_flight {
     struct {
         uint64_t end; // first sequence after the batch
         size_t bytes;
-    } batches[FLYING_MAX]; // oldest first
+    } batches[IN_FLIGHT_MAX]; // oldest first
     size_t first, count;
     size_t bytes;
-    paxos_slot decided;  // as of the last flying_update
+    paxos_slot decided;  // as of the last in_flight_update
     uint64_t decided_ns; // when `decided` last changed, or the wait began
     uint64_t ours_ns;    // when one of our batches was last executed, or the wait began
     unsigned repeats;    // resends since one of our batches was last executed
 };
 
 // Returns whether the leader has room for another batch. It would drop the excess.
-bool flying_has_room(const struct flying *flying);
+bool in_flight_has_room(const struct in_flight *in_flight);
 // Records that a batch with the sequences up to, but not including, `end` was sent. Requires
-// flying_has_room.
-void flying_add(struct flying *flying, uint64_t end, size_t bytes, uint64_t now_ns);
+// in_flight_has_room.
+void in_flight_add(struct in_flight *in_flight, uint64_t end, size_t bytes, uint64_t now_ns);
 // Records progress: this node's sequences below `oldest` are executed, and the log is decided up to
 // `decided`.
-void flying_update(struct flying *flying, uint64_t oldest, paxos_slot decided, uint64_t now_ns);
+void in_flight_update(struct in_flight *in_flight, uint64_t oldest, paxos_slot decided,
+                      uint64_t now_ns);
 // Returns whether the batches in flight are probably lost. `heartbeat_ns` is the heartbeat
 // interval.
-bool flying_is_lost(const struct flying *flying, uint64_t heartbeat_ns, uint64_t now_ns);
+bool in_flight_is_lost(const struct in_flight *in_flight, uint64_t heartbeat_ns, uint64_t now_ns);
 // Forgets the batches in flight, which the caller will resend, and lengthens the timeout.
-void flying_repeat(struct flying *flying);
+void in_flight_repeat(struct in_flight *in_flight);

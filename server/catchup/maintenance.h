@@ -8,11 +8,11 @@
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/journal.h"
 #include "storage/state/live.h"
-#include "storage/durable/loan.h"
+#include "storage/durable/download.h"
 
-struct keeper;
+struct maintenance;
 
-struct keeper_settings {
+struct maintenance_settings {
     uint64_t checkpoint_journal_bytes; // journal growth that makes a checkpoint due
     uint64_t checkpoint_changes;       // fewer changes never cause an early checkpoint
     // Space to keep free, in addition to what is known to be needed. For the database, at most a
@@ -24,7 +24,7 @@ struct keeper_settings {
     bool unverified;
 };
 
-struct keeper_ports {
+struct maintenance_ports {
     struct disk *disk;
     struct identity identity;
     struct journal *journal;
@@ -39,41 +39,41 @@ enum { JOURNAL_SPARES = 2 };
 
 // Starts the thread. `newest`: the checkpoint that recovery loaded, with slot 0 if there is none.
 // `older`: the slot of the one before it.
-struct keeper *keeper_start(const struct keeper_settings *settings,
-                            const struct keeper_ports *ports, const struct checkpoint_info *newest,
-                            paxos_slot older);
+struct maintenance *maintenance_start(const struct maintenance_settings *settings,
+                                      const struct maintenance_ports *ports,
+                                      const struct checkpoint_info *newest, paxos_slot older);
 // Protects a checkpoint received from another node against removal, until a later one is protected
 // or both of this node's own are later. Waits for any removal in progress. Thread: any except the
 // core loop.
-void keeper_keep(struct keeper *keeper, paxos_slot slot);
-// Call keeper_begin_install before asking the core to install a received checkpoint. It returns whether that
-// checkpoint is still the protected one; if so, keeper_end_install must follow. A checkpoint that the
-// core accepts is not removed before keeper_installed, even if others arrive. Neither function
+void maintenance_keep(struct maintenance *maintenance, paxos_slot slot);
+// Call maintenance_begin_install before asking the core to install a received checkpoint. It returns whether that
+// checkpoint is still the protected one; if so, maintenance_end_install must follow. A checkpoint that the
+// core accepts is not removed before maintenance_installed, even if others arrive. Neither function
 // waits for file I/O. Thread: any, the same for both.
-bool keeper_begin_install(struct keeper *keeper, paxos_slot slot);
-void keeper_end_install(struct keeper *keeper, bool accepted);
+bool maintenance_begin_install(struct maintenance *maintenance, paxos_slot slot);
+void maintenance_end_install(struct maintenance *maintenance, bool accepted);
 // Reports that a received checkpoint has replaced the state, so older checkpoints and the journal
 // before it can be removed. Thread: any.
-void keeper_installed(struct keeper *keeper, const struct checkpoint_info *info);
+void maintenance_installed(struct maintenance *maintenance, const struct checkpoint_info *info);
 // Sets whether another member is catching up from this node. While it is, no checkpoint is written
 // early. Thread: any.
-void keeper_note_lagging(struct keeper *keeper, bool has_lagging);
+void maintenance_note_lagging(struct maintenance *maintenance, bool has_lagging);
 // Returns the slot of the newest checkpoint, or 0 if there is none. Thread: any.
-paxos_slot keeper_newest(struct keeper *keeper);
+paxos_slot maintenance_newest(struct maintenance *maintenance);
 // Reports damage that a checkpoint at `slot` or later would cover. The thread writes a new
 // checkpoint unless the newest one covers `slot` and verifies. Thread: any.
-void keeper_renew(struct keeper *keeper, paxos_slot slot);
+void maintenance_renew(struct maintenance *maintenance, paxos_slot slot);
 // Returns whether a damaged file was found on this disk. Thread: any.
-bool keeper_has_seen_damage(const struct keeper *keeper);
+bool maintenance_has_seen_damage(const struct maintenance *maintenance);
 // Returns whether `bytes` fit into the data directory with a good margin above its reserve. Thread:
 // any.
-bool keeper_has_room(const struct keeper *keeper, uint64_t bytes);
+bool maintenance_has_room(const struct maintenance *maintenance, uint64_t bytes);
 // Opens a checkpoint for a download, and first writes one if none is as new as `wait` requires. At
 // most one file is open for downloads at a time. It is revoked after an hour, or when the disk is
 // full and a newer checkpoint exists. Owns `wait` until it is completed. Thread: any.
-void keeper_request_download(struct keeper *keeper, struct loan_wait *wait);
+void maintenance_request_download(struct maintenance *maintenance, struct download_wait *wait);
 // Cancels a checkpoint in progress and starts no more downloads: waiting requests get DRAINING.
 // Thread: any.
-void keeper_drain(struct keeper *keeper);
+void maintenance_drain(struct maintenance *maintenance);
 // Stops the thread and frees everything. NULL is allowed.
-void keeper_stop(struct keeper *keeper);
+void maintenance_stop(struct maintenance *maintenance);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Uses flock, not fcntl: an flock belongs to the open file, so a second lock in the same process is
 // refused too.
-#include "storage/durable/lock.h"
+#include "storage/durable/directory_lock.h"
 
 #include <errno.h>
 #include <sys/file.h>
@@ -12,7 +12,7 @@ enum {
     PAUSE_MS = 50,
 };
 
-enum error lock_try(int descriptor)
+enum error directory_lock_try(int descriptor)
 {
     const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000L};
 

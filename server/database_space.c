@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The memory limit is read on every call, because it can change while the process runs.
-#include "server/tree_room.h"
+#include "server/database_space.h"
 
 #include "server/memory_limit.h"
 
@@ -9,7 +9,7 @@ static uint64_t smaller(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-enum error tree_room_read(struct live *live, uint64_t enough, struct state_room *room)
+enum error database_space_read(struct live *live, uint64_t enough, struct state_room *room)
 {
     enum error error = live_room(live, enough, room);
 

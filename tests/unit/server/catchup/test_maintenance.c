@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The storage maintenance thread (named bulk), on a disk whose free space the test controls.
-#include "server/catchup/keeper.h"
+#include "server/catchup/maintenance.h"
 
 #include <inttypes.h>
 #include <sched.h>
@@ -208,27 +208,27 @@ struct keeping {
     struct disk *disk;
     struct journal *journal;
     struct live *live;
-    struct keeper *keeper;
+    struct maintenance *maintenance;
 };
 
 static void keeping_start(struct keeping *keeping, const struct identity *identity,
-                          const struct keeper_settings *settings)
+                          const struct maintenance_settings *settings)
 {
     const struct checkpoint_info none = {0};
-    const struct keeper_ports ports = {.disk = keeping->disk,
-                                       .identity = *identity,
-                                       .journal = keeping->journal,
-                                       .live = keeping->live,
-                                       .room = note_room};
+    const struct maintenance_ports ports = {.disk = keeping->disk,
+                                            .identity = *identity,
+                                            .journal = keeping->journal,
+                                            .live = keeping->live,
+                                            .room = note_room};
 
-    keeping->keeper = keeper_start(settings, &ports, &none, 0);
+    keeping->maintenance = maintenance_start(settings, &ports, &none, 0);
 }
 
 static struct keeping keeping_begin(struct fixture *fixture)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
-    const struct keeper_settings settings = {.checkpoint_journal_bytes = 1,
-                                             .disk_reserve_bytes = 1 << 20};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1,
+                                                  .disk_reserve_bytes = 1 << 20};
     struct keeping keeping;
 
     log_set_level(LOG_ERROR);
@@ -259,7 +259,7 @@ static void space_is_watched_while_a_checkpoint_is_written(void **context)
 
     while (!atomic_load(&shrinking.ended))
         sched_yield();
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     assert_true(atomic_load(&shrinking.noticed));
     keeping_end(&keeping);
 }
@@ -276,7 +276,7 @@ static void await_looks(unsigned count)
 static void checkpoint_waits_until_something_is_executed(void **context)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
-    const struct keeper_settings settings = {.checkpoint_journal_bytes = 1 << 30};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1 << 30};
     struct fixture *fixture = *context;
 
     memset(&shrinking, 0, sizeof shrinking);
@@ -285,9 +285,9 @@ static void checkpoint_waits_until_something_is_executed(void **context)
     keeping.journal = journal_make(keeping.disk, &identity);
     fixture->state = NULL;
     keeping_start(&keeping, &identity, &settings);
-    keeper_renew(keeping.keeper, 1);
+    maintenance_renew(keeping.maintenance, 1);
     await_looks(3);
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     assert_false(has_checkpoint(keeping.disk, 0));
     keeping_end(&keeping);
 }
@@ -304,8 +304,8 @@ static bool begins_checkpoint(void)
 static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **context)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
-    const struct keeper_settings settings = {.checkpoint_journal_bytes = 1,
-                                             .checkpoint_changes = 2};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1,
+                                                  .checkpoint_changes = 2};
     struct fixture *fixture = *context;
     const struct checkpoint_info newest = {.position = position_of(fixture), .bytes = 8 << 10};
 
@@ -313,22 +313,22 @@ static void many_changes_bring_a_checkpoint_forward_unless_a_member_lags(void **
     shrinking.left = UINT64_MAX / 2;
     struct keeping keeping = {.disk = disk_make(), .live = live_new(fixture->state)};
     keeping.journal = journal_make(keeping.disk, &identity);
-    const struct keeper_ports ports = {.disk = keeping.disk,
-                                       .identity = identity,
-                                       .journal = keeping.journal,
-                                       .live = keeping.live,
-                                       .room = note_room};
-    keeping.keeper = keeper_start(&settings, &ports, &newest, 0);
+    const struct maintenance_ports ports = {.disk = keeping.disk,
+                                            .identity = identity,
+                                            .journal = keeping.journal,
+                                            .live = keeping.live,
+                                            .room = note_room};
+    keeping.maintenance = maintenance_start(&settings, &ports, &newest, 0);
     for (int i = 0; i < 8; i++)
         assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
     assert_false(begins_checkpoint());
-    keeper_note_lagging(keeping.keeper, true);
+    maintenance_note_lagging(keeping.maintenance, true);
     await_looks(2);
     assert_int_equal(run(fixture, op_put("/n", "")), ERROR_OK);
     assert_false(begins_checkpoint());
-    keeper_note_lagging(keeping.keeper, false);
+    maintenance_note_lagging(keeping.maintenance, false);
     assert_true(begins_checkpoint());
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     fixture->state = NULL;
     keeping_end(&keeping);
 }
@@ -339,8 +339,9 @@ enum { SMALL_MAP_BYTES = 32 << 20, SMALL_RESERVE_BYTES = 8 << 20 };
 static struct keeping cramped_begin(struct fixture *fixture, uint64_t checkpoint_journal_bytes)
 {
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
-    const struct keeper_settings settings = {.checkpoint_journal_bytes = checkpoint_journal_bytes,
-                                             .disk_reserve_bytes = SMALL_RESERVE_BYTES};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes =
+                                                      checkpoint_journal_bytes,
+                                                  .disk_reserve_bytes = SMALL_RESERVE_BYTES};
     struct failure failure;
 
     state_close(fixture->state);
@@ -379,7 +380,7 @@ static void write_beside(struct fixture *fixture)
 
 static void cramped_end(struct fixture *fixture, struct keeping *keeping)
 {
-    keeper_stop(keeping->keeper);
+    maintenance_stop(keeping->maintenance);
     fixture->state = NULL;
     keeping_end(keeping);
 }
@@ -411,15 +412,15 @@ static void overdue_checkpoint_is_completed(void **context)
 }
 
 struct borrower {
-    struct loan_wait wait;
+    struct download_wait wait;
     atomic_int error; // -1: not answered
 };
 
-static void note_answer(struct loan_wait *wait, enum error error, struct loan *loan)
+static void note_answer(struct download_wait *wait, enum error error, struct download *download)
 {
     struct borrower *borrower = CONTAINER_OF(wait, struct borrower, wait);
 
-    loan_unref(loan);
+    download_unref(download);
     atomic_store(&borrower->error, (int)error);
 }
 
@@ -429,14 +430,14 @@ static void backup_that_takes_the_space_of_writes_is_refused(void **context)
     struct borrower borrower = {.wait = {.applied = 1, .complete = note_answer}, .error = -1};
     struct keeping keeping = cramped_begin(*context, 1 << 30);
 
-    keeper_request_download(keeping.keeper, &borrower.wait);
+    maintenance_request_download(keeping.maintenance, &borrower.wait);
     write_beside(*context);
     while (atomic_load(&borrower.error) < 0)
         sched_yield();
     assert_int_equal(atomic_load(&borrower.error), ERROR_DISK_FULL);
     assert_false(atomic_load(&beside.refused));
     borrower.error = -1;
-    keeper_request_download(keeping.keeper, &borrower.wait);
+    maintenance_request_download(keeping.maintenance, &borrower.wait);
     while (atomic_load(&borrower.error) < 0)
         sched_yield();
     assert_int_equal(atomic_load(&borrower.error), ERROR_OK);
@@ -457,8 +458,8 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
 {
     enum { OLDER = 1, OLDER_BYTES = 2 << 20, LEFT = 20 << 20 };
     const struct identity identity = {.cluster = "cluster-cluster", .node = 1, .boot_count = 1};
-    const struct keeper_settings settings = {.checkpoint_journal_bytes = 1 << 30,
-                                             .disk_reserve_bytes = 1 << 20};
+    const struct maintenance_settings settings = {.checkpoint_journal_bytes = 1 << 30,
+                                                  .disk_reserve_bytes = 1 << 20};
     struct fixture *fixture = *context;
     struct journal_statistics statistics;
     struct checkpoint_info newest;
@@ -467,7 +468,7 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
     fill(fixture);
     memset(&shrinking, 0, sizeof shrinking);
     struct disk *disk = disk_make();
-    struct keeper_ports ports = {.disk = disk, .identity = identity, .room = note_room};
+    struct maintenance_ports ports = {.disk = disk, .identity = identity, .room = note_room};
     ports.journal = journal_make(disk, &identity);
     ports.live = live_new(fixture->state);
     fixture->state = NULL;
@@ -482,10 +483,10 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
                      ERROR_OK);
     live_release(ports.live, &view);
     shrinking.left = LEFT;
-    struct keeper *keeper = keeper_start(&settings, &ports, &newest, OLDER);
+    struct maintenance *maintenance = maintenance_start(&settings, &ports, &newest, OLDER);
     while (has_checkpoint(disk, OLDER))
         sched_yield();
-    keeper_stop(keeper);
+    maintenance_stop(maintenance);
     assert_true(has_checkpoint(disk, newest.position.applied));
     journal_statistics(ports.journal, &statistics);
     assert_int_equal(statistics.spares, 0);
@@ -496,11 +497,11 @@ static void older_checkpoint_is_removed_when_the_disk_is_full(void **context)
 
 // ---- Checkpoints of other nodes -----------------------------------------------------------------
 
-static void go_on_from(struct keeper *keeper, paxos_slot slot)
+static void go_on_from(struct maintenance *maintenance, paxos_slot slot)
 {
-    keeper_keep(keeper, slot);
-    assert_true(keeper_begin_install(keeper, slot));
-    keeper_end_install(keeper, true);
+    maintenance_keep(maintenance, slot);
+    assert_true(maintenance_begin_install(maintenance, slot));
+    maintenance_end_install(maintenance, true);
 }
 
 // While the core waits for its disk, another checkpoint is received, and the node writes one of its
@@ -510,15 +511,15 @@ static void checkpoint_that_the_core_resumes_from_is_kept(void **context)
     atomic_store(&is_writing, true);
     struct keeping keeping = keeping_begin(*context);
 
-    go_on_from(keeping.keeper, FIRST);
-    keeper_keep(keeping.keeper, THIRD);
-    assert_false(keeper_begin_install(keeping.keeper, SECOND));
-    assert_true(keeper_begin_install(keeping.keeper, THIRD));
-    keeper_end_install(keeping.keeper, false);
+    go_on_from(keeping.maintenance, FIRST);
+    maintenance_keep(keeping.maintenance, THIRD);
+    assert_false(maintenance_begin_install(keeping.maintenance, SECOND));
+    assert_true(maintenance_begin_install(keeping.maintenance, THIRD));
+    maintenance_end_install(keeping.maintenance, false);
     atomic_store(&is_writing, false);
     while (!atomic_load(&shrinking.ended))
         sched_yield();
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     assert_true(has_checkpoint(keeping.disk, FIRST));
     assert_true(has_checkpoint(keeping.disk, THIRD));
     assert_false(has_checkpoint(keeping.disk, SECOND));
@@ -536,14 +537,14 @@ static void accepted_checkpoint_outlives_the_one_installed_before(void **context
 
     while (!atomic_load(&shrinking.begun))
         sched_yield();
-    go_on_from(keeping.keeper, FIRST);
-    keeper_installed(keeping.keeper, &first);
-    go_on_from(keeping.keeper, SECOND);
-    keeper_keep(keeping.keeper, THIRD);
+    go_on_from(keeping.maintenance, FIRST);
+    maintenance_installed(keeping.maintenance, &first);
+    go_on_from(keeping.maintenance, SECOND);
+    maintenance_keep(keeping.maintenance, THIRD);
     atomic_store(&is_writing, false);
-    while (keeper_newest(keeping.keeper) != FIRST)
+    while (maintenance_newest(keeping.maintenance) != FIRST)
         sched_yield();
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     assert_true(has_checkpoint(keeping.disk, FIRST));
     assert_true(has_checkpoint(keeping.disk, SECOND));
     assert_true(has_checkpoint(keeping.disk, THIRD));
@@ -557,12 +558,12 @@ static void obsolete_received_checkpoint_is_removed(void **context)
 
     while (!atomic_load(&shrinking.begun))
         sched_yield();
-    go_on_from(keeping.keeper, THIRD);
-    keeper_keep(keeping.keeper, FIRST);
-    keeper_installed(keeping.keeper, &third);
-    while (keeper_newest(keeping.keeper) != THIRD)
+    go_on_from(keeping.maintenance, THIRD);
+    maintenance_keep(keeping.maintenance, FIRST);
+    maintenance_installed(keeping.maintenance, &third);
+    while (maintenance_newest(keeping.maintenance) != THIRD)
         sched_yield();
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     assert_false(has_checkpoint(keeping.disk, FIRST));
     assert_true(has_checkpoint(keeping.disk, THIRD));
     keeping_end(&keeping);
@@ -574,13 +575,13 @@ static void core_does_not_wait_for_a_removal(void **context)
     atomic_store(&removal.waits, true);
     struct keeping keeping = keeping_begin(*context);
 
-    keeper_keep(keeping.keeper, THIRD);
+    maintenance_keep(keeping.maintenance, THIRD);
     while (!atomic_load(&removal.begun))
         sched_yield();
-    assert_true(keeper_begin_install(keeping.keeper, THIRD));
-    keeper_end_install(keeping.keeper, true);
+    assert_true(maintenance_begin_install(keeping.maintenance, THIRD));
+    maintenance_end_install(keeping.maintenance, true);
     atomic_store(&removal.answered, true);
-    keeper_stop(keeping.keeper);
+    maintenance_stop(keeping.maintenance);
     assert_false(atomic_load(&removal.in_vain));
     assert_true(has_checkpoint(keeping.disk, THIRD));
     assert_false(has_checkpoint(keeping.disk, SECOND));

@@ -7,30 +7,31 @@
 #include "storage/durable/checkpoint.h"
 #include "storage/durable/checkpoint_transfer.h"
 
-struct loan;
+struct download;
 
-// Opens the checkpoint that `info` describes. Errors: MISSING, IO. Ownership: loan_unref.
-enum error loan_new(struct disk *disk, const struct checkpoint_info *info, struct loan **loan);
-struct loan *loan_ref(struct loan *loan);
+// Opens the checkpoint that `info` describes. Errors: MISSING, IO. Ownership: download_unref.
+enum error download_new(struct disk *disk, const struct checkpoint_info *info,
+                        struct download **download);
+struct download *download_ref(struct download *download);
 // Thread: any. NULL is allowed.
-void loan_unref(struct loan *loan);
+void download_unref(struct download *download);
 // Returns whether there are references besides the caller's.
-bool loan_is_shared(struct loan *loan);
+bool download_is_shared(struct download *download);
 // Revokes the download: closes the file, so that its space can be freed. Later reads get MISSING.
 // Thread: any.
-void loan_recall(struct loan *loan);
+void download_revoke(struct download *download);
 // Reads exactly `length` bytes. Errors: MISSING (revoked), IO. Thread: any.
-enum error loan_read(struct loan *loan, uint64_t offset, void *into, size_t length);
-const struct checkpoint_file *loan_file(const struct loan *loan);
-uint64_t loan_zxid(const struct loan *loan);
+enum error download_read(struct download *download, uint64_t offset, void *into, size_t length);
+const struct checkpoint_file *download_file(const struct download *download);
+uint64_t download_zxid(const struct download *download);
 
 // A request for a download. The requester fills it in, and it is completed exactly once.
-struct loan_wait {
+struct download_wait {
     struct fifo_link link; // for storage maintenance, while it holds the request
     paxos_slot applied;    // the checkpoint must include everything up to this slot,
     uint64_t tag;          // unless the newest has this tag (a resumed download); 0: none
     uint64_t deadline_ns;  // how long to wait for another download to end (clock_monotonic_ns)
     // Called with OK and one reference, or with DISK_FULL, OVERLOADED (another checkpoint is being
     // downloaded) or DRAINING. Thread: storage maintenance.
-    void (*complete)(struct loan_wait *wait, enum error error, struct loan *loan);
+    void (*complete)(struct download_wait *wait, enum error error, struct download *download);
 };

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Session expiry and renewal. The test acts as the core loop, the peers and the apply thread.
-#include "server/sessions/session_keeper.h"
+#include "server/sessions/session_expiry.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +18,7 @@ static const uint64_t ms = 1000000;
 struct stage {
     struct fixture *fixture;
     struct live *live;
-    struct session_keeper *keeper;
+    struct session_expiry *expiry;
     struct paxos_status status;
     uint64_t now_ns;
     struct buffer sent; // the last frame sent
@@ -90,8 +90,8 @@ static int setup(void **state)
 {
     struct stage *stage = memory_zalloc(sizeof *stage);
     static const struct heard_time heard; // all time counts
-    struct session_keeper_settings settings = {.contact_ns = 1000 * ms, .heard = &heard};
-    struct session_keeper_ports ports = {.context = stage,
+    struct session_expiry_settings settings = {.contact_ns = 1000 * ms, .heard = &heard};
+    struct session_expiry_ports ports = {.context = stage,
                                          .look = look,
                                          .send = send_frame,
                                          .submit = submit,
@@ -101,7 +101,7 @@ static int setup(void **state)
     fixture_setup((void **)&stage->fixture);
     stage->now_ns = 1000000 * ms;
     stage->live = live_new(stage->fixture->state);
-    stage->keeper = session_keeper_new(&settings, &ports);
+    stage->expiry = session_expiry_new(&settings, &ports);
     follow(stage, 1);
     *state = stage;
     return 0;
@@ -116,7 +116,7 @@ static int teardown(void **state)
         struct submission *submission = CONTAINER_OF(link, struct submission, link);
         submission->complete(submission, ERROR_DRAINING, NULL);
     }
-    session_keeper_free(stage->keeper);
+    session_expiry_free(stage->expiry);
     live_free(stage->live);
     stage->fixture->state = NULL;
     fixture_teardown((void **)&stage->fixture);
@@ -127,7 +127,7 @@ static int teardown(void **state)
 
 static void tell(struct stage *stage)
 {
-    assert_int_equal(session_keeper_changed(stage->keeper, stage->live, stage->fixture->state),
+    assert_int_equal(session_expiry_changed(stage->expiry, stage->live, stage->fixture->state),
                      ERROR_OK);
 }
 
@@ -146,9 +146,9 @@ static void pass(struct stage *stage, unsigned milliseconds)
         stage->now_ns += STEP_MS * ms;
         if (stage->status.confirmed_us != 0)
             stage->status.confirmed_us = stage->now_ns / 1000;
-        session_keeper_tick(stage->keeper, stage->now_ns);
-        session_keeper_run(stage->keeper, stage->now_ns);
-        session_keeper_advance(stage->keeper, stage->now_ns, stage->now_ns);
+        session_expiry_tick(stage->expiry, stage->now_ns);
+        session_expiry_run(stage->expiry, stage->now_ns);
+        session_expiry_advance(stage->expiry, stage->now_ns, stage->now_ns);
     }
 }
 
@@ -183,7 +183,7 @@ static bool touch(struct stage *stage, uint64_t id)
 {
     struct op op = op_open(TIMEOUT_MS);
 
-    return session_keeper_touch(stage->keeper, id, op.session.proof);
+    return session_expiry_touch(stage->expiry, id, op.session.proof);
 }
 
 static void receive(struct stage *stage, uint16_t from, const struct touch_frame *frame,
@@ -192,7 +192,7 @@ static void receive(struct stage *stage, uint16_t from, const struct touch_frame
     struct buffer bytes = {0};
 
     touch_frame_encode(&bytes, frame, ids);
-    session_keeper_receive(stage->keeper, from, bytes.data, bytes.length);
+    session_expiry_receive(stage->expiry, from, bytes.data, bytes.length);
     buffer_deinit(&bytes);
 }
 
@@ -226,9 +226,9 @@ static void renew(struct stage *stage, struct client *client, uint64_t id)
                                        .renew = id,
                                        .deadline_ns = stage->now_ns + 5000 * ms,
                                        .complete = note_answer}};
-    session_keeper_renew(stage->keeper, &client->wait);
+    session_expiry_renew(stage->expiry, &client->wait);
     assert_true(stage->wakes > 0);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_run(stage->expiry, stage->now_ns);
 }
 
 static void pass_barrier(struct stage *stage, enum error error)
@@ -277,7 +277,7 @@ static void touched_session_is_left_alone(void **state)
     assert_int_equal(stage->submitted, 0);
     uint8_t proof[SESSION_PROOF_BYTES] = {0};
     pass(stage, TIMEOUT_MS / 2);
-    assert_false(session_keeper_touch(stage->keeper, id, proof));
+    assert_false(session_expiry_touch(stage->expiry, id, proof));
     pass(stage, TIMEOUT_MS / 2 + 4 * STEP_MS);
     assert_int_equal(stage->submitted, 1);
 }
@@ -299,8 +299,8 @@ static void only_a_leader_in_contact_lets_time_pass(void **state)
     for (unsigned i = 0; i < 3 * TIMEOUT_MS / STEP_MS; i++) {
         stage->status.confirmed_us = confirmed_us; // no quorum confirms the leader
         stage->now_ns += STEP_MS * ms;
-        session_keeper_tick(stage->keeper, stage->now_ns);
-        session_keeper_advance(stage->keeper, stage->now_ns, stage->now_ns);
+        session_expiry_tick(stage->expiry, stage->now_ns);
+        session_expiry_advance(stage->expiry, stage->now_ns, stage->now_ns);
     }
     assert_int_equal(stage->submitted, 0);
     stage->status.confirmed_us = stage->now_ns / 1000;
@@ -338,7 +338,7 @@ static void ends_are_proposed_a_few_at_a_time(void **state)
     assert_int_equal(stage->submitted, SESSION_ENDS_MAX);
     for (int i = 0; i < MANY; i++) {
         execute(stage);
-        session_keeper_run(stage->keeper, stage->now_ns);
+        session_expiry_run(stage->expiry, stage->now_ns);
         unsigned under_way = stage->submitted - (unsigned)i - 1;
         assert_true(under_way <= SESSION_ENDS_MAX);
     }
@@ -387,7 +387,7 @@ static void draining_node_expires_no_session(void **state)
     lead(stage, 5);
     pass(stage, STEP_MS);
     uint64_t id = open_one(stage);
-    session_keeper_drain(stage->keeper);
+    session_expiry_drain(stage->expiry);
     pass(stage, 3 * TIMEOUT_MS);
     assert_int_equal(stage->submitted, 0);
     renew(stage, &client, id);
@@ -401,10 +401,10 @@ static void loading_another_state_replaces_all_sessions(void **state)
 
     uint64_t id = open_session(stage->fixture);
     assert_false(touch(stage, id)); // not loaded yet
-    assert_int_equal(session_keeper_load(stage->keeper, stage->live), ERROR_OK);
+    assert_int_equal(session_expiry_load(stage->expiry, stage->live), ERROR_OK);
     assert_true(touch(stage, id));
     run(stage->fixture, op_on_session(OP_SESSION_CLOSE, id));
-    assert_int_equal(session_keeper_load(stage->keeper, stage->live), ERROR_OK);
+    assert_int_equal(session_expiry_load(stage->expiry, stage->live), ERROR_OK);
     assert_false(touch(stage, id));
 }
 
@@ -449,7 +449,7 @@ static void touches_from_followers_keep_a_session_alive(void **state)
     }
     assert_int_equal(stage->submitted, 0);
     assert_int_equal(stage->frames, 0); // a touch needs no reply
-    session_keeper_receive(stage->keeper, LEADER, "\x08 nonsense", 10);
+    session_expiry_receive(stage->expiry, LEADER, "\x08 nonsense", 10);
     pass(stage, TIMEOUT_MS + 4 * STEP_MS);
     assert_int_equal(stage->submitted, 1);
 }
@@ -496,7 +496,7 @@ static void renewal_waits_for_an_expiry_in_flight(void **state)
     assert_int_equal(stage->barriers, 0);
     assert_int_equal(stage->frames, 0);
     execute(stage);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_run(stage->expiry, stage->now_ns);
     assert_int_equal(stage->barriers, 1); // the session is gone after this barrier
     pass_barrier(stage, ERROR_OK);
     receive(stage, LEADER, &frame, &id);
@@ -572,7 +572,7 @@ static void renewal_noted_by_one_leader_is_not_proven_by_another(void **state)
     follow(stage, 2);
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(client.answers, 0);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_run(stage->expiry, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     answer(stage, 2);
     pass_barrier(stage, ERROR_OK);
@@ -588,10 +588,10 @@ static void pending_renewal_is_sent_to_the_next_leader_immediately(void **state)
 
     renew(stage, &client, id);
     follow(stage, 2);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_run(stage->expiry, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     lead(stage, 3);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_run(stage->expiry, stage->now_ns);
     assert_int_equal(stage->barriers, 1);
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(client.error, ERROR_OK);
@@ -623,7 +623,7 @@ static void removed_node_refuses_renewals_at_the_next_tick(void **state)
     uint64_t id = open_one(stage);
 
     renew(stage, &asked, id);
-    session_keeper_retire(stage->keeper);
+    session_expiry_retire(stage->expiry);
     renew(stage, &late, id);
     pass(stage, STEP_MS);
     assert_int_equal(asked.answers, 1);
@@ -641,14 +641,14 @@ static void many_renewals_go_in_frames_that_fit(void **state)
     for (size_t i = 0; i <= TOUCH_IDS_MAX; i++)
         renew(stage, &clients[i], i + 1);
     follow(stage, 1);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_run(stage->expiry, stage->now_ns);
     assert_int_equal(stage->frames, 2);
     answer(stage, 1);
     assert_int_equal(stage->barriers, 1); // only the last frame was answered
     pass_barrier(stage, ERROR_OK);
     assert_int_equal(clients[TOUCH_IDS_MAX].answers, 1);
-    session_keeper_drain(stage->keeper);
-    session_keeper_run(stage->keeper, stage->now_ns);
+    session_expiry_drain(stage->expiry);
+    session_expiry_run(stage->expiry, stage->now_ns);
     for (size_t i = 0; i < TOUCH_IDS_MAX; i++)
         assert_int_equal(clients[i].error, ERROR_DRAINING);
     free(clients);

@@ -8,4 +8,4 @@
 
 // Like live_room, but for a database in a tmpfs the free space is capped by the memory limit.
 // Thread: any.
-enum error tree_room_read(struct live *live, uint64_t enough, struct state_room *room);
+enum error database_space_read(struct live *live, uint64_t enough, struct state_room *room);

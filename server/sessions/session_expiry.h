@@ -17,21 +17,21 @@
 #include "server/sessions/heard_time.h"
 #include "storage/state/live.h"
 
-struct session_keeper;
+struct session_expiry;
 
-struct session_keeper_settings {
+struct session_expiry_settings {
     uint64_t contact_ns;            // the clock stops after this long without a quorum
     const struct heard_time *heard; // borrowed
 };
 
-struct session_keeper_ports {
+struct session_expiry_ports {
     void *context;
     // Thread: the core loop's, except for `wake`, which any thread may call.
     void (*look)(void *context, struct paxos_status *status);
     void (*send)(void *context, uint16_t to, const void *data, size_t length);
     void (*submit)(void *context, struct submission *submission);
     void (*barrier)(void *context, struct read_wait *read);
-    // Makes the loop call session_keeper_run soon.
+    // Makes the loop call session_expiry_run soon.
     void (*wake)(void *context);
     // Reports that a proposal has ended a silent session. Thread: any. May be NULL.
     void (*expired)(void *context);
@@ -39,47 +39,47 @@ struct session_keeper_ports {
 
 enum { SESSION_ENDS_MAX = 256 }; // most proposals in flight, so that other commands are not delayed
 
-struct session_keeper *session_keeper_new(const struct session_keeper_settings *settings,
-                                          const struct session_keeper_ports *ports);
+struct session_expiry *session_expiry_new(const struct session_expiry_settings *settings,
+                                          const struct session_expiry_ports *ports);
 // Requires that no renewals or submissions are in flight. NULL is allowed.
-void session_keeper_free(struct session_keeper *keeper);
+void session_expiry_free(struct session_expiry *expiry);
 
 // ---- State changes. Thread: apply, or any before the loop runs ----------------------------------
 
 // Replaces all known sessions with those in the database. Errors: those of views.
-enum error session_keeper_load(struct session_keeper *keeper, struct live *live);
+enum error session_expiry_load(struct session_expiry *expiry, struct live *live);
 // Reloads the sessions that were opened, bound or closed (state_changed_sessions). The database
 // must already show the changes. Errors: those of views.
-enum error session_keeper_changed(struct session_keeper *keeper, struct live *live,
+enum error session_expiry_changed(struct session_expiry *expiry, struct live *live,
                                   const struct state *changed);
 
 // ---- Calls for clients. Thread: any -------------------------------------------------------------
 
 // Restarts the timeout of a session, if `proof` (SESSION_PROOF_BYTES) matches it. Best effort.
 // Returns whether the session is known here and the proof is right.
-bool session_keeper_touch(struct session_keeper *keeper, uint64_t id, const uint8_t *proof);
+bool session_expiry_touch(struct session_expiry *expiry, uint64_t id, const uint8_t *proof);
 // Renews the session wait->renew. Completes the wait with OK once the leader has recorded the
 // renewal, and a later read barrier has passed under the same leader. If the session still exists
 // then, it has its full timeout, counted from this call. Errors, through the wait: NO_LEADER,
 // DRAINING.
-void session_keeper_renew(struct session_keeper *keeper, struct read_wait *wait);
+void session_expiry_renew(struct session_expiry *expiry, struct read_wait *wait);
 // Starts the shutdown: stops proposing, and answers renewals with DRAINING.
-void session_keeper_drain(struct session_keeper *keeper);
+void session_expiry_drain(struct session_expiry *expiry);
 // The node has left the cluster. Each tick answers all renewals with NO_LEADER, so that their
 // clients still have time to renew at another node.
-void session_keeper_retire(struct session_keeper *keeper);
+void session_expiry_retire(struct session_expiry *expiry);
 
 // ---- Calls from the core loop -------------------------------------------------------------------
 
 // Processes renewals and changes of role. Call it after `wake`, a tick, a frame, or a change of the
 // leader or its state.
-void session_keeper_run(struct session_keeper *keeper, uint64_t now_ns);
+void session_expiry_run(struct session_expiry *expiry, uint64_t now_ns);
 // Sends touches to the leader, resends unanswered renewals, and fails those past their deadline.
 // Call it a few times a second.
-void session_keeper_tick(struct session_keeper *keeper, uint64_t now_ns);
+void session_expiry_tick(struct session_expiry *expiry, uint64_t now_ns);
 // Advances the clock by the growth of `passed_ns` (server/sessions/heard_time.h) since the last
 // call. Call it a few times a second, after processing the frames that had arrived by then.
-void session_keeper_advance(struct session_keeper *keeper, uint64_t passed_ns, uint64_t now_ns);
+void session_expiry_advance(struct session_expiry *expiry, uint64_t passed_ns, uint64_t now_ns);
 // Processes a frame of server/sessions/touch_frame.h. Malformed frames are dropped.
-void session_keeper_receive(struct session_keeper *keeper, uint16_t from, const void *data,
+void session_expiry_receive(struct session_expiry *expiry, uint16_t from, const void *data,
                             size_t length);

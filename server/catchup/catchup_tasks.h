@@ -9,17 +9,17 @@
 #include "base/fifo.h"
 #include "server/catchup/transfer.h"
 
-struct errands;
+struct catchup_tasks;
 
-enum errand_kind {
-    ERRAND_LAGGING, // calls transfer_lagging
-    ERRAND_RECEIVE, // calls transfer_receive
-    ERRAND_TICK     // calls transfer_tick
+enum catchup_task_kind {
+    CATCHUP_LAGGING, // calls transfer_lagging
+    CATCHUP_RECEIVE, // calls transfer_receive
+    CATCHUP_TICK     // calls transfer_tick
 };
 
-struct errand {
+struct catchup_task {
     struct fifo_link link;
-    enum errand_kind kind;
+    enum catchup_task_kind kind;
     uint16_t node;        // LAGGING, RECEIVE
     paxos_slot from;      // LAGGING
     struct ballot ballot; // LAGGING
@@ -28,9 +28,9 @@ struct errand {
     uint8_t data[];
 };
 
-struct errands *errands_new(const struct transfer_settings *settings,
-                            const struct transfer_ports *ports);
-void errands_free(struct errands *errands);
+struct catchup_tasks *catchup_tasks_new(const struct transfer_settings *settings,
+                                        const struct transfer_ports *ports);
+void catchup_tasks_free(struct catchup_tasks *tasks);
 
 // ---- The queue. With threads, the caller protects these two functions with a lock ---------------
 
@@ -42,13 +42,14 @@ void errands_free(struct errands *errands);
 // - TICK: ticks keep arriving while the disk is slow.
 // - An offer of a checkpoint, from any peer: requested ranges would arrive too late if they were
 //   queued after many offers.
-bool errands_add(struct errands *errands, const struct errand *errand, const void *data);
-// Removes and returns the oldest task, for errands_run. Returns NULL if the queue is empty.
-struct errand *errands_next(struct errands *errands);
+bool catchup_tasks_add(struct catchup_tasks *tasks, const struct catchup_task *task,
+                       const void *data);
+// Removes and returns the oldest task, for catchup_tasks_run. Returns NULL if the queue is empty.
+struct catchup_task *catchup_tasks_next(struct catchup_tasks *tasks);
 
 // ---- Running tasks, one at a time ---------------------------------------------------------------
 
 // Runs and frees the task. Sets `*rest_ns` to the time to pause before the next one. Errors: only
 // fatal ones.
-enum error errands_run(struct errands *errands, struct errand *errand, uint64_t now_ns,
-                       uint64_t *rest_ns);
+enum error catchup_tasks_run(struct catchup_tasks *tasks, struct catchup_task *task,
+                             uint64_t now_ns, uint64_t *rest_ns);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // If the download is revoked, the connection is closed early. The client sees from Content-Length
 // that the body is incomplete.
-#include "api/http/http_loan.h"
+#include "api/http/http_download.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,8 +15,8 @@ enum { PIECE_BYTES = 64 << 10, HEADER_MAX = 96 };
 
 struct reading {
     struct connection *connection;
-    struct loan *loan; // a reference
-    uint64_t offset;   // start of the range in the file
+    struct download *download; // a reference
+    uint64_t offset;           // start of the range in the file
     struct api_metrics *metrics;
 };
 
@@ -24,12 +24,12 @@ static ssize_t read_piece(void *context, uint64_t position, char *into, size_t r
 {
     const struct reading *reading = context;
     uint64_t offset = reading->offset + position;
-    uint64_t left = loan_file(reading->loan)->bytes - offset;
+    uint64_t left = download_file(reading->download)->bytes - offset;
     size_t length = left < room ? (size_t)left : room;
 
     worker_progress(reading->connection->worker);
     if (connection_is_lost(reading->connection) ||
-        loan_read(reading->loan, offset, into, length) != ERROR_OK) {
+        download_read(reading->download, offset, into, length) != ERROR_OK) {
         connection_abort_reply(reading->connection);
         return MHD_CONTENT_READER_END_WITH_ERROR;
     }
@@ -42,38 +42,38 @@ static void end(void *context)
 {
     struct reading *reading = context;
 
-    loan_unref(reading->loan);
+    download_unref(reading->download);
     free(reading);
 }
 
 static void add_headers(struct MHD_Response *response, const struct reply *reply)
 {
-    uint64_t bytes = loan_file(reply->loan)->bytes;
+    uint64_t bytes = download_file(reply->download)->bytes;
     char text[HEADER_MAX];
 
     MHD_add_response_header(response, MHD_HTTP_HEADER_ACCEPT_RANGES, "bytes");
     snprintf(text, sizeof text, "attachment; filename=\"curlew-%" PRIu64 ".backup\"",
-             loan_zxid(reply->loan));
+             download_zxid(reply->download));
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_DISPOSITION, text);
     if (reply->status != MHD_HTTP_PARTIAL_CONTENT)
         return;
-    snprintf(text, sizeof text, "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, reply->loan_offset,
-             reply->loan_offset + reply->loan_length - 1, bytes);
+    snprintf(text, sizeof text, "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, reply->download_offset,
+             reply->download_offset + reply->download_length - 1, bytes);
     MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_RANGE, text);
 }
 
-enum MHD_Result http_loan_queue(struct connection *connection)
+enum MHD_Result http_download_queue(struct connection *connection)
 {
     const struct request *request = &connection->request;
     const struct reply *reply = &request->reply;
     struct reading *reading = memory_zalloc(sizeof *reading);
 
     reading->connection = connection;
-    reading->loan = loan_ref(reply->loan);
-    reading->offset = reply->loan_offset;
+    reading->download = download_ref(reply->download);
+    reading->offset = reply->download_offset;
     reading->metrics = &request->service->metrics;
     struct MHD_Response *response = MHD_create_response_from_callback(
-        reply->loan_length, PIECE_BYTES, read_piece, reading, end);
+        reply->download_length, PIECE_BYTES, read_piece, reading, end);
     if (response == NULL) {
         end(reading);
         return MHD_NO;

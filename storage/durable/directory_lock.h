@@ -6,4 +6,4 @@
 
 // Locks the file for as long as it stays open. Retries for 250 ms, so that an exiting process can
 // release it. Errors: LOCKED, IO (see errno).
-enum error lock_try(int descriptor);
+enum error directory_lock_try(int descriptor);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // When a follower considers the batches that it has forwarded lost.
-#include "server/replication/flying.h"
+#include "server/replication/in_flight.h"
 
 #include "tests/unit/cmocka_test.h"
 
@@ -9,28 +9,28 @@
 
 // Checks every 10 ms, and returns the time at which the batches count as lost. The decided slot
 // advances every `heartbeats` heartbeats (0: never).
-static uint64_t lost_after_ns(struct flying *flying, uint64_t heartbeats)
+static uint64_t lost_after_ns(struct in_flight *in_flight, uint64_t heartbeats)
 {
     uint64_t now_ns = 0;
-    paxos_slot decided = flying->decided;
+    paxos_slot decided = in_flight->decided;
 
-    while (!flying_is_lost(flying, HEARTBEAT_NS, now_ns)) {
+    while (!in_flight_is_lost(in_flight, HEARTBEAT_NS, now_ns)) {
         assert_true(now_ns < 1000 * SECOND_NS);
         now_ns += HEARTBEAT_NS / 10;
         if (heartbeats != 0 && now_ns % (heartbeats * HEARTBEAT_NS) == 0)
             decided++;
-        flying_update(flying, 0, decided, now_ns);
+        in_flight_update(in_flight, 0, decided, now_ns);
     }
     return now_ns;
 }
 
 static void batches_are_lost_sooner_if_the_log_does_not_advance(void **state)
 {
-    struct flying silent = {0}, moving = {0};
+    struct in_flight silent = {0}, moving = {0};
 
     (void)state;
-    flying_add(&silent, 1, 100, 0);
-    flying_add(&moving, 1, 100, 0);
+    in_flight_add(&silent, 1, 100, 0);
+    in_flight_add(&moving, 1, 100, 0);
     uint64_t silent_ns = lost_after_ns(&silent, 0);
     assert_true(silent_ns < SECOND_NS);
     assert_true(lost_after_ns(&moving, 3) >= 5 * silent_ns);
@@ -38,33 +38,33 @@ static void batches_are_lost_sooner_if_the_log_does_not_advance(void **state)
 
 static void timeout_grows_with_the_bytes_in_flight_and_with_each_retry(void **state)
 {
-    struct flying few = {0}, many = {0};
+    struct in_flight few = {0}, many = {0};
 
     (void)state;
-    flying_add(&few, 1, 100, 0);
-    flying_add(&many, 1, 3000000, 0);
+    in_flight_add(&few, 1, 100, 0);
+    in_flight_add(&many, 1, 3000000, 0);
     uint64_t first_ns = lost_after_ns(&few, 0);
     assert_true(lost_after_ns(&many, 0) > first_ns + 2 * SECOND_NS);
-    flying_repeat(&few);
-    assert_true(!flying_is_lost(&few, HEARTBEAT_NS, UINT64_MAX));
-    flying_add(&few, 1, 100, 0);
+    in_flight_repeat(&few);
+    assert_true(!in_flight_is_lost(&few, HEARTBEAT_NS, UINT64_MAX));
+    in_flight_add(&few, 1, 100, 0);
     assert_true(lost_after_ns(&few, 0) >= 2 * first_ns - HEARTBEAT_NS);
 }
 
 static void executed_batches_make_room_and_end_the_wait(void **state)
 {
-    struct flying flying = {0};
+    struct in_flight in_flight = {0};
     uint64_t end = 0;
 
     (void)state;
-    while (flying_has_room(&flying))
-        flying_add(&flying, ++end, 1000000, 0);
-    flying_update(&flying, end - 1, 7, SECOND_NS);
-    assert_true(flying_has_room(&flying));
-    assert_int_equal(flying.count, 1);
-    assert_true(!flying_is_lost(&flying, HEARTBEAT_NS, SECOND_NS + HEARTBEAT_NS));
-    flying_update(&flying, end, 8, 2 * SECOND_NS);
-    assert_true(!flying_is_lost(&flying, HEARTBEAT_NS, UINT64_MAX));
+    while (in_flight_has_room(&in_flight))
+        in_flight_add(&in_flight, ++end, 1000000, 0);
+    in_flight_update(&in_flight, end - 1, 7, SECOND_NS);
+    assert_true(in_flight_has_room(&in_flight));
+    assert_int_equal(in_flight.count, 1);
+    assert_true(!in_flight_is_lost(&in_flight, HEARTBEAT_NS, SECOND_NS + HEARTBEAT_NS));
+    in_flight_update(&in_flight, end, 8, 2 * SECOND_NS);
+    assert_true(!in_flight_is_lost(&in_flight, HEARTBEAT_NS, UINT64_MAX));
 }
 
 int main(void)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Simulates the catch-up thread (server/catchup/courier.c). It runs the daemon's tasks one at a
+// Simulates the catch-up thread (server/catchup/catchup_thread.c). It runs the daemon's tasks one at a
 // time, with delays in place of the time that a thread and a disk would need.
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "server/catchup/errands.h"
+#include "server/catchup/catchup_tasks.h"
 #include "tests/sim/network.h"
 #include "tests/sim/node.h"
 #include "tests/sim/uplink.h"
@@ -64,14 +64,14 @@ static void port_renew(void *context, paxos_slot slot)
     ((struct node *)context)->renewed = slot;
 }
 
-static enum error port_tree_room(void *context, uint64_t *bytes)
+static enum error port_database_space(void *context, uint64_t *bytes)
 {
     (void)context;
     *bytes = UINT64_MAX;
     return ERROR_OK;
 }
 
-void courier_start(struct node *node)
+void catchup_thread_start(struct node *node)
 {
     struct transfer_settings settings = {.disk = node->disk,
                                          .identity = &node->identity,
@@ -85,46 +85,46 @@ void courier_start(struct node *node)
                                    .install = port_install,
                                    .newest_checkpoint = port_newest,
                                    .renew = port_renew,
-                                   .tree_room = port_tree_room};
+                                   .database_space = port_database_space};
 
     node->installed_slot = node->renewed = 0;
-    node->errands = errands_new(&settings, &ports);
-    node->courier_busy = false;
+    node->tasks = catchup_tasks_new(&settings, &ports);
+    node->catchup_busy = false;
 }
 
-void courier_stop(struct node *node)
+void catchup_thread_stop(struct node *node)
 {
-    errands_free(node->errands);
-    node->errands = NULL;
+    catchup_tasks_free(node->tasks);
+    node->tasks = NULL;
 }
 
 static void go_on_later(struct node *node, uint64_t rest_ns)
 {
     uint64_t delay_ns = choose_delay(choices_of(node->world), node->world->swarm.bulk_ns);
 
-    node->courier_busy = true;
+    node->catchup_busy = true;
     world_schedule(node->world, rest_ns + delay_ns,
-                   (struct event){.kind = EVENT_ERRAND, .node = node->index, .run = node->run});
+                   (struct event){.kind = EVENT_TASK, .node = node->index, .run = node->run});
 }
 
-static void add(struct node *node, const struct errand *errand, const void *data)
+static void add(struct node *node, const struct catchup_task *task, const void *data)
 {
-    if (errands_add(node->errands, errand, data) && !node->courier_busy)
+    if (catchup_tasks_add(node->tasks, task, data) && !node->catchup_busy)
         go_on_later(node, 0);
 }
 
-void courier_on_errand(struct world *world, struct event *event)
+void catchup_on_task(struct world *world, struct event *event)
 {
     struct node *node = &world->nodes[event->node];
-    struct errand *errand = errands_next(node->errands);
+    struct catchup_task *task = catchup_tasks_next(node->tasks);
     uint64_t rest_ns;
 
-    node->courier_busy = false;
-    if (errand == NULL)
+    node->catchup_busy = false;
+    if (task == NULL)
         return;
-    if (errand->kind == ERRAND_LAGGING)
+    if (task->kind == CATCHUP_LAGGING)
         world_count(world, COUNT_LEARNS);
-    enum error error = errands_run(node->errands, errand, node_time(node).monotonic_ns, &rest_ns);
+    enum error error = catchup_tasks_run(node->tasks, task, node_time(node).monotonic_ns, &rest_ns);
     if (error != ERROR_OK)
         node_fatal(node, error);
     else
@@ -132,7 +132,7 @@ void courier_on_errand(struct world *world, struct event *event)
 }
 
 // As in server/node_ports.c, ignores the request while earlier data for this peer is still queued.
-void courier_lagging(struct node *node, uint16_t to, paxos_slot from)
+void catchup_lagging(struct node *node, uint16_t to, paxos_slot from)
 {
     struct paxos_status status;
 
@@ -140,30 +140,30 @@ void courier_lagging(struct node *node, uint16_t to, paxos_slot from)
         return;
     paxos_status(node->paxos, &status);
     add(node,
-        &(struct errand){.kind = ERRAND_LAGGING,
-                         .node = to,
-                         .from = from,
-                         .ballot = status.ballot,
-                         .executed = status.applied},
+        &(struct catchup_task){.kind = CATCHUP_LAGGING,
+                               .node = to,
+                               .from = from,
+                               .ballot = status.ballot,
+                               .executed = status.applied},
         NULL);
 }
 
-void courier_receive(struct node *node, uint16_t from, const void *data, size_t length)
+void catchup_receive(struct node *node, uint16_t from, const void *data, size_t length)
 {
     add(node,
-        &(struct errand){.kind = ERRAND_RECEIVE,
-                         .node = from,
-                         .executed = node->status.applied,
-                         .length = length},
+        &(struct catchup_task){.kind = CATCHUP_RECEIVE,
+                               .node = from,
+                               .executed = node->status.applied,
+                               .length = length},
         data);
 }
 
-void courier_tick(struct node *node)
+void catchup_tick(struct node *node)
 {
-    add(node, &(struct errand){.kind = ERRAND_TICK}, NULL);
+    add(node, &(struct catchup_task){.kind = CATCHUP_TICK}, NULL);
 }
 
-void courier_on_install(struct world *world, struct event *event)
+void catchup_on_install(struct world *world, struct event *event)
 {
     struct node *node = &world->nodes[event->node];
 
